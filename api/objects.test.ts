@@ -74,9 +74,9 @@ test("generated names are labels of at most 63 characters for any input", () => 
   fc.assert(
     fc.property(part, part, part, (workflowRun, job, name) => {
       const long = { ...step, workflowRun: `w${workflowRun}`, job, step: name };
-      for (const made of [childRunName(long), jobWorkspaceName(long), childWorkflowRunName(long)]) {
-        expect(made.length).toBeLessThanOrEqual(63);
-        expect(made).toMatch(label);
+      for (const generatedName of [childRunName(long), jobWorkspaceName(long), childWorkflowRunName(long)]) {
+        expect(generatedName.length).toBeLessThanOrEqual(63);
+        expect(generatedName).toMatch(label);
       }
     }),
   );

@@ -21,7 +21,7 @@ export interface OwnResource<T extends KubeObject> {
   readonly type?: T;
 }
 
-const own = <T extends KubeObject>(kind: string, plural: string): OwnResource<T> => ({
+const defineResource = <T extends KubeObject>(kind: string, plural: string): OwnResource<T> => ({
   group,
   version,
   kind,
@@ -29,16 +29,16 @@ const own = <T extends KubeObject>(kind: string, plural: string): OwnResource<T>
   namespaced: true,
 });
 
-export const runs = own<Run>("Run", "runs");
-export const runtimes = own<Runtime>("Runtime", "runtimes");
-export const persistentWorkspaces = own<PersistentWorkspace>("PersistentWorkspace", "persistentworkspaces");
-export const sessionSnapshots = own<SessionSnapshot>("SessionSnapshot", "sessionsnapshots");
-export const functions = own<FunctionResource>("Function", "functions");
-export const batches = own<Batch>("Batch", "batches");
-export const workflows = own<Workflow>("Workflow", "workflows");
-export const actions = own<Action>("Action", "actions");
-export const workflowRuns = own<WorkflowRun>("WorkflowRun", "workflowruns");
-export const workflowActions = own<WorkflowAction>("WorkflowAction", "workflowactions");
+export const runs = defineResource<Run>("Run", "runs");
+export const runtimes = defineResource<Runtime>("Runtime", "runtimes");
+export const persistentWorkspaces = defineResource<PersistentWorkspace>("PersistentWorkspace", "persistentworkspaces");
+export const sessionSnapshots = defineResource<SessionSnapshot>("SessionSnapshot", "sessionsnapshots");
+export const functions = defineResource<FunctionResource>("Function", "functions");
+export const batches = defineResource<Batch>("Batch", "batches");
+export const workflows = defineResource<Workflow>("Workflow", "workflows");
+export const actions = defineResource<Action>("Action", "actions");
+export const workflowRuns = defineResource<WorkflowRun>("WorkflowRun", "workflowruns");
+export const workflowActions = defineResource<WorkflowAction>("WorkflowAction", "workflowactions");
 
 /** All kinds, in the order in which they are applied. A kind comes before the kinds that refer to it. */
 export const ownResources: readonly OwnResource<KubeObject>[] = [

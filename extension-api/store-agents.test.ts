@@ -6,7 +6,7 @@ import { pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { askStoreAgent } from "./store-agents.ts";
+import { callStoreAgent } from "./store-agents.ts";
 
 test("a connection that breaks before the request is ready fails only that request", async () => {
   const server = createServer((socket) => socket.once("data", () => socket.resetAndDestroy())).listen(0, "127.0.0.1");
@@ -25,7 +25,7 @@ test("a connection that breaks before the request is ready fails only that reque
   const client = { of: () => ({ list: async () => ({ items: [pod] }) }) } as unknown as Client;
   const request = { path: "/", store: "claim a", body: body.promise, purpose: "read" };
   await expect(
-    askStoreAgent({ client, clock: new VirtualClock(), link }, { namespace: "n", name: "r" }, request),
+    callStoreAgent({ client, clock: new VirtualClock(), link }, { namespace: "n", name: "r" }, request),
   ).rejects.toMatchObject({ code: 503, message: expect.stringContaining("could read: read ECONNRESET") });
 });
 
@@ -47,12 +47,12 @@ test("only Pods with the right store and a recent agent are asked", async () => 
     );
   const link = ({ name }: { readonly name: string }) => Promise.reject(new Error(`asked ${name}`));
   const request = { path: "/", store: "bucket b", body: {}, purpose: "read" };
-  const ask = () => askStoreAgent({ client: plane.client, clock: new VirtualClock(), link }, runtime, request);
+  const send = () => callStoreAgent({ client: plane.client, clock: new VirtualClock(), link }, runtime, request);
   await add("no-store", "agent");
   await add("other-store", '--artifact-bucket={"bucket":"b","prefix":"old"}');
   await add("invalid", '--artifact-bucket={"bucket":"b","prefix":1}');
   await add("old-release", '--artifact-bucket={"bucket":"b"}', "kruntimes-injector");
-  await expect(ask()).rejects.toMatchObject({ reason: "NoAgent" });
+  await expect(send()).rejects.toMatchObject({ reason: "NoAgent" });
   await add("right", '--artifact-bucket={"bucket":"b"}');
-  await expect(ask()).rejects.toThrow("asked right");
+  await expect(send()).rejects.toThrow("asked right");
 });

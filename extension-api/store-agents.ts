@@ -18,7 +18,7 @@ import { errorMessage } from "#util/error-message.ts";
 /** The number of agents to try for one request. */
 const maxAgents = 3;
 /** How long an agent has to respond, in milliseconds. The API server ends a request after a minute. */
-const answerMs = 50_000;
+const responseTimeoutMs = 50_000;
 const retryMs = 1000;
 
 export interface StoreAgentDeps {
@@ -40,7 +40,7 @@ interface AgentRequest {
 }
 
 /** Posts a request to an agent of the Runtime, and returns its response. @throws StatusError */
-export async function askStoreAgent<T>(
+export async function callStoreAgent<T>(
   deps: StoreAgentDeps,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   request: AgentRequest,
@@ -61,7 +61,7 @@ export async function askStoreAgent<T>(
   let why = `the Pods with the artifact store have not started; see kubectl describe pods -n ${namespace} -l ${labels.runtime}=${name}`;
   for (const pod of agents.slice(0, maxAgents)) {
     try {
-      return await ask<T>(deps, namespace, pod, request);
+      return await send<T>(deps, namespace, pod, request);
     } catch (error) {
       // An agent responds with 403 to a request that it does not know.
       if (error instanceof StatusError && error.code !== 403 && error.code !== 503) throw error;
@@ -73,27 +73,27 @@ export async function askStoreAgent<T>(
 }
 
 function canServe(pod: Pod, { store, agentVersion = agentVersions.batches }: AgentRequest): boolean {
-  const own = describeStore(storeOfPod(pod));
-  return own !== undefined && own === (store ?? own) && agentVersionOf(pod) >= agentVersion;
+  const podStore = describeStore(storeOfPod(pod));
+  return podStore !== undefined && podStore === (store ?? podStore) && agentVersionOf(pod) >= agentVersion;
 }
 
-async function ask<T>(
+async function send<T>(
   { link, clock }: StoreAgentDeps,
   namespace: string,
   { metadata, status }: Pod,
   { path, body }: AgentRequest,
 ) {
   const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-  const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
+  const cancel = clock.after(responseTimeoutMs, () => connection.destroy(new Error("the artifact store did not respond")));
   // Until the request begins, nothing else handles an error of the connection, so it would end the process.
   const broken = new Promise<never>((_, reject) => {
     connection.on("error", reject).once("close", () => reject(new Error("the agent closed the connection")));
   });
   try {
-    const answer = await postOver(connection, path, JSON.stringify(await Promise.race([broken, body])));
-    const text = (await readAll(answer.body)).toString();
-    if (answer.code === 200) return JSON.parse(text) as T;
-    throw statusError(`request to Pod ${metadata.name}`, answer.code, text, undefined, clock.now());
+    const response = await postOver(connection, path, JSON.stringify(await Promise.race([broken, body])));
+    const text = (await readAll(response.body)).toString();
+    if (response.code === 200) return JSON.parse(text) as T;
+    throw statusError(`request to Pod ${metadata.name}`, response.code, text, undefined, clock.now());
   } finally {
     cancel();
     connection.destroy();

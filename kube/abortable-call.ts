@@ -1,11 +1,11 @@
 /** The object that undici provides once a request has a connection. */
-interface Started {
+interface StartedRequest {
   abort(reason: Error): void;
 }
 
 export interface AbortableCall {
   /** Called when the request has a connection, before anything is sent. */
-  start(call: Started): void;
+  start(call: StartedRequest): void;
   /** Marks the call as finished, after which the signal has no effect. */
   end(): void;
 }
@@ -17,7 +17,7 @@ export interface AbortableCall {
  * @param reject called with the signal's reason, even while the request is waiting
  */
 export function abortableCall(signal: AbortSignal, reject: (reason: unknown) => void): AbortableCall {
-  let started: Started | undefined;
+  let started: StartedRequest | undefined;
   const abort = () => {
     reject(signal.reason);
     started?.abort(signal.reason);

@@ -40,7 +40,7 @@ export async function reviewAccess(
   timeoutMs: number,
 ): Promise<Access> {
   const { username: user, uid, groups, extra } = requester;
-  const answer = await transport.request({
+  const response = await transport.request({
     method: "POST",
     path: `/apis/${apiVersion}/subjectaccessreviews`,
     timeoutMs,
@@ -56,12 +56,12 @@ export async function reviewAccess(
       },
     },
   });
-  return readAccess(answer);
+  return readAccess(response);
 }
 
 /** An authorizer's failure is ignored if another authorizer allows the request. A denial always wins. */
-function readAccess(answer: unknown): Access {
-  const status = Object(Object(answer).status) as { [field: string]: unknown };
+function readAccess(response: unknown): Access {
+  const status = Object(Object(response).status) as { [field: string]: unknown };
   const { allowed, denied, reason, evaluationError } = status;
   if (typeof allowed !== "boolean" || (denied !== undefined && typeof denied !== "boolean")) {
     throw new MalformedAccessReviewError("the SubjectAccessReview response does not specify whether access is allowed");

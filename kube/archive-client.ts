@@ -38,7 +38,7 @@ export function withArchive(
     of(resource) {
       const live = client.of(resource);
       const { group, kind } = resource;
-      if (!archivable.some((one) => one.group === group && one.kind === kind)) return live;
+      if (!archivable.some((candidate) => candidate.group === group && candidate.kind === kind)) return live;
       const get: typeof live.get = (ref, signal) =>
         live.get(ref, signal).catch(async (missing: unknown) => {
           if (!(missing instanceof StatusError && missing.code === 404)) throw missing;

@@ -3,7 +3,7 @@ import type { Dispatcher } from "undici";
 import { abortableCall } from "#kube/abortable-call.ts";
 import { TransportError } from "#kube/transport.ts";
 
-export interface WholeAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
+export interface BufferedResponse extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
   readonly body: Buffer;
 }
 
@@ -13,14 +13,14 @@ export const maxFailureBytes = 1024 * 1024;
 export const tooLarge = (maxBytes: number) => new TransportError(`the response is larger than ${maxBytes} bytes`);
 
 /** @throws the signal's abort reason, the connection error, or a TransportError if the response is too large */
-export function wholeAnswer(
+export function bufferedResponse(
   dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,
   signal: AbortSignal,
   maxBytes: number,
-): Promise<WholeAnswer> {
-  const { promise, resolve, reject } = Promise.withResolvers<WholeAnswer>();
-  let head: Omit<WholeAnswer, "body"> = { statusCode: 0, headers: {} };
+): Promise<BufferedResponse> {
+  const { promise, resolve, reject } = Promise.withResolvers<BufferedResponse>();
+  let head: Omit<BufferedResponse, "body"> = { statusCode: 0, headers: {} };
   const parts: Buffer[] = [];
   let bytes = 0;
   const abortable = abortableCall(signal, reject);
@@ -31,8 +31,8 @@ export function wholeAnswer(
     },
     onResponseData(controller, part) {
       bytes += part.length;
-      const most = head.statusCode < 300 ? maxBytes : maxFailureBytes;
-      if (bytes > most) controller.abort(tooLarge(most));
+      const byteLimit = head.statusCode < 300 ? maxBytes : maxFailureBytes;
+      if (bytes > byteLimit) controller.abort(tooLarge(byteLimit));
       else parts.push(part);
     },
     onResponseEnd() {

@@ -30,9 +30,9 @@ function setup(options: { transform?: (object: Thing) => Thing } = {}) {
   cache.onChange((old, next) => changes.push(`${show(old)} > ${show(next)}`));
   const version = (key = "ns/a") => cache.get(key)?.metadata.resourceVersion;
   const relist = (...objects: Thing[]) => {
-    const begun = cache.beginList();
+    const listStart = cache.beginList();
     for (const object of objects) cache.upsertListed(object);
-    cache.listed(new Set(objects.map(({ metadata }) => `ns/${metadata.name}`)), begun);
+    cache.listed(new Set(objects.map(({ metadata }) => `ns/${metadata.name}`)), listStart);
   };
   return { clock, cache, changes, version, relist, errors };
 }
@@ -189,9 +189,9 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
   },
   "a created object survives a list that began before it": {
     run: ({ cache }) => {
-      const begun = cache.beginList();
+      const listStart = cache.beginList();
       cache.noteWrite(thing("a", "5"));
-      cache.listed(new Set(), begun);
+      cache.listed(new Set(), listStart);
     },
     want: "5",
   },
@@ -205,10 +205,10 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
   "a list from before a write does not hide it": {
     run: ({ cache }) => {
       cache.upsert(thing("a", "1"));
-      const begun = cache.beginList();
+      const listStart = cache.beginList();
       cache.noteWrite(thing("a", "5"));
       cache.upsertListed(thing("a", "1"));
-      cache.listed(new Set(["ns/a"]), begun);
+      cache.listed(new Set(["ns/a"]), listStart);
     },
     want: "5",
   },
@@ -369,11 +369,11 @@ test("the cache converges to the server for any order of writes, responses, watc
       const { cache, clock } = setup();
       const server = new Map<string, Thing>();
       const log: { type: "set" | "del"; object: Thing }[] = [];
-      const answers: (() => void)[] = [];
+      const responses: (() => void)[] = [];
       let watched = 0;
       let version = 0;
       let uids = 0;
-      let list: { begun: number; objects: Thing[]; at: number } | undefined;
+      let list: { listStart: number; objects: Thing[]; at: number } | undefined;
 
       const write = (name: string): Thing => {
         const uid = server.get(name)?.metadata.uid ?? `u${++uids}`;
@@ -403,24 +403,24 @@ test("the cache converges to the server for any order of writes, responses, watc
         "foreign write": write,
         "local write": (name) => {
           const written = write(name);
-          answers.push(() => cache.noteWrite(written));
+          responses.push(() => cache.noteWrite(written));
         },
         "conditional write": (name) => {
           const basis = cache.get(`ns/${name}`)?.metadata.resourceVersion;
           if (basis === undefined || server.get(name)?.metadata.resourceVersion !== basis) return; // a conflict
           const written = write(name);
-          answers.push(() => cache.noteWrite(written, basis));
+          responses.push(() => cache.noteWrite(written, basis));
         },
         "foreign delete": remove,
         "local delete": (name) => {
           const object = remove(name);
-          if (object !== undefined) answers.push(() => cache.noteDelete(object));
+          if (object !== undefined) responses.push(() => cache.noteDelete(object));
         },
         "held deletion": (name) => {
           // A finalizer keeps the object, so the deletion creates a new version.
           const object = server.get(name);
           if (object === undefined) return;
-          answers.push(() => cache.noteDelete(object));
+          responses.push(() => cache.noteDelete(object));
           if (object.metadata.deletionTimestamp !== undefined) return;
           const marked = thing(name, String(++version), object.value, object.metadata.uid);
           marked.metadata.deletionTimestamp = "2026-01-01T00:00:30Z";
@@ -431,23 +431,23 @@ test("the cache converges to the server for any order of writes, responses, watc
           if (list === undefined) watch();
         },
         response: (_name, pick) => {
-          const [answer] = answers.splice(pick, 1);
-          answer?.();
+          const [respond] = responses.splice(pick, 1);
+          respond?.();
         },
         "begin list": () => {
-          list ??= { begun: cache.beginList(), objects: [...server.values()], at: log.length };
+          list ??= { listStart: cache.beginList(), objects: [...server.values()], at: log.length };
         },
         "end list": () => {
           if (list === undefined) return;
           for (const object of list.objects) cache.upsertListed(object);
-          cache.listed(new Set(list.objects.map(({ metadata }) => `ns/${metadata.name}`)), list.begun);
+          cache.listed(new Set(list.objects.map(({ metadata }) => `ns/${metadata.name}`)), list.listStart);
           watched = Math.max(watched, list.at);
           list = undefined;
         },
       };
 
       for (const step of steps) actions[step.do]("name" in step ? step.name : "a", "pick" in step ? step.pick : 0);
-      for (const answer of answers) answer();
+      for (const respond of responses) respond();
       while (watched < log.length) watch();
       clock.advance(60_000);
 

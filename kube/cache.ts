@@ -124,8 +124,8 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   noteWrite(object: T, basis?: string): void {
     const key = keyOf(object);
     const current = this.#objects.get(key);
-    const kept = this.#trim(object);
-    if (this.#ledger.noteWrite(key, current, kept, basis)) this.#replace(key, kept);
+    const trimmed = this.#trim(object);
+    if (this.#ledger.noteWrite(key, current, trimmed, basis)) this.#replace(key, trimmed);
   }
 
   /**
@@ -168,9 +168,9 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
    * For the reflector: removes the objects that a completed list did not contain. Objects that a local write made visible after
    * the list began are kept.
    */
-  listed(keys: ReadonlySet<string>, begun: WritePosition): void {
+  listed(keys: ReadonlySet<string>, listStart: WritePosition): void {
     for (const key of [...this.#objects.keys()]) {
-      if (!keys.has(key) && this.#ledger.admitAbsence(key, begun)) this.#replace(key, undefined);
+      if (!keys.has(key) && this.#ledger.admitAbsence(key, listStart)) this.#replace(key, undefined);
     }
     this.#ledger.noteListed();
     if (this.#synced) return;
@@ -189,12 +189,12 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   #trim(object: T): T {
-    let kept = object;
+    let trimmed = object;
     if ("managedFields" in object.metadata) {
       const { managedFields: _, ...metadata } = object.metadata as T["metadata"] & { managedFields?: unknown };
-      kept = { ...object, metadata };
+      trimmed = { ...object, metadata };
     }
-    return this.#kept(this.#transform(kept));
+    return this.#kept(this.#transform(trimmed));
   }
 
   #kept(object: T): T {

@@ -11,7 +11,7 @@ export interface CallLimit {
   /** Aborted when the call must end, with a {@link TransportError} as its reason. */
   readonly signal: AbortSignal;
   /** Milliseconds until the deadline. */
-  left(): number;
+  remainingMs(): number;
   /** Waits for work that has its own timeout, and extends the deadline by the time that it takes. */
   hold<T>(work: () => Promise<T>): Promise<T>;
   /** Cancels only the deadline, because a stream has opened. */
@@ -25,22 +25,22 @@ export interface CallLimit {
 /** @param closing aborted when the transport is closed. */
 export function callLimit(request: ApiRequest, clock: Clock, closing: AbortSignal): CallLimit {
   const what = `${request.method} ${request.path}`;
-  const own = new AbortController();
+  const abortController = new AbortController();
   const ms = request.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-  let isOver = false;
+  let hasEnded = false;
   let due = clock.monotonic() + ms;
-  const expire = () => own.abort(new TransportError(`${what}: no response within ${ms} ms`));
+  const expire = () => abortController.abort(new TransportError(`${what}: no response within ${ms} ms`));
   let cancel = clock.after(ms, expire);
-  const abort = () => own.abort(new TransportError(`${what}: aborted`, { cause: request.signal?.reason }));
-  const close = () => own.abort(new TransportError(`${what}: the transport is closed`));
+  const abort = () => abortController.abort(new TransportError(`${what}: aborted`, { cause: request.signal?.reason }));
+  const close = () => abortController.abort(new TransportError(`${what}: the transport is closed`));
   request.signal?.addEventListener("abort", abort);
   closing.addEventListener("abort", close);
   if (request.signal?.aborted) abort();
   if (closing.aborted) close();
   return {
     what,
-    signal: own.signal,
-    left: () => due - clock.monotonic(),
+    signal: abortController.signal,
+    remainingMs: () => due - clock.monotonic(),
     async hold(work) {
       const since = clock.monotonic();
       cancel();
@@ -48,15 +48,15 @@ export function callLimit(request: ApiRequest, clock: Clock, closing: AbortSigna
         return await work();
       } finally {
         due += clock.monotonic() - since;
-        if (!isOver) cancel = clock.after(due - clock.monotonic(), expire);
+        if (!hasEnded) cancel = clock.after(due - clock.monotonic(), expire);
       }
     },
     open() {
-      isOver = true;
+      hasEnded = true;
       cancel();
     },
     release() {
-      isOver = true;
+      hasEnded = true;
       cancel();
       request.signal?.removeEventListener("abort", abort);
       closing.removeEventListener("abort", close);

@@ -57,12 +57,12 @@ test.each(Object.entries(outcomes))("%s", async (_, { outcome, passes, counted }
   const { clock, controller } = setup(async () => (count++ === 0 ? outcome() : done));
   controller.start();
   controller.enqueue("a");
-  const seen: number[] = [];
+  const recorded: number[] = [];
   for (const ms of [10, 990, 59_000]) {
     await clock.elapse(ms);
-    seen.push(count);
+    recorded.push(count);
   }
-  expect(seen).toEqual(passes);
+  expect(recorded).toEqual(passes);
   expect(controller.metrics().outcomes).toMatchObject({ [counted]: counted === "done" ? count : 1 });
   await controller.stop();
   expect(clock.pending).toBe(0);
@@ -97,13 +97,13 @@ test("failures are counted per key until a pass succeeds, and planned waits do n
 
 test("passes over one key never overlap, and different keys run concurrently up to the worker limit", async () => {
   const running = new Map<string, number>();
-  let most = 0;
+  let maxRunning = 0;
   const { clock, controller } = setup(
     async (key) => {
       running.set(key, (running.get(key) ?? 0) + 1);
       expect(running.get(key)).toBe(1);
-      most = Math.max(
-        most,
+      maxRunning = Math.max(
+        maxRunning,
         [...running.values()].reduce((a, b) => a + b),
       );
       await sleep(clock, 10);
@@ -118,7 +118,7 @@ test("passes over one key never overlap, and different keys run concurrently up 
     await clock.elapse(3);
   }
   await clock.elapse(100);
-  expect(most).toBe(3);
+  expect(maxRunning).toBe(3);
   expect(controller.metrics().thrown).toBe(0);
   await controller.stop();
 });
@@ -143,10 +143,10 @@ test("the deadline of a pass aborts its signal and is counted", async () => {
 
 test("stop aborts the running passes, waits for them, and starts no new pass", async () => {
   const ended: string[] = [];
-  let begun = 0;
+  let startCount = 0;
   const { clock, controller } = setup(
     async (key, signal) => {
-      begun++;
+      startCount++;
       await sleep(clock, 60_000, signal);
       await sleep(clock, 100);
       ended.push(key);
@@ -169,7 +169,7 @@ test("stop aborts the running passes, waits for them, and starts no new pass", a
   expect(controller.metrics().outcomes.retry).toBe(0);
   controller.enqueue("d");
   await clock.elapse(3_600_000);
-  expect(begun).toBe(2);
+  expect(startCount).toBe(2);
   expect(clock.pending).toBe(0);
 });
 

@@ -75,7 +75,7 @@ export function createController(options: ControllerOptions): Controller {
   let overdue = 0;
   let busyMs = 0;
   let running: Promise<void>[] | undefined;
-  let idlers: (() => void)[] = [];
+  let idleWaiters: (() => void)[] = [];
 
   async function pass(key: string): Promise<Outcome> {
     const limit = new AbortController();
@@ -88,7 +88,7 @@ export function createController(options: ControllerOptions): Controller {
       logger.warn(error.message, { key });
       limit.abort(error);
     });
-    const begun = clock.monotonic();
+    const startedAt = clock.monotonic();
     try {
       const outcome = await reconcile(key, limit.signal);
       // An unparsable time would otherwise mean "immediately", and cause a hot loop.
@@ -101,7 +101,7 @@ export function createController(options: ControllerOptions): Controller {
     } finally {
       cancel();
       stopping.signal.removeEventListener("abort", stop);
-      const ms = clock.monotonic() - begun;
+      const ms = clock.monotonic() - startedAt;
       busyMs += ms;
       options.onPass?.(options.name, ms);
     }
@@ -154,8 +154,8 @@ export function createController(options: ControllerOptions): Controller {
   function noteIdle(): void {
     const { depth, processing } = queue.stats();
     if (depth > 0 || processing > 0) return;
-    const waiting = idlers;
-    idlers = [];
+    const waiting = idleWaiters;
+    idleWaiters = [];
     for (const resolve of waiting) resolve();
   }
 
@@ -198,7 +198,7 @@ export function createController(options: ControllerOptions): Controller {
     stop,
     idle() {
       return new Promise((resolve) => {
-        idlers.push(resolve);
+        idleWaiters.push(resolve);
         noteIdle();
       });
     },

@@ -20,7 +20,7 @@ export interface EventRecorder extends Recorder {
   close(ms?: number): Promise<void>;
 }
 
-type About = Parameters<Recorder["event"]>[0];
+type InvolvedObject = Parameters<Recorder["event"]>[0];
 
 /** One Event object, and the repetitions that are still to be reported. */
 interface Series {
@@ -140,19 +140,19 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     cancelSweep = clock.after(REPEAT_MS, sweep);
   }
 
-  function takeToken(about: string, now: number): boolean {
-    const bucket = buckets.get(about) ?? { tokens: BURST, at: now };
+  function takeToken(objectKey: string, now: number): boolean {
+    const bucket = buckets.get(objectKey) ?? { tokens: BURST, at: now };
     const refilled = Math.min(BURST, bucket.tokens + Math.max(0, now - bucket.at) / REFILL_MS);
     const granted = refilled >= 1;
-    buckets.set(about, { tokens: granted ? refilled - 1 : refilled, at: now });
+    buckets.set(objectKey, { tokens: granted ? refilled - 1 : refilled, at: now });
     return granted;
   }
 
-  function newEvent(about: About, type: "Normal" | "Warning", reason: string, note: string, now: number): New<Event> {
-    const namespace = about.namespace ?? "default";
+  function newEvent(involvedObject: InvolvedObject, type: "Normal" | "Warning", reason: string, note: string, now: number): New<Event> {
+    const namespace = involvedObject.namespace ?? "default";
     return {
       metadata: {
-        name: `${about.name.slice(0, MAX_NAME)}.${random.uuid().replaceAll("-", "").slice(0, 16)}`,
+        name: `${involvedObject.name.slice(0, MAX_NAME)}.${random.uuid().replaceAll("-", "").slice(0, 16)}`,
         namespace,
       },
       eventTime: timestamp(now),
@@ -160,23 +160,23 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
       reportingInstance: instance.slice(0, 128),
       action: reason,
       reason,
-      regarding: { ...about },
+      regarding: { ...involvedObject },
       note,
       type,
     };
   }
 
   return {
-    event(about, type, reason, message) {
+    event(involvedObject, type, reason, message) {
       if (closing) return;
       const now = clock.now();
-      const object = `${about.kind} ${about.namespace ?? ""} ${about.name} ${about.uid ?? ""}`;
+      const object = `${involvedObject.kind} ${involvedObject.namespace ?? ""} ${involvedObject.name} ${involvedObject.uid ?? ""}`;
       const note = shorten(message, MAX_NOTE_BYTES);
       const key = `${object} ${type} ${reason} ${note}`;
-      const known = series.get(key);
-      if (known !== undefined && now - known.lastAt < SERIES_MS) {
-        known.count++;
-        known.lastAt = now;
+      const existing = series.get(key);
+      if (existing !== undefined && now - existing.lastAt < SERIES_MS) {
+        existing.count++;
+        existing.lastAt = now;
         armSweep();
         return;
       }
@@ -184,7 +184,7 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
         logger.debug("dropped an event: too many events for this object", { about: object, reason });
         return;
       }
-      const event = newEvent(about, type, reason.slice(0, MAX_REASON), note, now);
+      const event = newEvent(involvedObject, type, reason.slice(0, MAX_REASON), note, now);
       const item: Series = { key, event, count: 1, lastAt: now, sentCount: 0, queued: false };
       series.set(key, item);
       enqueue(item);

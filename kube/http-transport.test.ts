@@ -20,7 +20,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-async function roughServer(...args: ConstructorParameters<typeof RoughServer>): Promise<RoughServer> {
+async function faultyServer(...args: ConstructorParameters<typeof RoughServer>): Promise<RoughServer> {
   const server = await new RoughServer(...args).start();
   cleanups.push(() => server.stop());
   return server;
@@ -47,7 +47,7 @@ const path = "/api/v1/namespaces/ns/configmaps";
 const any = () => true;
 
 test("200 calls, sequential or ten at a time, need only a few connections", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const maps = createClient(connect(server.url)).of(configMaps);
   for (let i = 0; i < 100; i++) await maps.list({ namespace: "ns" });
   expect(server.connections).toBeLessThanOrEqual(2);
@@ -57,7 +57,7 @@ test("200 calls, sequential or ten at a time, need only a few connections", asyn
 });
 
 test("leases do not wait behind calls that hang, and streams do not use up the connections of calls", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const client = createClient(connect(server.url, { connections: 2 }));
   const open = await Promise.all(
     Array.from({ length: 5 }, () => client.of(configMaps).watch({ namespace: "ns", resourceVersion: "1000" })),
@@ -75,7 +75,7 @@ test("leases do not wait behind calls that hang, and streams do not use up the c
 });
 
 test("a write that is aborted while waiting for a connection ends immediately, and is never sent", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const held = Promise.withResolvers<() => void>();
   server.always(
     ({ path: at }) => at.endsWith("/held"),
@@ -84,10 +84,10 @@ test("a write that is aborted while waiting for a connection ends immediately, a
   const transport = connect(server.url, { connections: 1 });
   const first = transport.request({ method: "GET", path: `${path}/held` });
   const release = await held.promise;
-  const leaving = new AbortController();
-  const write = transport.request({ method: "POST", path, body: map("late"), signal: leaving.signal });
+  const abortController = new AbortController();
+  const write = transport.request({ method: "POST", path, body: map("late"), signal: abortController.signal });
   await setImmediate();
-  leaving.abort();
+  abortController.abort();
   await expect(write).rejects.toThrow("aborted");
   release();
   await first;
@@ -96,7 +96,7 @@ test("a write that is aborted while waiting for a connection ends immediately, a
 });
 
 test("API server errors become a StatusError with their code and reason", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const maps = createClient(connect(server.url)).of(configMaps);
   await expect(maps.get({ namespace: "ns", name: "a" })).rejects.toSatisfy(isNotFound);
   const created = await maps.create(map("a"));
@@ -110,7 +110,7 @@ test.each([
   [503, "", 503, "ServiceUnavailable", "503 ServiceUnavailable"],
   [401, '{"kind":"Other"}', 401, "Unauthorized", '401 Unauthorized: {"kind":"Other"}'],
 ])("a %i response that is not a Status (%s) is converted to one", async (sent, body, code, reason, message) => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => {
     response.writeHead(sent).end(body);
   });
@@ -123,7 +123,7 @@ test.each([
 });
 
 test("server warnings are passed on for every kind of response", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const warnings: string[] = [];
   const transport = connect(server.url, { onWarning: (text) => warnings.push(text) });
   server.next(any, ({ response }) => {
@@ -137,7 +137,7 @@ test("server warnings are passed on for every kind of response", async () => {
 });
 
 test("a 429 is retried after Retry-After, with jitter, on the given clock", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   server.next(any, ({ response }) => sendStatus(response, 429, "TooManyRequests", { "retry-after": "7" }));
   const call = connect(server.url, { clock }).request({ method: "GET", path });
@@ -152,7 +152,7 @@ test("a 429 is retried after Retry-After, with jitter, on the given clock", asyn
 });
 
 test("after three retries the caller gets the rejection, with its retry time", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => sendStatus(response, 503, "ServiceUnavailable", { "retry-after": "0" }));
   const error = await connect(server.url)
     .request({ method: "POST", path, body: map("a") })
@@ -166,7 +166,7 @@ test.each([
   ["503 without Retry-After, which may have taken effect", 503, {}, undefined],
   ["500 without Retry-After", 500, {}, undefined],
 ])("is not retried: %s", async (_, code, headers, retryAfterMs) => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => sendStatus(response, code, "Reason", headers));
   const error = await connect(server.url)
     .request({ method: "GET", path })
@@ -176,14 +176,14 @@ test.each([
 });
 
 test.each([500, 502, 503, 504])("%i with Retry-After is retried, as in client-go", async (code) => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.next(any, ({ response }) => sendStatus(response, code, "Reason", { "retry-after": "0" }));
   expect(await connect(server.url).request({ method: "GET", path })).toMatchObject({ kind: "List" });
   expect(server.received).toHaveLength(2);
 });
 
 test("a create that timed out at the server is not resent, because it may have taken effect", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => sendStatus(response, 504, "Timeout", { "retry-after": "0" }));
   await expect(connect(server.url).request({ method: "POST", path, body: map("a") })).rejects.toMatchObject({
     code: 504,
@@ -192,7 +192,7 @@ test("a create that timed out at the server is not resent, because it may have t
 });
 
 test("a signal ends the delay before the next retry", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   const stop = new AbortController();
   server.always(any, ({ response }) => sendStatus(response, 429, "TooManyRequests", { "retry-after": "9" }));
@@ -205,7 +205,7 @@ test("a signal ends the delay before the next retry", async () => {
 });
 
 test("a call to a server that accepts but never responds ends at its deadline", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   server.always(any, () => {});
   const call = connect(server.url, { clock }).request({ method: "GET", path, timeoutMs: 4000 });
@@ -217,7 +217,7 @@ test("a call to a server that accepts but never responds ends at its deadline", 
 });
 
 test("a call to a server that stalls in the body ends at its deadline", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   server.always(any, ({ response }) => {
     response.writeHead(200, { "content-type": "application/json" });
@@ -234,7 +234,7 @@ test.each([
   ["no JSON", "hello", "the response is not JSON: hello"],
   ["too large", `"${"x".repeat(5000)}"`, "the response is larger than 4096 bytes"],
 ])("a response that is %s is a TransportError", async (_, body, message) => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => {
     response.writeHead(200).end(body);
   });
@@ -244,7 +244,7 @@ test.each([
 });
 
 test("text is returned as text when the caller asks for it", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => {
     response.writeHead(200, { "content-type": "text/plain" }).end("line\n");
   });
@@ -252,7 +252,7 @@ test("text is returned as text when the caller asks for it", async () => {
 });
 
 test("a refused connection is a TransportError that names the call", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const { url } = server;
   await server.stop();
   cleanups.pop();
@@ -262,7 +262,7 @@ test("a refused connection is a TransportError that names the call", async () =>
 });
 
 test("on a reused connection that the server just closed, a read is resent but a write is not", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const maps = createClient(connect(server.url)).of(configMaps);
   await maps.list({ namespace: "ns" });
   const reset = ({ incoming }: { incoming: { socket: { destroy(): void } } }) => incoming.socket.destroy();
@@ -274,7 +274,7 @@ test("on a reused connection that the server just closed, a read is resent but a
 });
 
 test("a server that resets every read is not retried forever", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ incoming }) => void incoming.socket.destroy());
   await expect(connect(server.url).request({ method: "GET", path })).rejects.toBeInstanceOf(TransportError);
   expect(server.received).toHaveLength(2);
@@ -287,7 +287,7 @@ const contentTypes = [
 ] as const;
 
 test.each(contentTypes)("a patch of type %s is sent as %s", async (type, header) => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => sendJson(response, 200, map("a")));
   const maps = createClient(connect(server.url)).of(configMaps);
   await maps.patch({ namespace: "ns", name: "a" }, { data: {} }, { ...(type ? { type } : {}), subresource: "status" });
@@ -297,7 +297,7 @@ test.each(contentTypes)("a patch of type %s is sent as %s", async (type, header)
 });
 
 test("supports a server path prefix, and names and queries that need escaping", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => sendJson(response, 200, { items: [] }));
   const transport = connect(`${server.url}/clusters/c1/`);
   await transport.request({ method: "GET", path: "/api/v1/pods", query: { labelSelector: "a=b,c!=d", x: undefined } });
@@ -305,7 +305,7 @@ test("supports a server path prefix, and names and queries that need escaping", 
 });
 
 test("the size of a response is reported", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(any, ({ response }) => {
     response.writeHead(200).end('{"a":"ü"}');
   });
@@ -321,7 +321,7 @@ test("the size of a response is reported", async () => {
 });
 
 test("a rotated token is reread after ten seconds, or immediately when the old one is rejected", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   let token = "one";
   let valid = "one";
@@ -363,7 +363,7 @@ test("a rotated token is reread after ten seconds, or immediately when the old o
 });
 
 test("the current credentials stay in use while new ones cannot be read", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   let broken = false;
   const credentials = async () => {
@@ -379,26 +379,26 @@ test("the current credentials stay in use while new ones cannot be read", async 
 });
 
 test("new calls use a rotated client certificate, while an open watch continues", async () => {
-  const authority = makeCertificate("authority");
-  const serving = makeCertificate("server", authority);
-  const ca = authority.cert;
-  const server = await roughServer({ key: serving.key, cert: serving.cert, ca, requestCert: true });
+  const issuer = makeCertificate("authority");
+  const serving = makeCertificate("server", issuer);
+  const ca = issuer.cert;
+  const server = await faultyServer({ key: serving.key, cert: serving.cert, ca, requestCert: true });
   const peers: string[] = [];
   server.always(any, ({ incoming, serve }) => {
     const { subject } = (incoming.socket as import("node:tls").TLSSocket).getPeerCertificate();
     peers.push(String(subject.CN));
     return serve();
   });
-  let own = makeCertificate("first", authority);
+  let clientCertificate = makeCertificate("first", issuer);
   const clock = new VirtualClock();
   const transport = connect(server.url, {
     clock,
-    credentials: async () => ({ headers: {}, tls: { ca, cert: own.cert, key: own.key } }),
+    credentials: async () => ({ headers: {}, tls: { ca, cert: clientCertificate.cert, key: clientCertificate.key } }),
   });
   const maps = createClient(transport).of(configMaps);
   const watch = await maps.watch({ namespace: "ns", resourceVersion: "1000" });
   await maps.list({ namespace: "ns" });
-  own = makeCertificate("second", authority);
+  clientCertificate = makeCertificate("second", issuer);
   clock.advance(10_000);
   await maps.create(map("a"));
   await maps.list({ namespace: "ns" });
@@ -414,7 +414,7 @@ test("new calls use a rotated client certificate, while an open watch continues"
 
 test("a server certificate from an unknown CA is rejected", async () => {
   const serving = makeCertificate("server", makeCertificate("authority"));
-  const server = await roughServer({ key: serving.key, cert: serving.cert });
+  const server = await faultyServer({ key: serving.key, cert: serving.cert });
   const call = connect(server.url, {
     credentials: async () => ({ headers: {}, tls: { ca: makeCertificate("other").cert } }),
   }).request({ method: "GET", path });
@@ -424,7 +424,7 @@ test("a server certificate from an unknown CA is rejected", async () => {
 
 /** Starts a server that responds with raw text in chunks, and then performs `end`. */
 async function piecewise(pieces: (string | Buffer)[], end: "end" | "reset" | "hang"): Promise<Transport> {
-  const server = await roughServer();
+  const server = await faultyServer();
   server.always(isWatch, async ({ response }) => {
     response.writeHead(200, { "content-type": "application/json" });
     response.flushHeaders();
@@ -469,17 +469,17 @@ test.each([
 test("a stream of many chunks arrives intact at a reader that applies backpressure", async () => {
   const bytes = randomBytes(2 * 1024 * 1024);
   const transport = await piecewise([bytes], "end");
-  const got: Buffer[] = [];
+  const received: Buffer[] = [];
   for await (const piece of (await transport.streamBytes?.({ ...watchRequest, gatherMs: 1 })) ?? []) {
-    got.push(piece);
-    for (let turns = 0; turns < 20; turns++) await setImmediate();
+    received.push(piece);
+    for (let ticks = 0; ticks < 20; ticks++) await setImmediate();
   }
-  expect(Buffer.concat(got).equals(bytes)).toBe(true);
-  expect(Math.max(...got.map(({ length }) => length))).toBeLessThan(bytes.length / 4);
+  expect(Buffer.concat(received).equals(bytes)).toBe(true);
+  expect(Math.max(...received.map(({ length }) => length))).toBeLessThan(bytes.length / 4);
 });
 
 test("return() ends a stream that waits, and closes its connection", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const stream = await connect(server.url).stream(watchRequest);
   const iterator = stream[Symbol.asyncIterator]();
   const waiting = iterator.next();
@@ -489,7 +489,7 @@ test("return() ends a stream that waits, and closes its connection", async () =>
 });
 
 test("the signal ends a stream quietly, and closes its connection", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const stop = new AbortController();
   const stream = await connect(server.url).stream({ ...watchRequest, signal: stop.signal });
   const waiting = stream[Symbol.asyncIterator]().next();
@@ -499,7 +499,7 @@ test("the signal ends a stream quietly, and closes its connection", async () => 
 });
 
 test("close ends streams and calls, and makes later calls fail", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const transport = connect(server.url);
   const waiting = (await transport.stream(watchRequest))[Symbol.asyncIterator]().next();
   server.next(
@@ -517,7 +517,7 @@ test("close ends streams and calls, and makes later calls fail", async () => {
 });
 
 test("a deadline covers the time until a stream opens, but not its lifetime", async () => {
-  const server = await roughServer();
+  const server = await faultyServer();
   const clock = new VirtualClock();
   const transport = connect(server.url, { clock });
   const stream = await transport.stream(watchRequest);
@@ -534,11 +534,11 @@ test("a deadline covers the time until a stream opens, but not its lifetime", as
 });
 
 test("a connection that is accepted and never answers TLS ends at the deadline", async () => {
-  const mute: Server = createServer((socket) => socket.on("error", () => {}));
-  mute.listen(0, "127.0.0.1");
-  await once(mute, "listening");
-  cleanups.push(() => mute.close());
-  const { port } = mute.address() as import("node:net").AddressInfo;
+  const silentServer: Server = createServer((socket) => socket.on("error", () => {}));
+  silentServer.listen(0, "127.0.0.1");
+  await once(silentServer, "listening");
+  cleanups.push(() => silentServer.close());
+  const { port } = silentServer.address() as import("node:net").AddressInfo;
   const call = connect(`https://127.0.0.1:${port}`).request({ method: "GET", path, timeoutMs: 50 });
   await expect(call).rejects.toThrow("no response within 50 ms");
 });

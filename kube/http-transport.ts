@@ -1,10 +1,10 @@
 import { type Dispatcher, Pool } from "undici";
-import { maxFailureBytes, tooLarge, type WholeAnswer, wholeAnswer } from "#kube/buffered-response.ts";
+import { maxFailureBytes, tooLarge, type BufferedResponse, bufferedResponse } from "#kube/buffered-response.ts";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
 import { throughProxy } from "#kube/proxy.ts";
-import { type StreamedAnswer, streamedAnswer } from "#kube/streamed-response.ts";
+import { type StreamedResponse, streamedResponse } from "#kube/streamed-response.ts";
 import type { TlsMaterial } from "#kube/transport.ts";
 import {
   type ApiRequest,
@@ -62,10 +62,10 @@ interface Pools {
   readonly leases: Pool;
 }
 
-type Answer = WholeAnswer | StreamedAnswer;
+type HttpResponse = BufferedResponse | StreamedResponse;
 
 /** Sends a request through the appropriate pool. */
-type Way<A> = (pools: Pools, signal: AbortSignal, request: Dispatcher.DispatchOptions) => Promise<A>;
+type Dispatch<A> = (pools: Pools, signal: AbortSignal, request: Dispatcher.DispatchOptions) => Promise<A>;
 
 const noTls: TlsMaterial = {};
 
@@ -86,7 +86,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   let reading: Promise<Credentials> | undefined;
 
   async function credentials(renew: boolean): Promise<Credentials> {
-    const fresh = known(renew);
+    const fresh = cachedCredentials(renew);
     if (fresh !== undefined) return fresh;
     reading ??= options
       .credentials(renew)
@@ -114,7 +114,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     if (pools?.tls === identity) return pools;
     const old = pools;
     const connect = { ...withoutUndefined(tls), timeout: 10_000, keepAlive: true, keepAliveInitialDelay: 30_000 };
-    const make = (connections: number | null) =>
+    const createPool = (connections: number | null) =>
       new Pool(server.origin, {
         connections,
         pipelining: 1,
@@ -125,7 +125,7 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         bodyTimeout: 0,
         connect: options.proxy === undefined ? connect : throughProxy(options.proxy, connect),
       });
-    pools = { tls: identity, calls: make(options.connections ?? 16), streams: make(null), leases: make(2) };
+    pools = { tls: identity, calls: createPool(options.connections ?? 16), streams: createPool(null), leases: createPool(2) };
     if (old !== undefined) {
       logger.info("TLS material changed; new connections use it");
       for (const pool of [old.calls, old.streams, old.leases]) pool.close().catch(() => {});
@@ -134,18 +134,18 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   }
 
   /** Returns the most recently read credentials, unless it is time to read them again. */
-  function known(renew: boolean): Credentials | undefined {
+  function cachedCredentials(renew: boolean): Credentials | undefined {
     if (current === undefined || clock.monotonic() - current.readAt >= credentialsMs) return undefined;
     // A renewal may start a program, so rate-limit renewals however many calls are rejected.
     return !renew || current.renewed ? current.value : undefined;
   }
 
-  async function send<A>(request: ApiRequest, limit: CallLimit, way: Way<A>, renew: boolean): Promise<A> {
+  async function send<A>(request: ApiRequest, limit: CallLimit, dispatch: Dispatch<A>, renew: boolean): Promise<A> {
     const { signal } = limit;
     // A plugin may wait for the user to log in.
-    const { headers, tls } = known(renew) ?? (await limit.hold(() => credentials(renew)));
+    const { headers, tls } = cachedCredentials(renew) ?? (await limit.hold(() => credentials(renew)));
     if (signal.aborted) throw signal.reason;
-    return way(poolsFor(tls ?? noTls), signal, {
+    return dispatch(poolsFor(tls ?? noTls), signal, {
       method: request.method,
       path: basePath + request.path + queryOf(request),
       headers: {
@@ -161,19 +161,19 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   const retryDelayMs = (error: StatusError): number =>
     (error.retryAfterMs ?? DEFAULT_RETRY_AFTER_MS) * (1 + random.next() / 4);
 
-  function reportWarnings(request: ApiRequest, response: Answer): void {
+  function reportWarnings(request: ApiRequest, response: HttpResponse): void {
     if (request.ignoreWarnings) return;
     for (const text of warningsIn(response.headers.warning)) options.onWarning?.(text);
   }
 
   /** Sends the request until it gets a 2xx response or an error that a retry cannot fix. */
-  async function answer<A extends Answer>(request: ApiRequest, limit: CallLimit, way: Way<A>): Promise<A> {
+  async function sendWithRetries<A extends HttpResponse>(request: ApiRequest, limit: CallLimit, dispatch: Dispatch<A>): Promise<A> {
     let renew = false;
     let resent = false;
     for (let retries = 0; ; ) {
       let response: A;
       try {
-        response = await send(request, limit, way, renew);
+        response = await send(request, limit, dispatch, renew);
       } catch (error) {
         if (limit.signal.aborted || resent || !isInterruptedRead(request, error)) throw error;
         resent = true;
@@ -189,9 +189,9 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         renew = true;
         continue;
       }
-      if (!mayBeSentAgain(request, error) || retries++ === MAX_RETRIES) throw error;
+      if (!isRetryable(request, error) || retries++ === MAX_RETRIES) throw error;
       const pauseMs = retryDelayMs(error);
-      if (pauseMs >= limit.left()) throw error;
+      if (pauseMs >= limit.remainingMs()) throw error;
       await sleep(clock, pauseMs, limit.signal);
       if (limit.signal.aborted) throw error;
     }
@@ -200,8 +200,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   async function open<T>(request: ApiRequest, read: (body: AsyncIterable<Buffer>) => AsyncIterator<T>) {
     const limit = callLimit(request, clock, closing.signal);
     try {
-      const { body } = await answer(request, limit, ({ streams }, signal, sent) =>
-        streamedAnswer(streams, sent, signal, { clock, gatherMs: request.gatherMs }),
+      const { body } = await sendWithRetries(request, limit, ({ streams }, signal, dispatchOptions) =>
+        streamedResponse(streams, dispatchOptions, signal, { clock, gatherMs: request.gatherMs }),
       );
       limit.open();
       return untilStopped(limit, read(body));
@@ -215,11 +215,11 @@ export function httpTransport(options: HttpTransportOptions): Transport {
     async request<T>(request: ApiRequest): Promise<T> {
       const limit = callLimit(request, clock, closing.signal);
       try {
-        const response = await answer(request, limit, ({ leases, calls }, signal, sent) =>
-          wholeAnswer(request.path.startsWith(LEASES) ? leases : calls, sent, signal, maxBodyBytes),
+        const response = await sendWithRetries(request, limit, ({ leases, calls }, signal, dispatchOptions) =>
+          bufferedResponse(request.path.startsWith(LEASES) ? leases : calls, dispatchOptions, signal, maxBodyBytes),
         );
         request.onBytes?.(response.body.length);
-        return parseAnswer(request, response) as T;
+        return parseResponse(request, response) as T;
       } catch (error) {
         throw asTransportError(limit, error);
       } finally {
@@ -233,12 +233,12 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 
     async exchange({ method, path, headers, body, signal, renew = false }) {
       const { headers: identity, tls = noTls } = await credentials(renew);
-      const all = { "user-agent": userAgent, ...headers, ...identity };
+      const mergedHeaders = { "user-agent": userAgent, ...headers, ...identity };
       try {
         return await poolsFor(tls).streams.request({
           method,
           path: basePath + path,
-          headers: all,
+          headers: mergedHeaders,
           body: body ?? null,
           signal: signal ?? null,
         });
@@ -256,13 +256,13 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         const url = `${server.origin.replace(/^http/, "ws")}${basePath}${request.path}${queryOf(request)}`;
         const { protocols } = request;
         const { signal, what } = limit;
-        const all = { "user-agent": userAgent, ...headers };
+        const mergedHeaders = { "user-agent": userAgent, ...headers };
         // Loaded lazily, because most kruntimes processes never need it.
         const { openWebSocket } = await import("#kube/web-socket.ts");
         const now = () => clock.now();
         const { proxy } = options;
         const onClose = () => limit.release();
-        return openWebSocket({ url, protocols, headers: all, tls, proxy, signal, what, now, onClose });
+        return openWebSocket({ url, protocols, headers: mergedHeaders, tls, proxy, signal, what, now, onClose });
       };
       try {
         const socket = await open(false).catch((error: unknown) => {
@@ -290,12 +290,12 @@ export function httpTransport(options: HttpTransportOptions): Transport {
  * Whether the server asks for a retry, by client-go's rules: a 429, or a 5xx with Retry-After. After a 504 the request may have
  * taken effect, so a request that could create a second object is left to the caller.
  */
-function mayBeSentAgain({ method }: ApiRequest, { code, retryAfterMs }: StatusError): boolean {
+function isRetryable({ method }: ApiRequest, { code, retryAfterMs }: StatusError): boolean {
   if (code === 504 && method === "POST") return false;
   return code === 429 || (code >= 500 && retryAfterMs !== undefined);
 }
 
-async function failureText({ body }: Answer): Promise<string> {
+async function failureText({ body }: HttpResponse): Promise<string> {
   if (Buffer.isBuffer(body)) return body.toString("utf8");
   const parts: Buffer[] = [];
   let bytes = 0;
@@ -308,7 +308,7 @@ async function failureText({ body }: Answer): Promise<string> {
 }
 
 /** Parses the body as JSON. Returns text if the caller asked for another type and got text, as for logs. */
-function parseAnswer(request: ApiRequest, response: WholeAnswer): unknown {
+function parseResponse(request: ApiRequest, response: BufferedResponse): unknown {
   const { body } = response;
   if (body.length === 0 && request.parse === undefined) return undefined;
   const type = String(response.headers["content-type"] ?? "");
@@ -375,7 +375,7 @@ const isInterruptedRead = (request: ApiRequest, error: unknown): boolean =>
 
 const isSuccess = (statusCode: number): boolean => statusCode >= 200 && statusCode < 300;
 
-function retryAfterOf(response: Answer): string | undefined {
+function retryAfterOf(response: HttpResponse): string | undefined {
   const header = response.headers["retry-after"];
   return Array.isArray(header) ? header[0] : header;
 }

@@ -137,12 +137,12 @@ test("a source that breaks throws a typed error to the reader", async () => {
       })();
     },
   });
-  const seen: unknown[] = [];
+  const recorded: unknown[] = [];
   const read = async () => {
-    for await (const event of await transport.stream({ method: "GET", path })) seen.push(event);
+    for await (const event of await transport.stream({ method: "GET", path })) recorded.push(event);
   };
   await expect(read()).rejects.toThrow("the line broke");
-  expect(seen).toEqual([{ type: "ADDED" }]);
+  expect(recorded).toEqual([{ type: "ADDED" }]);
 });
 
 test("after close every call fails", async () => {

@@ -81,12 +81,12 @@ function events<T>(limit: CallLimit, source: AsyncIterable<unknown>): AsyncItera
   const { signal } = limit;
   const iterator = source[Symbol.asyncIterator]();
   const ended: IteratorResult<T> = { done: true, value: undefined };
-  let over = false;
+  let isFinished = false;
   /** Ends the pending call of `next`. Racing one promise against every event would retain all of the events. */
   let interrupt = () => {};
   const finish = (): IteratorResult<T> => {
-    if (over) return ended;
-    over = true;
+    if (isFinished) return ended;
+    isFinished = true;
     limit.release();
     limit.abort();
     interrupt();
@@ -99,16 +99,16 @@ function events<T>(limit: CallLimit, source: AsyncIterable<unknown>): AsyncItera
 
   return {
     async next() {
-      if (over) return ended;
+      if (isFinished) return ended;
       try {
         const result = await new Promise<IteratorResult<unknown>>((resolve, reject) => {
           interrupt = () => resolve(ended);
           iterator.next().then(resolve, reject);
         });
-        if (over) return ended;
+        if (isFinished) return ended;
         return result.done ? finish() : { done: false, value: copyJson(result.value) as T };
       } catch (error) {
-        if (over) return ended;
+        if (isFinished) return ended;
         finish();
         throw asApiError(limit.what, error);
       }

@@ -9,16 +9,16 @@ const plainError = (path: string, rest: string) =>
 /**
  * Finds all values at a path: `.a.b`, `['a']`, `['a','b']`, `[0]`, `[-1]`, `[1:3]`, `[*]`, `[?(@.type=="Ready")]`.
  *
- * @param unreadable creates the error for a path that cannot be parsed, starting at `rest`
+ * @param syntaxError creates the error for a path that cannot be parsed, starting at `rest`
  */
-export function compileJsonPath(path: string, unreadable = plainError): (root: unknown) => Values {
+export function compileJsonPath(path: string, syntaxError = plainError): (root: unknown) => Values {
   const steps: Step[] = [];
   let rest = path.replace(/^[$@]/, "");
   // `metadata.name` is read as `.metadata.name`, as kubectl does.
   if (/^[A-Za-z_]/.test(rest)) rest = `.${rest}`;
   while (rest !== "" && rest !== ".") {
     const found = forms.map(([pattern, make]) => ({ match: pattern.exec(rest), make })).find(({ match }) => match);
-    if (found?.match == null) throw unreadable(path, rest);
+    if (found?.match == null) throw syntaxError(path, rest);
     steps.push(found.make(found.match));
     rest = rest.slice(found.match[0].length);
   }
@@ -38,7 +38,7 @@ const member =
   (values) =>
     values.flatMap((value) => (isCollection(value) && Object.hasOwn(value, name) ? [value[name]] : []));
 
-const all: Step = (values) => values.flatMap((value) => (isCollection(value) ? Object.values(value) : []));
+const wildcard: Step = (values) => values.flatMap((value) => (isCollection(value) ? Object.values(value) : []));
 
 const slice =
   (from: number | undefined, to: number | undefined): Step =>
@@ -52,9 +52,9 @@ const index =
 
 function filter(path: string, operator: string | undefined, literal: string | undefined): Step {
   const find = compileJsonPath(path);
-  if (operator === undefined || literal === undefined) return (values) => all(values).filter((v) => find(v).length > 0);
+  if (operator === undefined || literal === undefined) return (values) => wildcard(values).filter((v) => find(v).length > 0);
   const wanted = /^["']/.test(literal) ? unquoted(literal) : (JSON.parse(literal) as unknown);
-  return (values) => all(values).filter((value) => compare(find(value)[0], operator, wanted));
+  return (values) => wildcard(values).filter((value) => compare(find(value)[0], operator, wanted));
 }
 
 function compare(found: unknown, operator: string, wanted: unknown): boolean {
@@ -87,7 +87,7 @@ const forms: readonly (readonly [RegExp, (match: RegExpExecArray) => Step])[] = 
     /^\[(-?\d+)?:(-?\d+)?\]/,
     ([, from, to]) => slice(from === undefined ? undefined : Number(from), to === undefined ? undefined : Number(to)),
   ],
-  [/^(?:\.\*|\[\*\])/, () => all],
+  [/^(?:\.\*|\[\*\])/, () => wildcard],
   [
     /^\[\?\(\s*@((?:\.[A-Za-z0-9_$-]+)+)\s*(?:(==|!=|<=|>=|<|>)\s*("[^"]*"|'[^']*'|-?\d+(?:\.\d+)?|true|false))?\s*\)\]/,
     ([, path = "", operator, literal]) => filter(path, operator, literal),

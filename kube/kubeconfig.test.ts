@@ -49,12 +49,12 @@ function connect(file: string, clock = new VirtualClock()) {
 }
 
 test("certificate and key files next to the kubeconfig can be replaced while it is in use", async () => {
-  const authority = makeCertificate("authority");
-  const serving = makeCertificate("server", authority);
+  const ca = makeCertificate("authority");
+  const serving = makeCertificate("server", ca);
   const server = await new RoughServer({
     key: serving.key,
     cert: serving.cert,
-    ca: authority.cert,
+    ca: ca.cert,
     requestCert: true,
     rejectUnauthorized: true,
   }).start();
@@ -69,12 +69,12 @@ test("certificate and key files next to the kubeconfig can be replaced while it 
   );
   const { write } = await directory();
   const issue = async (name: string) => {
-    const own = makeCertificate(name, authority);
+    const own = makeCertificate(name, ca);
     await write("client.crt", own.cert);
     await write("client.key", own.key);
   };
   await issue("first");
-  await write("ca.crt", authority.cert);
+  await write("ca.crt", ca.cert);
   const file = await write(
     "config",
     config(

@@ -66,12 +66,12 @@ export function clientNodeAccess(original: KubeConfigLike, contextName: string |
   // Without a copy, switching the original's context would send another cluster's credentials to this server.
   const config: KubeConfigLike = Object.assign(Object.create(original), original);
   const name = contextName ?? config.getCurrentContext();
-  const context = config.getContexts().find((one) => one.name === name);
+  const context = config.getContexts().find((candidate) => candidate.name === name);
   if (context === undefined) {
     const names =
       config
         .getContexts()
-        .map((one) => one.name)
+        .map((candidate) => candidate.name)
         .join(", ") || "none";
     throw new Error(
       `the KubeConfig has no ${name ? `context ${name}` : "current context"}; available contexts: ${names}`,
@@ -100,9 +100,9 @@ export function readKubeconfig(files: readonly string[], contents?: KubeconfigCo
   return mergeKubeconfigs(files.map((file) => ({ file, value: readYaml(file, contents?.get(file)) })));
 }
 
-function readYaml(file: string, given: Buffer | undefined): unknown {
+function readYaml(file: string, preloaded: Buffer | undefined): unknown {
   try {
-    const bytes = given ?? readFileSync(file);
+    const bytes = preloaded ?? readFileSync(file);
     const content = decodeText(bytes) ?? bytes.toString();
     checkYamlNesting(content);
     return parse(content, { logLevel: "error", stringKeys: true });
@@ -171,15 +171,15 @@ function credentialsOf(cluster: Entry, user: Entry): HttpTransportOptions["crede
       : undefined;
   const provider = isObject(fields["auth-provider"]) ? authProvider(user) : undefined;
   return async (renew): Promise<Credentials> => {
-    const given: ExecCredential = (await plugin?.(renew)) ?? {};
+    const pluginCredential: ExecCredential = (await plugin?.(renew)) ?? {};
     const authorization =
-      (await ownAuthorization(user)) ?? bearer(given.token) ?? (await provider?.(renew)) ?? undefined;
+      (await ownAuthorization(user)) ?? bearer(pluginCredential.token) ?? (await provider?.(renew)) ?? undefined;
     return {
       headers: { ...(authorization !== undefined && { authorization }), ...impersonation },
       tls: {
         ca: await pem(cluster, "certificate-authority"),
-        cert: given.cert ?? (await pem(user, "client-certificate")),
-        key: given.key ?? (await pem(user, "client-key")),
+        cert: pluginCredential.cert ?? (await pem(user, "client-certificate")),
+        key: pluginCredential.key ?? (await pem(user, "client-key")),
         servername: text(cluster.fields["tls-server-name"]),
         rejectUnauthorized: cluster.fields["insecure-skip-tls-verify"] === true ? false : undefined,
       },
@@ -213,14 +213,14 @@ async function pem({ file, fields }: Entry, field: string): Promise<string | und
 
 /** The cluster information that a plugin receives with `provideClusterInfo`. */
 async function clusterInfo(cluster: Entry): Promise<Fields> {
-  const { extensions, "certificate-authority": _, "certificate-authority-data": __, ...known } = cluster.fields;
+  const { extensions, "certificate-authority": _, "certificate-authority-data": __, ...otherFields } = cluster.fields;
   const ca = await pem(cluster, "certificate-authority");
-  const own: unknown = Array.isArray(extensions)
-    ? extensions.find((one: unknown) => isObject(one) && one.name === "client.authentication.k8s.io/exec")
+  const execExtension: unknown = Array.isArray(extensions)
+    ? extensions.find((candidate: unknown) => isObject(candidate) && candidate.name === "client.authentication.k8s.io/exec")
     : undefined;
   return {
-    ...known,
+    ...otherFields,
     ...(ca !== undefined && { "certificate-authority-data": Buffer.from(ca).toString("base64") }),
-    ...(isObject(own) && { config: own.extension }),
+    ...(isObject(execExtension) && { config: execExtension.extension }),
   };
 }

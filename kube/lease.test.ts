@@ -316,46 +316,46 @@ test("a process that ends while it waits for the lease leaves nothing behind", a
 /** The state of one process's connection to the API server for a period of time. */
 const phase = fc.record({
   ms: fc.integer({ min: 1_000, max: 25_000 }),
-  way: fc.constantFrom("good", "good", "slow there", "slow back", "requests lost", "answers lost"),
+  networkMode: fc.constantFrom("good", "good", "slow there", "slow back", "requests lost", "answers lost"),
 });
-const ways = fc.array(phase, { minLength: 4, maxLength: 12 });
+const networkPhases = fc.array(phase, { minLength: 4, maxLength: 12 });
 
 test("despite slow calls and lost requests or responses, two processes never both hold the lease", async () => {
   await fc.assert(
-    fc.asyncProperty(ways, ways, ways, async (...phases) => {
+    fc.asyncProperty(networkPhases, networkPhases, networkPhases, async (...phases) => {
       const { clock, api, member } = cluster();
       const names = ["a", "bb", "ccc"];
-      const wayOf = (request: ApiRequest): string => {
+      const networkModeOf = (request: ApiRequest): string => {
         // A read does not identify its sender, who is the next to write, so all reads succeed.
         const at = names.indexOf((request.body as Lease | undefined)?.spec?.holderIdentity ?? "");
         let left = clock.monotonic();
-        for (const { ms, way } of phases[at] ?? []) {
-          if (left < ms) return way;
+        for (const { ms, networkMode } of phases[at] ?? []) {
+          if (left < ms) return networkMode;
           left -= ms;
         }
         return "good";
       };
       api.before = async (request) => {
-        const way = wayOf(request);
-        if (way === "slow there") await sleep(clock, 4_500);
-        if (way === "requests lost") throw new TransportError("lost on the way");
+        const networkMode = networkModeOf(request);
+        if (networkMode === "slow there") await sleep(clock, 4_500);
+        if (networkMode === "requests lost") throw new TransportError("lost on the way");
       };
       api.after = async (request) => {
-        const way = wayOf(request);
-        if (way === "slow back") await sleep(clock, 4_500);
-        if (way === "answers lost") throw new TransportError("the answer was lost");
+        const networkMode = networkModeOf(request);
+        if (networkMode === "slow back") await sleep(clock, 4_500);
+        if (networkMode === "answers lost") throw new TransportError("the answer was lost");
       };
       const members = [member("a"), member("bb", -7_200_000), member("ccc", 86_400_000)];
       let running = true;
-      const runs = members.map(async (one) => {
-        while (running) await one.run();
+      const runs = members.map(async (candidate) => {
+        while (running) await candidate.run();
       });
       for (let i = 0; i < 240; i++) {
         await clock.elapse(500);
-        expect(members.filter((one) => one.held()).length).toBeLessThanOrEqual(1);
+        expect(members.filter((candidate) => candidate.held()).length).toBeLessThanOrEqual(1);
       }
       running = false;
-      for (const one of members) one.stop();
+      for (const candidate of members) candidate.stop();
       await clock.elapse(60_000);
       await Promise.all(runs);
     }),

@@ -68,12 +68,12 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   const api: ResourceClient<Lease> = createClient(transport).of(leases);
 
   /** The Lease as last seen, and when it was last seen to have changed. */
-  let seen: { lease: Lease; at: number } | undefined;
+  let observed: { lease: Lease; at: number } | undefined;
 
   function note(lease: Lease): void {
-    if (seen?.lease.metadata.resourceVersion === lease.metadata.resourceVersion) return;
+    if (observed?.lease.metadata.resourceVersion === lease.metadata.resourceVersion) return;
     // A release or this process's own write also counts as a change, although this is meant for the holder's renewals.
-    seen = { lease, at: clock.monotonic() };
+    observed = { lease, at: clock.monotonic() };
   }
 
   const holderOf = (lease: Lease): string => lease.spec?.holderIdentity ?? "";
@@ -102,7 +102,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
    */
   async function tryOnce(signal: AbortSignal, holding: boolean): Promise<number | "lost" | undefined> {
     // A renewal builds on its previous write. Any other attempt reads the Lease first.
-    if (seen === undefined || holderOf(seen.lease) !== identity) {
+    if (observed === undefined || holderOf(observed.lease) !== identity) {
       try {
         note(await api.get({ namespace, name }, signal));
       } catch (error) {
@@ -110,7 +110,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
         return holding ? "lost" : write(undefined);
       }
     }
-    const lease = seen?.lease;
+    const lease = observed?.lease;
     if (lease === undefined) return undefined;
     if (holderOf(lease) === identity) return write(lease);
     if (holding) return "lost";
@@ -119,8 +119,8 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
 
   function isExpired(lease: Lease): boolean {
     // The holder's duration may be longer than this process's, after a change of settings.
-    const theirs = (lease.spec?.leaseDurationSeconds ?? 0) * 1000;
-    return clock.monotonic() >= (seen?.at ?? 0) + Math.max(theirs, leaseDurationMs);
+    const holderDurationMs = (lease.spec?.leaseDurationSeconds ?? 0) * 1000;
+    return clock.monotonic() >= (observed?.at ?? 0) + Math.max(holderDurationMs, leaseDurationMs);
   }
 
   async function write(from: Lease | undefined): Promise<number | undefined> {
@@ -131,7 +131,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
     } catch (error) {
       // The stored Lease differs from the expected one, or is unknown because the response was lost, so read it before the next
       // attempt. A Lease that another process holds stays recorded, with the time of its last change.
-      if (seen !== undefined && holderOf(seen.lease) === identity) seen = undefined;
+      if (observed !== undefined && holderOf(observed.lease) === identity) observed = undefined;
       if (isConflict(error) || isAlreadyExists(error) || isNotFound(error)) return undefined;
       throw error;
     }
@@ -161,8 +161,8 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   async function release(): Promise<void> {
     try {
       const lease =
-        seen !== undefined && holderOf(seen.lease) === identity ? seen.lease : await api.get({ namespace, name });
-      seen = undefined;
+        observed !== undefined && holderOf(observed.lease) === identity ? observed.lease : await api.get({ namespace, name });
+      observed = undefined;
       if (holderOf(lease) !== identity) return;
       // The resourceVersion ensures that this does not take the lease from a successor.
       const spec = { ...lease.spec, holderIdentity: "", renewTime: timestamp(clock.now()), leaseDurationSeconds: 1 };
@@ -173,7 +173,7 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   }
 
   return {
-    holder: () => (seen === undefined ? undefined : holderOf(seen.lease) || undefined),
+    holder: () => (observed === undefined ? undefined : holderOf(observed.lease) || undefined),
 
     async run(lead, signal) {
       let renewedAt = await acquire(signal);
@@ -186,15 +186,15 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
 
       const lost = new AbortController();
       /** Aborted when the work has to end. */
-      const ending = new AbortController();
+      const endLeadership = new AbortController();
       /** Aborted when renewals are no longer needed. */
-      const over = new AbortController();
+      const stopRenewing = new AbortController();
       const lose = (why: string) => {
         lost.abort(new Error(`lease ${title} lost: ${why}`));
-        ending.abort(lost.signal.reason);
-        over.abort();
+        endLeadership.abort(lost.signal.reason);
+        stopRenewing.abort();
       };
-      const stop = () => ending.abort(new Error("shutting down", { cause: signal.reason }));
+      const stop = () => endLeadership.abort(new Error("shutting down", { cause: signal.reason }));
       signal.addEventListener("abort", stop, { once: true });
 
       const until = () => (renewedAt ?? 0) + renewDeadlineMs;
@@ -205,9 +205,9 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
         cancelDeadline = clock.after(Math.max(0, until() - clock.monotonic()), late);
       };
       const renew = async () => {
-        for (await pause(over.signal); !over.signal.aborted; await pause(over.signal)) {
-          const sentAt = await attempt(over.signal, true);
-          if (over.signal.aborted) return;
+        for (await pause(stopRenewing.signal); !stopRenewing.signal.aborted; await pause(stopRenewing.signal)) {
+          const sentAt = await attempt(stopRenewing.signal, true);
+          if (stopRenewing.signal.aborted) return;
           if (sentAt === "lost") lose("another process acquired it, or it was deleted");
           else if (sentAt !== undefined) {
             renewedAt = sentAt;
@@ -221,12 +221,12 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
       const held = () => !lost.signal.aborted && clock.monotonic() < until();
       const transport = limitTransport(options.client.transport, { signal: lost.signal, permitted: held });
       try {
-        await lead({ signal: ending.signal, held, client: createClient(transport) });
+        await lead({ signal: endLeadership.signal, held, client: createClient(transport) });
       } finally {
         const wasLost = lost.signal.aborted;
         if (wasLost) logger.error("leadership lost", { lease: title, identity, error: lost.signal.reason });
         cancelDeadline();
-        over.abort();
+        stopRenewing.abort();
         await renewing;
         lost.abort(new Error(`the work under lease ${title} has ended`));
         signal.removeEventListener("abort", stop);

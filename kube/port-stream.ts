@@ -65,8 +65,8 @@ export function portStream(socket: MessageSocket, messages: AsyncIterator<Buffer
 }
 
 /** Copies bytes in both directions, and resolves when both streams are closed. One direction can end before the other. */
-export async function joinStreams(one: Duplex, other: Duplex): Promise<void> {
-  await Promise.all([copy(one, other), copy(other, one)]);
+export async function joinStreams(left: Duplex, right: Duplex): Promise<void> {
+  await Promise.all([copy(left, right), copy(right, left)]);
 }
 
 async function copy(from: Duplex, to: Duplex): Promise<void> {

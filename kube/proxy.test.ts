@@ -16,10 +16,10 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-const authority = makeCertificate("authority");
+const ca = makeCertificate("authority");
 
 async function apiServer() {
-  const server = await new RoughServer(makeCertificate("server", authority)).start();
+  const server = await new RoughServer(makeCertificate("server", ca)).start();
   cleanups.push(() => server.stop());
   return server;
 }
@@ -31,7 +31,7 @@ async function listThrough(proxy: URL, server: string) {
     proxy,
     credentials: async () => ({
       headers: { authorization: "Bearer t" },
-      tls: { ca: authority.cert, servername: "localhost" },
+      tls: { ca: ca.cert, servername: "localhost" },
     }),
     clock: new VirtualClock(),
     random: seededRandom(1),
@@ -49,16 +49,16 @@ function joined(client: Socket, port: number, begin: () => void) {
 
 test("requests use an HTTP proxy that requires a password, and are encrypted for the server", async () => {
   const api = await apiServer();
-  const asked: unknown[] = [];
+  const proxyRequests: unknown[] = [];
   const proxy = createServer().on("connect", (request, socket) => {
-    asked.push([request.url, request.headers["proxy-authorization"]]);
+    proxyRequests.push([request.url, request.headers["proxy-authorization"]]);
     joined(socket as Socket, Number(new URL(api.url).port), () => socket.write("HTTP/1.1 200 OK\r\n\r\n"));
   });
   await once(proxy.listen(0, "127.0.0.1"), "listening");
   cleanups.push(() => proxy.close());
   const { port } = proxy.address() as AddressInfo;
   await listThrough(new URL(`http://ann:p%40ss@127.0.0.1:${port}`), "https://api.test:6443");
-  expect(asked).toEqual([["api.test:6443", `Basic ${Buffer.from("ann:p@ss").toString("base64")}`]]);
+  expect(proxyRequests).toEqual([["api.test:6443", `Basic ${Buffer.from("ann:p@ss").toString("base64")}`]]);
   expect(api.received[0]?.incoming.headers.authorization).toBe("Bearer t");
 });
 

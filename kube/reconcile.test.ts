@@ -4,19 +4,19 @@ import { type Reconciler, reconcileObject } from "#kube/reconcile.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
-interface Seen {
+interface ObservedState {
   readonly phase: string;
 }
 
 const problem = (code: number, reason: string) => new StatusError(failure(code, reason, reason));
 
-function setup(overrides: Partial<Reconciler<Seen, string, string>> = {}, signal?: AbortSignal) {
+function setup(overrides: Partial<Reconciler<ObservedState, string, string>> = {}, signal?: AbortSignal) {
   const calls: string[] = [];
-  const shape: Reconciler<Seen, string, string> = {
+  const shape: Reconciler<ObservedState, string, string> = {
     gather: () => ({ phase: "Pending" }),
     step: () => ({ changed: true, status: "Running", effects: ["start", "tell"] }),
-    persist: async (seen, status) => {
-      calls.push(`persist ${seen.phase} > ${status}`);
+    persist: async (observed, status) => {
+      calls.push(`persist ${observed.phase} > ${status}`);
     },
     run: async (effect) => {
       calls.push(`run ${effect}`);
@@ -29,7 +29,7 @@ function setup(overrides: Partial<Reconciler<Seen, string, string>> = {}, signal
 
 const cases: Record<
   string,
-  { shape: Partial<Reconciler<Seen, string, string>>; calls: string[]; outcome: Outcome | { kind: "retry" } }
+  { shape: Partial<Reconciler<ObservedState, string, string>>; calls: string[]; outcome: Outcome | { kind: "retry" } }
 > = {
   "one write, then the effects in order, then the wait": {
     shape: {},
@@ -60,14 +60,14 @@ const cases: Record<
 };
 
 test.each(Object.entries(cases))("%s", async (_, { shape, calls, outcome }) => {
-  const driven = setup(shape);
-  expect(await driven.outcome).toMatchObject(outcome);
-  expect(driven.calls).toEqual(calls);
+  const reconciling = setup(shape);
+  expect(await reconciling.outcome).toMatchObject(outcome);
+  expect(reconciling.calls).toEqual(calls);
 });
 
 const error = new Error("no");
 
-test.each<[string, (number | undefined)[], Partial<Reconciler<Seen, string, string>>, Outcome]>([
+test.each<[string, (number | undefined)[], Partial<Reconciler<ObservedState, string, string>>, Outcome]>([
   ["the earliest future deadline sets the timer", [9000, 5200, 4000, 7000], {}, after(200, "a deadline")],
   ["a past or absent deadline sets no timer", [4000, 5000, undefined], { nextWake: () => done }, done],
   ["a deadline does not delay an earlier pass", [9000], {}, after(1000, "Running")],

@@ -233,14 +233,14 @@ test.each([
   const healthy = server.always(matches, ({ response }) => sendStatus(response, 500, "InternalError"));
   const times: number[] = [];
   informer.start(stop.signal);
-  let seen = 0;
+  let requestCount = 0;
   await eventually("seven failures", async () => {
     const { failures } = informer.stats();
-    if (failures > seen) {
-      seen = failures;
+    if (failures > requestCount) {
+      requestCount = failures;
       times.push(clock.monotonic());
     } else endPause();
-    return seen >= 7;
+    return requestCount >= 7;
   });
   const pauses = times.slice(1).map((time, i) => time - (times[i] ?? 0));
   pauses.forEach((pause, i) => {
@@ -275,13 +275,13 @@ test("a server that ends every watch immediately is not retried in a hot loop", 
   });
   informer.start(stop.signal);
   await informer.whenSynced();
-  const begun = clock.monotonic();
+  const startedAt = clock.monotonic();
   await eventually("ten watches", async () => {
     endPause();
     return server.count("watch") >= 10;
   });
   // At least half of 0.2 + 0.4 + ... + 25.6 seconds.
-  expect(clock.monotonic() - begun).toBeGreaterThan(50_000);
+  expect(clock.monotonic() - startedAt).toBeGreaterThan(50_000);
   expect(server.count("list")).toBe(1);
 });
 
@@ -370,15 +370,15 @@ test.each([
   const { api, maps, server, informer, meanwhile } = context;
   await maps.create(map("a", "old"));
   await context.start();
-  const seen: string[] = [];
-  informer.onChange((old, next) => seen.push(`${old?.metadata.uid ?? "-"} > ${next?.metadata.uid ?? "-"}`));
+  const observed: string[] = [];
+  informer.onChange((old, next) => observed.push(`${old?.metadata.uid ?? "-"} > ${next?.metadata.uid ?? "-"}`));
   server.resetWatches();
   await eventually("the watch is closed", () => server.openWatches === 0);
   await maps.delete({ namespace: "ns", name: "a" });
   await maps.create(map("a", "new"));
   if (relist) api.compact();
   await meanwhile("the new one is in", () => context.value("a") === "new");
-  expect(seen).toEqual(["uid-1 > -", "- > uid-2"]);
+  expect(observed).toEqual(["uid-1 > -", "- > uid-2"]);
 });
 
 test("selectors are sent to the server, and an object that stops matching is reported as removed", async () => {
@@ -475,10 +475,10 @@ test.each(Object.entries(moments))("stopped %s: nothing stays open and no listen
   await informer.stopped();
   await eventually("no watch is open", () => server.openWatches === 0 && api.watches === 0);
   expect(clock.pending).toBe(0);
-  const asked = server.received.length;
+  const requestsBefore = server.received.length;
   await context.maps.create(map("late"));
   await clock.elapse(120_000);
-  expect(server.received).toHaveLength(asked + 1);
+  expect(server.received).toHaveLength(requestsBefore + 1);
   expect(changes).toHaveLength(before);
 });
 
@@ -544,16 +544,16 @@ test("10,000 objects are listed page by page, yielding to the event loop after e
   });
 
   informer.start(stop.signal);
-  let most = 0;
+  let peak = 0;
   let before = 0;
   while (!informer.synced()) {
     await turn();
-    most = Math.max(most, informer.size - before);
+    peak = Math.max(peak, informer.size - before);
     before = informer.size;
   }
   expect(informer.size).toBe(10_000);
   expect(informer.byIndex("value", "m7")).toHaveLength(1111);
-  expect(most).toBeLessThanOrEqual(500);
+  expect(peak).toBeLessThanOrEqual(500);
 });
 
 test("10,000 objects from a server that ignores the limit are stored in slices", async () => {

@@ -11,7 +11,7 @@ export interface ReflectorStore<T extends KubeObject> {
   /** Stores an object from a list. */
   upsertListed(object: T): void;
   /** The list is complete, so objects with other keys no longer exist. */
-  listed(keys: ReadonlySet<string>, begun: number): void;
+  listed(keys: ReadonlySet<string>, listStart: number): void;
   upsert(object: T): void;
   /** The object was deleted or, if the reflector has selectors, stopped matching them. Only a live read can distinguish the two. */
   remove(object: T): void;
@@ -47,7 +47,7 @@ export interface ReflectorStats {
 }
 
 const PAGE_SIZE = 500;
-const SMALLEST_PAGE = 20;
+const MIN_PAGE_SIZE = 20;
 /** Parsing a page blocks the event loop for about 10 ms per MiB. After a page larger than this, the page size is halved. */
 const LARGE_PAGE_BYTES = 4 * 1024 * 1024;
 const BASE_DELAY_MS = 200;
@@ -135,7 +135,7 @@ export class Reflector<T extends KubeObject> {
   async #listOnce(signal: AbortSignal, paged: boolean): Promise<string> {
     const { client, store, clock, namespace, labelSelector, fieldSelector } = this.#options;
     this.#stats.lists++;
-    const begun = store.beginList();
+    const listStart = store.beginList();
     const keys = new Set<string>();
     for (let token: string | undefined; ; ) {
       let bytes = 0;
@@ -150,7 +150,7 @@ export class Reflector<T extends KubeObject> {
           bytes = n;
         },
       });
-      if (bytes > LARGE_PAGE_BYTES) this.#pageSize = Math.max(SMALLEST_PAGE, this.#pageSize >> 1);
+      if (bytes > LARGE_PAGE_BYTES) this.#pageSize = Math.max(MIN_PAGE_SIZE, this.#pageSize >> 1);
       for (const [i, item] of page.items.entries()) {
         // Servers that ignore the limit must not block the event loop.
         if (i > 0 && i % PAGE_SIZE === 0) await sleep(clock, 0, signal);
@@ -162,7 +162,7 @@ export class Reflector<T extends KubeObject> {
       if (signal.aborted) throw new TransportError("the reflector was stopped while it was listing objects");
       token = page.metadata.continue || undefined;
       if (token !== undefined) continue;
-      store.listed(keys, begun);
+      store.listed(keys, listStart);
       if (!page.metadata.resourceVersion) throw new TransportError(`the list of ${this.#what} has no resourceVersion`);
       return page.metadata.resourceVersion;
     }
@@ -172,20 +172,20 @@ export class Reflector<T extends KubeObject> {
   async #watch(from: string, signal: AbortSignal): Promise<void> {
     const { client, clock, random, namespace, labelSelector, fieldSelector } = this.#options;
     const idleMs = this.#options.idleMs ?? 150_000;
-    const own = new AbortController();
-    const stop = () => own.abort();
+    const abortController = new AbortController();
+    const stop = () => abortController.abort();
     signal.addEventListener("abort", stop, { once: true });
-    if (signal.aborted) own.abort();
+    if (signal.aborted) abortController.abort();
 
-    const begun = clock.monotonic();
-    let lastReceivedAt = begun;
+    const startedAt = clock.monotonic();
+    let lastReceivedAt = startedAt;
     let silent = false;
     const checkIdle = () => {
-      const left = lastReceivedAt + idleMs - clock.monotonic();
-      if (left <= 0) {
+      const remaining = lastReceivedAt + idleMs - clock.monotonic();
+      if (remaining <= 0) {
         silent = true;
-        own.abort();
-      } else cancelIdle = clock.after(left, checkIdle);
+        abortController.abort();
+      } else cancelIdle = clock.after(remaining, checkIdle);
     };
     let cancelIdle = clock.after(idleMs, checkIdle);
 
@@ -198,17 +198,17 @@ export class Reflector<T extends KubeObject> {
         resourceVersion: from,
         // Add jitter, so that the watches of many clients do not end together.
         timeoutSeconds: Math.round(300 + 300 * random.next()),
-        signal: own.signal,
+        signal: abortController.signal,
       });
       this.#stats.watching = true;
       for await (const event of stream) {
-        if (own.signal.aborted) break;
+        if (abortController.signal.aborted) break;
         lastReceivedAt = clock.monotonic();
         this.#apply(event);
       }
       if (signal.aborted) return;
       if (silent) throw new TransportError(`the watch of ${this.#what} was silent for ${idleMs} ms`);
-      if (this.#version === from && clock.monotonic() - begun < HEALTHY_MS) {
+      if (this.#version === from && clock.monotonic() - startedAt < HEALTHY_MS) {
         throw new TransportError(`the watch of ${this.#what} ended immediately`);
       }
     } catch (error) {
@@ -219,7 +219,7 @@ export class Reflector<T extends KubeObject> {
       cancelIdle();
       signal.removeEventListener("abort", stop);
       // Progress resets the back-off, even if the watch ended with an error.
-      if (this.#version !== from || clock.monotonic() - begun >= HEALTHY_MS) this.#failures = 0;
+      if (this.#version !== from || clock.monotonic() - startedAt >= HEALTHY_MS) this.#failures = 0;
     }
   }
 
@@ -250,13 +250,13 @@ export class Reflector<T extends KubeObject> {
   }
 
   /** The store belongs to the caller, so its errors are logged and must not stop the flow of events. */
-  #guard(where: string, object: T, act: () => void): void {
+  #guard(operation: string, object: T, action: () => void): void {
     try {
-      act();
+      action();
     } catch (error) {
       this.#options.logger.error("could not store an object", {
         resource: this.#what,
-        where,
+        where: operation,
         key: keyOf(object),
         error,
       });

@@ -13,8 +13,8 @@ export function readRequester(userInfo: unknown): Requester | undefined {
   const { username, uid, groups, extra } = Object(userInfo) as { [field: string]: unknown };
   if (typeof username !== "string" || username === "") return undefined;
   if (uid !== undefined && typeof uid !== "string") return undefined;
-  if (groups !== undefined && !isTexts(groups)) return undefined;
-  if (extra !== undefined && (!isObject(extra) || !Object.values(extra).every(isTexts))) return undefined;
+  if (groups !== undefined && !isStringArray(groups)) return undefined;
+  if (extra !== undefined && (!isObject(extra) || !Object.values(extra).every(isStringArray))) return undefined;
   return {
     username,
     ...(uid === undefined || uid === "" ? {} : { uid }),
@@ -23,5 +23,5 @@ export function readRequester(userInfo: unknown): Requester | undefined {
   };
 }
 
-const isTexts = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.every((one) => typeof one === "string");
+const isStringArray = (value: unknown): value is readonly string[] =>
+  Array.isArray(value) && value.every((item) => typeof item === "string");

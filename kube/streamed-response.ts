@@ -3,7 +3,7 @@ import type { Dispatcher } from "undici";
 import { abortableCall } from "#kube/abortable-call.ts";
 import { Pieces, type PiecesOptions } from "#system/pieces.ts";
 
-export interface StreamedAnswer extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
+export interface StreamedResponse extends Pick<Dispatcher.ResponseData, "statusCode" | "headers"> {
   /** Readable once. Stopping early closes the connection. */
   readonly body: AsyncIterable<Buffer>;
 }
@@ -13,13 +13,13 @@ export interface StreamedAnswer extends Pick<Dispatcher.ResponseData, "statusCod
  *
  * @throws the signal's reason or the connection's error. After the headers, reading the body throws them instead.
  */
-export function streamedAnswer(
+export function streamedResponse(
   dispatcher: Dispatcher,
   request: Dispatcher.DispatchOptions,
   signal: AbortSignal,
   options: PiecesOptions,
-): Promise<StreamedAnswer> {
-  const { promise, resolve, reject } = Promise.withResolvers<StreamedAnswer>();
+): Promise<StreamedResponse> {
+  const { promise, resolve, reject } = Promise.withResolvers<StreamedResponse>();
   let call: Dispatcher.DispatchController | undefined;
   const source = {
     pause: () => call?.pause(),

@@ -11,14 +11,14 @@ import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { DeletedError, watchObject } from "./watch-object.ts";
 
 /** The server's responses, in order. A GET receives a Run or an error, and a watch receives events. */
-type Answer = Run | Error | readonly (WatchEvent<Run> | Error)[];
+type ScriptedResponse = Run | Error | readonly (WatchEvent<Run> | Error)[];
 
-function scripted(answers: Answer[]): Transport {
+function scripted(responses: ScriptedResponse[]): Transport {
   const next = () => {
-    const answer = answers.shift();
-    if (answer === undefined) throw new Error("the script has no more answers");
-    if (answer instanceof Error) throw answer;
-    return answer;
+    const response = responses.shift();
+    if (response === undefined) throw new Error("the script has no more answers");
+    if (response instanceof Error) throw response;
+    return response;
   };
   async function* events(list: readonly (WatchEvent<Run> | Error)[]) {
     for (const event of list) {
@@ -34,75 +34,75 @@ function scripted(answers: Answer[]): Transport {
 }
 
 const run = (phase: "Running" | "Succeeded", uid = "1"): Run => {
-  const one = aRun("a", { phase });
-  return { ...one, metadata: { ...one.metadata, uid, resourceVersion: "5" } };
+  const object = aRun("a", { phase });
+  return { ...object, metadata: { ...object.metadata, uid, resourceVersion: "5" } };
 };
 const modified = (object: Run): WatchEvent<Run> => ({ type: "MODIFIED", object });
-const away = new TransportError("connection refused");
+const unavailable = new TransportError("connection refused");
 const status = (code: number, reason: string) => new StatusError(failure(code, reason, reason));
 
-async function watch(answers: Answer[], signal?: AbortSignal) {
+async function watch(responses: ScriptedResponse[], signal?: AbortSignal) {
   const clock = new VirtualClock();
-  const seen: (string | undefined)[] = [];
+  const phases: (string | undefined)[] = [];
   const watching = watchObject(
     runs,
     { name: "a", namespace: "default" },
     {
       until: (object) => object.status?.phase === "Succeeded",
-      onChange: (object) => seen.push(object.status?.phase),
+      onChange: (object) => phases.push(object.status?.phase),
       ...(signal && { signal }),
     },
-    { client: createClient(scripted(answers)), clock, random: seededRandom(1) },
+    { client: createClient(scripted(responses)), clock, random: seededRandom(1) },
   );
-  let over = false;
+  let isSettled = false;
   const result = watching.then(
     (object) => object?.status?.phase,
     (error: unknown) => error,
   );
   void result.then(() => {
-    over = true;
+    isSettled = true;
   });
-  for (let turn = 0; turn < 100 && !over; turn++) await clock.advance(1000);
-  return { result: await result, seen };
+  for (let tick = 0; tick < 100 && !isSettled; tick++) await clock.advance(1000);
+  return { result: await result, phases };
 }
 
 test("does not watch if the condition already holds", async () => {
-  expect(await watch([run("Succeeded")])).toEqual({ result: "Succeeded", seen: ["Succeeded"] });
+  expect(await watch([run("Succeeded")])).toEqual({ result: "Succeeded", phases: ["Succeeded"] });
 });
 
 test("reports each change until the condition holds", async () => {
   const events = [modified(run("Running")), modified(run("Succeeded")), modified(run("Running"))];
   expect(await watch([run("Running"), events])).toMatchObject({
     result: "Succeeded",
-    seen: ["Running", "Running", "Succeeded"],
+    phases: ["Running", "Running", "Succeeded"],
   });
 });
 
-const breaks: Record<string, Answer[]> = {
+const breaks: Record<string, ScriptedResponse[]> = {
   "a watch that ends": [[]],
-  "a watch that breaks": [[away]],
+  "a watch that breaks": [[unavailable]],
   "a version that is too old": [[{ type: "ERROR", object: failure(410, "Expired", "too old") } as never]],
-  "a server that is away for a while": [[away], away, status(503, "ServiceUnavailable")],
+  "a server that is away for a while": [[unavailable], unavailable, status(503, "ServiceUnavailable")],
   "a server that is busy": [[status(429, "TooManyRequests")]],
 };
 
-test.each(Object.entries(breaks))("retries after %s", async (_, answers) => {
-  expect((await watch([run("Running"), ...answers, run("Succeeded")])).result).toBe("Succeeded");
+test.each(Object.entries(breaks))("retries after %s", async (_, responses) => {
+  expect((await watch([run("Running"), ...responses, run("Succeeded")])).result).toBe("Succeeded");
 });
 
-const ends: Record<string, Answer[]> = {
+const ends: Record<string, ScriptedResponse[]> = {
   "an object that is deleted": [run("Running"), [{ type: "DELETED", object: run("Running") }]],
-  "an object that was deleted meanwhile": [run("Running"), [away], status(404, "NotFound")],
-  "an object that was replaced": [run("Running"), [away], run("Succeeded", "2")],
+  "an object that was deleted meanwhile": [run("Running"), [unavailable], status(404, "NotFound")],
+  "an object that was replaced": [run("Running"), [unavailable], run("Succeeded", "2")],
 };
 
-test.each(Object.entries(ends))("stops waiting for %s", async (_, answers) => {
-  expect((await watch(answers)).result).toBeInstanceOf(DeletedError);
+test.each(Object.entries(ends))("stops waiting for %s", async (_, responses) => {
+  expect((await watch(responses)).result).toBeInstanceOf(DeletedError);
 });
 
 test("fails immediately if the object never existed or the server never responded", async () => {
   expect((await watch([status(404, "NotFound")])).result).toMatchObject({ code: 404 });
-  expect((await watch([away])).result).toBe(away);
+  expect((await watch([unavailable])).result).toBe(unavailable);
   expect((await watch([run("Running"), [], status(403, "Forbidden")])).result).toMatchObject({ code: 403 });
 });
 
@@ -111,7 +111,7 @@ test("returns no result when the signal is aborted", async () => {
 });
 
 test("reopens watches that end immediately with increasing delays", async () => {
-  const answers = Array.from({ length: 10 }, () => [run("Running"), []]).flat();
+  const responses = Array.from({ length: 10 }, () => [run("Running"), []]).flat();
   const clock = new VirtualClock();
   const pauses: number[] = [];
   const watching = watchObject(
@@ -119,7 +119,7 @@ test("reopens watches that end immediately with increasing delays", async () => 
     { name: "a", namespace: "default" },
     { until: ({ status }) => status?.phase === "Succeeded" },
     {
-      client: createClient(scripted([...answers, run("Succeeded")])),
+      client: createClient(scripted([...responses, run("Succeeded")])),
       clock,
       random: { ...seededRandom(1), next: () => 0.5 },
     },

@@ -5,8 +5,8 @@ import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 
 /** The delay before reopening a watch, in milliseconds. It doubles from the initial value up to the maximum. */
-const firstPauseMs = 100;
-const longestPauseMs = 5000;
+const initialBackoffMs = 100;
+const maxBackoffMs = 5000;
 
 /** A watch that lasts this many milliseconds counts as healthy, and resets the backoff. */
 const healthyMs = 1000;
@@ -42,7 +42,7 @@ export async function watchObject<T extends KubeObject>(
   let uid: string | undefined;
   let failures = 0;
   while (!signal?.aborted) {
-    let askedMs = 0;
+    let retryAfterMs = 0;
     let opened: number | undefined;
     try {
       const first = await kind.get(ref, signal);
@@ -66,11 +66,11 @@ export async function watchObject<T extends KubeObject>(
       }
       // A cluster that has responded before may recover. If it never responded, report the error immediately.
       if (uid === undefined || !(isTransient(error) || isGone(error))) throw error;
-      if (error instanceof StatusError) askedMs = error.retryAfterMs ?? 0;
+      if (error instanceof StatusError) retryAfterMs = error.retryAfterMs ?? 0;
     }
     // Back off after a clean close too, because a proxy may close every watch immediately.
     failures = opened !== undefined && clock.monotonic() - opened >= healthyMs ? 1 : failures + 1;
-    await sleep(clock, Math.max(askedMs, backoff(failures, firstPauseMs, longestPauseMs, random)), signal);
+    await sleep(clock, Math.max(retryAfterMs, backoff(failures, initialBackoffMs, maxBackoffMs, random)), signal);
   }
   return undefined;
 }

@@ -60,7 +60,7 @@ const isValid =
  * In Node.js, a timer longer than about 24.8 days fires immediately. One hour also limits the delay that a suspended machine can
  * cause.
  */
-const LONGEST_SLEEP_MS = 3_600_000;
+const MAX_SLEEP_MS = 3_600_000;
 
 /**
  * A queue of keys to process. A key that is added several times is queued once, with its highest priority and its earliest time.
@@ -79,7 +79,7 @@ export class WorkQueue {
     (a, b) => a.priority > b.priority || (a.priority === b.priority && a.order < b.order),
   );
   readonly #delayed = new Heap<Position>((a, b) => a.due < b.due || (a.due === b.due && a.order < b.order));
-  readonly #takers: ((key: string | undefined) => void)[] = [];
+  readonly #waiters: ((key: string | undefined) => void)[] = [];
   readonly #drains: (() => void)[] = [];
   #order = 0;
   #depth = 0;
@@ -147,7 +147,7 @@ export class WorkQueue {
     const item = this.#takeReady();
     if (item !== undefined) return Promise.resolve(item.key);
     if (this.#closed) return Promise.resolve(undefined);
-    return new Promise((resolve) => this.#takers.push(resolve));
+    return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   /** Ends the processing of a key that {@link next} returned. */
@@ -211,8 +211,8 @@ export class WorkQueue {
     this.#depth++;
     this.#ready.push(position);
     if (this.#ready.size > 2 * this.#depth + 64) this.#ready.retain(isValid(this.#items));
-    const taker = this.#takers.shift();
-    if (taker !== undefined) taker(this.#takeReady()?.key);
+    const waiter = this.#waiters.shift();
+    if (waiter !== undefined) waiter(this.#takeReady()?.key);
   }
 
   #takeReady(): Item | undefined {
@@ -236,7 +236,7 @@ export class WorkQueue {
       return;
     }
     const now = this.#clock.monotonic();
-    const due = Math.min(first.due, now + LONGEST_SLEEP_MS);
+    const due = Math.min(first.due, now + MAX_SLEEP_MS);
     if (this.#cancelTimer !== undefined && this.#timerDue <= due) return;
     this.#disarm();
     this.#timerDue = due;
@@ -280,7 +280,7 @@ export class WorkQueue {
     }
     this.#delayed.clear();
     this.#failures.clear();
-    for (const taker of this.#takers.splice(0)) taker(undefined);
+    for (const waiter of this.#waiters.splice(0)) waiter(undefined);
   }
 
   #settleDrains(): void {

@@ -5,7 +5,7 @@ import { BoundedMap } from "#util/bounded-map.ts";
 /** A point in the order of local writes. */
 export type WritePosition = number;
 
-interface Pending<T> {
+interface PendingWrites<T> {
   /** The versions that local writes created. The watch will deliver them, unless a list skips them. */
   readonly awaited: Set<string>;
   /** The previously visible version, which is older than all awaited versions. */
@@ -14,7 +14,7 @@ interface Pending<T> {
   readonly bases: Set<string>;
   position: WritePosition;
   /** Whether the watch is certain to deliver the awaited versions, because no list can have skipped them. */
-  comes: boolean;
+  willBeDelivered: boolean;
   /** The event of unknown age that the watch delivered in the meantime. An undefined `object` means that the object is absent. */
   held?: { object: T | undefined } | undefined;
   /** A list did not include the object, possibly after writes whose responses are still pending. */
@@ -29,10 +29,10 @@ interface Pending<T> {
 const TIMEOUT_MS = 10_000;
 
 /** The maximum time from the start of a call until its response is recorded (the transport's deadline plus a margin). */
-const LONGEST_CALL_MS = 60_000;
+const MAX_CALL_MS = 60_000;
 
 /** How many versions from the watch are remembered. This is more than can arrive between a response and its processing. */
-const PASSED_LIMIT = 4096;
+const MAX_SEEN_VERSIONS = 4096;
 
 /**
  * Decides which version of an object is newer when both local writes and a watch report it. Versions can only be compared for
@@ -50,16 +50,16 @@ const PASSED_LIMIT = 4096;
  * - A version that was held back by mistake wins after ten seconds, so a wrong guess is temporary.
  */
 export class WriteLedger<T extends KubeObject> {
-  readonly #pending = new Map<string, Pending<T>>();
+  readonly #pending = new Map<string, PendingWrites<T>>();
   /** Uids of objects whose deletion was accepted, by key. */
   readonly #deleting = new Map<string, string | undefined>();
-  readonly #passed = new BoundedMap<string, true>(PASSED_LIMIT);
+  readonly #seenVersions = new BoundedMap<string, true>(MAX_SEEN_VERSIONS);
   readonly #clock: Clock;
   readonly #adopt: (key: string, object: T | undefined) => void;
   #position: WritePosition = 0;
   #closed = false;
   /** When the last list was completed, on the monotonic clock. */
-  #listed = Number.NEGATIVE_INFINITY;
+  #listedAt = Number.NEGATIVE_INFINITY;
 
   /** @param adopt called with an object that was held back long enough. */
   constructor(clock: Clock, adopt: (key: string, object: T | undefined) => void) {
@@ -76,22 +76,22 @@ export class WriteLedger<T extends KubeObject> {
     if (written === undefined) return true;
     const old = current?.metadata.resourceVersion;
     const before = this.#pending.get(key);
-    const pending: Pending<T> = before ?? {
+    const pending: PendingWrites<T> = before ?? {
       awaited: new Set(),
       replaced: old,
       bases: new Set(),
       position: 0,
-      comes: true,
+      willBeDelivered: true,
     };
-    if (written === old || written === pending.replaced || this.#passed.has(`${key} ${written}`)) return false;
+    if (written === old || written === pending.replaced || this.#seenVersions.has(`${key} ${written}`)) return false;
     pending.awaited.add(written);
     pending.position = ++this.#position;
     this.#pending.set(key, pending);
     if (basis !== undefined) pending.bases.add(basis);
-    if (old === undefined || old !== basis) pending.comes = false;
+    if (old === undefined || old !== basis) pending.willBeDelivered = false;
     else if (!pending.isUnlisted) this.#drop(pending);
-    const listedLately = this.#clock.monotonic() < this.#listed + LONGEST_CALL_MS;
-    if (before === undefined && listedLately && !pending.comes) this.#hold(key, pending, current);
+    const wasListedRecently = this.#clock.monotonic() < this.#listedAt + MAX_CALL_MS;
+    if (before === undefined && wasListedRecently && !pending.willBeDelivered) this.#hold(key, pending, current);
     // A write whose response arrives after a local deletion happened before that deletion.
     return !(this.#deleting.has(key) && this.#deleting.get(key) === uid && deletionTimestamp === undefined);
   }
@@ -105,12 +105,12 @@ export class WriteLedger<T extends KubeObject> {
 
   /** Returns whether readers may see `next`, which the watch delivered. */
   admit(key: string, current: T | undefined, next: T): boolean {
-    this.#pass(key, next);
+    this.#markSeen(key, next);
     const isPast = this.#isBeforeDeletion(key, next);
     const pending = this.#pending.get(key);
     const version = next.metadata.resourceVersion;
     if (pending === undefined || version === undefined) {
-      if (current !== undefined && !isPast) this.#pass(key, current);
+      if (current !== undefined && !isPast) this.#markSeen(key, current);
       return !isPast;
     }
     if (pending.awaited.delete(version) && pending.awaited.size === 0) {
@@ -128,13 +128,13 @@ export class WriteLedger<T extends KubeObject> {
     const version = next.metadata.resourceVersion;
     if (version !== undefined && this.#pending.get(key)?.replaced === version) return false;
     this.#settle(key);
-    if (current !== undefined && !isPast) this.#pass(key, current);
+    if (current !== undefined && !isPast) this.#markSeen(key, current);
     return !isPast;
   }
 
   /** Returns whether the deletion of `object`, which the watch reported, removes `current`. */
   admitRemoval(key: string, current: T | undefined, object: T): boolean {
-    this.#pass(key, object);
+    this.#markSeen(key, object);
     if (current === undefined) return false;
     if (current.metadata.uid !== object.metadata.uid) {
       // An object with the same name was deleted, either before or after the locally written object.
@@ -142,7 +142,7 @@ export class WriteLedger<T extends KubeObject> {
       if (pending !== undefined) this.#hold(key, pending, undefined);
       return false;
     }
-    this.#pass(key, current);
+    this.#markSeen(key, current);
     this.forget(key);
     return true;
   }
@@ -152,7 +152,7 @@ export class WriteLedger<T extends KubeObject> {
     const pending = this.#pending.get(key);
     if (pending !== undefined && pending.position > since) {
       // The list is from before the object's creation or after its deletion. In the second case, no more events arrive for it.
-      pending.comes = false;
+      pending.willBeDelivered = false;
       pending.isUnlisted = true;
       this.#hold(key, pending, undefined);
       return false;
@@ -163,7 +163,7 @@ export class WriteLedger<T extends KubeObject> {
 
   /** Records that a list is complete. */
   noteListed(): void {
-    this.#listed = this.#clock.monotonic();
+    this.#listedAt = this.#clock.monotonic();
   }
 
   position(): WritePosition {
@@ -188,15 +188,15 @@ export class WriteLedger<T extends KubeObject> {
   }
 
   /** Drops a held-back version that turned out to be older than a local write. */
-  #drop(pending: Pending<T>): void {
+  #drop(pending: PendingWrites<T>): void {
     pending.cancel?.();
     pending.cancel = undefined;
     pending.held = undefined;
   }
 
-  #hold(key: string, pending: Pending<T>, object: T | undefined): void {
+  #hold(key: string, pending: PendingWrites<T>, object: T | undefined): void {
     if (this.#closed) return;
-    if (pending.comes) return; // older, and not needed again
+    if (pending.willBeDelivered) return; // older, and not needed again
     pending.held = { object };
     pending.cancel ??= this.#clock.after(TIMEOUT_MS, () => {
       this.#settle(key);
@@ -211,9 +211,9 @@ export class WriteLedger<T extends KubeObject> {
     return false;
   }
 
-  #pass(key: string, object: T): void {
+  #markSeen(key: string, object: T): void {
     const version = object.metadata.resourceVersion;
     if (version === undefined) return;
-    this.#passed.set(`${key} ${version}`, true);
+    this.#seenVersions.set(`${key} ${version}`, true);
   }
 }

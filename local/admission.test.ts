@@ -43,9 +43,9 @@ async function jobOf(client: Client, job: string) {
   const workspace = await client
     .of(persistentWorkspaces)
     .create(childWorkspace({ owner: stored, job: { id: job, runsOn: "bash" }, jobAttempt: 1 }));
-  const belonging = { owner: stored, job, jobAttempt: 1, runtime: "bash", step: "a" };
+  const ownership = { owner: stored, job, jobAttempt: 1, runtime: "bash", step: "a" };
   const run: New<Run> = {
-    metadata: childMeta(`w-${job}-a`, "workflow-step", belonging),
+    metadata: childMeta(`w-${job}-a`, "workflow-step", ownership),
     spec: { runtime: "bash", source: { inline: "true" }, workspace: { name: workspace.metadata.name } },
   };
   return run;

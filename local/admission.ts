@@ -30,12 +30,12 @@ export function localAdmission(
     // Avoid a promise when there is nothing to check, because most writes are status updates.
     if (operation === "DELETE" || subresource !== undefined || object === undefined || !isKind(kind)) return;
     const requester = identify(userInfo);
-    const asked = { operation, kind, namespace, object: object as KubeObject, requester };
-    return decide(request, { ...asked, ...(oldObject && { oldObject }) });
+    const reviewRequest = { operation, kind, namespace, object: object as KubeObject, requester };
+    return decide(request, { ...reviewRequest, ...(oldObject && { oldObject }) });
   };
 
-  async function decide({ warn }: AdmissionRequest, asked: Review): Promise<readonly Violation[]> {
-    const verdict = await review(asked, deps);
+  async function decide({ warn }: AdmissionRequest, reviewRequest: Review): Promise<readonly Violation[]> {
+    const verdict = await review(reviewRequest, deps);
     if (verdict.kind !== "admitted") return violationsOf(verdict);
     for (const warning of verdict.warnings) warn(warningText(warning));
     return [];

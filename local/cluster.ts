@@ -96,11 +96,11 @@ const platformImage = "kruntimes:local";
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   // Components are stopped in reverse order, at shutdown or if a later component fails to start.
-  const begun = new AsyncDisposableStack();
+  const cleanup = new AsyncDisposableStack();
   try {
-    return await start(options, begun);
+    return await start(options, cleanup);
   } catch (error) {
-    await begun.disposeAsync();
+    await cleanup.disposeAsync();
     throw error;
   }
 }
@@ -111,15 +111,15 @@ async function openArchive(stateDirectory: string): Promise<Archive> {
   return (await import("#archive/sqlite.ts")).sqliteArchive(file);
 }
 
-async function start(options: ClusterOptions, begun: AsyncDisposableStack): Promise<Cluster> {
+async function start(options: ClusterOptions, cleanup: AsyncDisposableStack): Promise<Cluster> {
   const state = openState(options.stateDirectory, options.storage ?? "memory", options);
-  begun.defer(() => state.release());
+  cleanup.defer(() => state.release());
   const ownArchive =
     options.storage === "sqlite" && !options.archiveDatabase ? await openArchive(options.stateDirectory) : undefined;
-  begun.defer(() => ownArchive?.close());
+  cleanup.defer(() => ownArchive?.close());
   const archive = options.archiveDatabase ?? ownArchive;
   const { clock, random, logger } = options;
-  const ending = new AbortController();
+  const shutdown = new AbortController();
   const client = createClient(
     memoryTransport({ handle: (r) => inProcess.handle(r), watch: (r) => inProcess.watch(r) }, clock),
   );
@@ -131,17 +131,17 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     clock,
     random,
   });
-  begun.defer(() => api.close());
+  cleanup.defer(() => api.close());
   const socketRoot = openSocketRoot(options.stateDirectory, state.credentials.token, clock);
-  begun.defer(() => socketRoot.close());
+  cleanup.defer(() => socketRoot.close());
   const layout = nodeLayout(options.stateDirectory, socketRoot.path);
   const files = new FileLines();
-  begun.defer(() => files.close());
+  cleanup.defer(() => files.close());
   const logs = new PodLogs(files);
   const deps = { client, clock, random, logger };
   const link = socketLink((podUid) => layout.serviceSocket(podUid));
   const portServer = await serveLocalPorts({ ...deps, link }, state.credentials.token);
-  begun.defer(() => portServer.close());
+  cleanup.defer(() => portServer.close());
   const reader = archive && new ArchiveReader(archive, deps);
   const clientWithArchive = reader === undefined ? client : withArchive(client, reader.get);
   const extensions = {
@@ -169,17 +169,17 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
   const ports = portForward({ authorized, resolve: podPort(client, layout) });
   const upgrades = sessionUpgrades(new SessionRelay(client, link), authorized, ports);
   const { router, serve: direct } = await startLocalFunctions({ ...deps, link });
-  begun.defer(() => router.close());
+  cleanup.defer(() => router.close());
   const endpoint = await state.serve(onExchange === undefined ? front : recordHttp(front, onExchange), {
     upgrades,
     direct,
   });
-  begun.defer(() => endpoint.close());
+  cleanup.defer(() => endpoint.close());
 
   const system = await client.of(namespaces).get({ name: "kube-system" });
   const scheduler = createScheduler(deps);
   const recorder = createRecorder({ ...deps, component: "kruntimes.io/controller", instance: "local" });
-  begun.defer(() => recorder.close());
+  cleanup.defer(() => recorder.close());
   const controllers = createControllers(
     { ...deps, client: createClient(memoryTransport(ofController, clock)), recorder, archive },
     {
@@ -199,7 +199,7 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     url: endpoint.url,
     portSite: portServer.site,
   });
-  begun.defer(() => gateway.close());
+  cleanup.defer(() => gateway.close());
   const node = createNode({
     ...deps,
     layout,
@@ -213,15 +213,15 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
       KRUNTIMES_RESERVED_PORTS: [new URL(endpoint.url).port, ...gateway.ports, portServer.port].join(","),
     },
   });
-  begun.defer(async () => {
-    ending.abort();
+  cleanup.defer(async () => {
+    shutdown.abort();
     await Promise.all([scheduler.stop(), controllers.stop(), replicaSets.stop(), node.stop()]);
   });
   await Promise.all([
-    node.start(ending.signal),
-    replicaSets.start(ending.signal),
-    controllers.start(ending.signal),
-    scheduler.start(ending.signal),
+    node.start(shutdown.signal),
+    replicaSets.start(shutdown.signal),
+    controllers.start(shutdown.signal),
+    scheduler.start(shutdown.signal),
   ]);
 
   return {
@@ -231,6 +231,6 @@ async function start(options: ClusterOptions, begun: AsyncDisposableStack): Prom
     kubeconfig: endpoint.kubeconfig,
     node,
     logs,
-    stop: () => begun.disposeAsync(),
+    stop: () => cleanup.disposeAsync(),
   };
 }

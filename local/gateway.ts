@@ -39,7 +39,7 @@ export async function startLocalGateway(
 ): Promise<{ readonly ports: readonly number[]; close(): Promise<void> }> {
   const { client, credentials, authorized, url } = deps;
   const user: UserInfo & { readonly username: string } = tokenUser;
-  const known = await orNothing(client.of(configMaps).get(gatewayAddress));
+  const existing = await orNothing(client.of(configMaps).get(gatewayAddress));
   const common: Omit<GatewayOptions, "port" | "pair"> = {
     ...deps,
     authenticate: async (token) => (authorized(`Bearer ${token}`) ? user : undefined),
@@ -52,17 +52,17 @@ export async function startLocalGateway(
     host: "127.0.0.1",
   };
   await using started = new AsyncDisposableStack();
-  const server = await startWhereItWas(known?.data?.url, (port) =>
+  const server = await startOnPreviousPort(existing?.data?.url, (port) =>
     startGateway({ ...common, port, pair: credentials }),
   );
   started.defer(() => server.close());
   const key = createHmac("sha256", credentials.token).update("E2B tokens").digest();
   const base = (port: number) => new URL(`http://localhost:${port}`);
-  const e2b = await startWhereItWas(known?.data?.["e2b.url"], (port) =>
+  const e2b = await startOnPreviousPort(existing?.data?.["e2b.url"], (port) =>
     serveE2b({ ...common, port, key, base, settings: e2bSettings }),
   );
   started.defer(() => e2b.close());
-  const receiver = await startWhereItWas(known?.data?.["receiver.url"], (port) =>
+  const receiver = await startOnPreviousPort(existing?.data?.["receiver.url"], (port) =>
     serveReceiver(
       { ...deps, acceptToken: true, secretOf: (...names) => webhookSecret(client, ...names) },
       { port, host: common.host },
@@ -76,8 +76,8 @@ export async function startLocalGateway(
     "e2b.url": `http://127.0.0.1:${e2b.port}`,
     "e2b.domain": base(e2b.port).host,
   };
-  if (known === undefined) await client.of(configMaps).create({ metadata: { ...gatewayAddress }, data });
-  else await client.of(configMaps).update({ ...known, data });
+  if (existing === undefined) await client.of(configMaps).create({ metadata: { ...gatewayAddress }, data });
+  else await client.of(configMaps).update({ ...existing, data });
   const servers = started.move();
   return { ports: [server.port, e2b.port, receiver.port], close: () => servers.disposeAsync() };
 }
@@ -90,7 +90,7 @@ async function webhookSecret(client: Client, namespace: string, workflow: string
 }
 
 /** Starts on the previous port if it is free, so that clients keep working after a restart. */
-async function startWhereItWas<Server>(
+async function startOnPreviousPort<Server>(
   url: string | undefined,
   start: (port: number) => Promise<Server>,
 ): Promise<Server> {

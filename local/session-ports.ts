@@ -24,7 +24,7 @@ const form = new RegExp(
 
 /** Issues the URLs of ports, with the same route as on Kubernetes. */
 export function localPortUrls(deps: PortUrlDeps, discovery: Readonly<Record<string, object>>): Extensions {
-  const refuse = () => Promise.reject(methodNotAllowed());
+  const reject = () => Promise.reject(methodNotAllowed());
   return {
     [sessionsRoot]: {
       async handle({ method, path, query }) {
@@ -32,12 +32,12 @@ export function localPortUrls(deps: PortUrlDeps, discovery: Readonly<Record<stri
         if (document !== undefined && method === "GET") return document;
         const [, namespace, name, port] = form.exec(path) ?? [];
         if (namespace === undefined || name === undefined) throw noSuchResource("");
-        if (method !== "GET") return refuse();
+        if (method !== "GET") return reject();
         const { expiresInSeconds } = query ?? {};
         return issuePortUrl(deps, { namespace, name, port, expiresInSeconds, user: tokenUser.username });
       },
-      watch: refuse,
-      lines: refuse,
+      watch: reject,
+      lines: reject,
     },
   };
 }

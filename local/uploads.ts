@@ -8,7 +8,7 @@ const form = new RegExp(`^${uploadsRoot}/${uploadsVersion}/namespaces/([a-z0-9-]
 
 /** Serves the Upload API of a local cluster, with the same route as on Kubernetes. */
 export function localUploads(deps: StoreAgentDeps, discovery: Readonly<Record<string, object>>): Extensions {
-  const refuse = () => Promise.reject(methodNotAllowed());
+  const reject = () => Promise.reject(methodNotAllowed());
   return {
     [uploadsRoot]: {
       async handle({ method, path, body }) {
@@ -16,10 +16,10 @@ export function localUploads(deps: StoreAgentDeps, discovery: Readonly<Record<st
         if (document !== undefined && method === "GET") return document;
         const [, namespace, name] = form.exec(path) ?? [];
         if (namespace === undefined || name === undefined) throw noSuchResource("");
-        return method === "POST" ? relayUpload(deps, { namespace, name }, body) : refuse();
+        return method === "POST" ? relayUpload(deps, { namespace, name }, body) : reject();
       },
-      watch: refuse,
-      lines: refuse,
+      watch: reject,
+      lines: reject,
     },
   };
 }

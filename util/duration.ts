@@ -1,7 +1,7 @@
 /** The length of each duration unit in milliseconds. */
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 
-const whole = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
+const durationPattern = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/;
 const part = /(\d+)(?:\.(\d+))?(ms|s|m|h)/g;
 
 /** The number of decimal places that are read, which is as many as a double can hold. */
@@ -15,7 +15,7 @@ export const maxDurationMs = 8760 * 3_600_000;
  * missing or invalid duration. Admission rejects invalid durations before any deadline is computed from them.
  */
 export function parseDuration(text: string | undefined): number | undefined {
-  if (text === undefined || !whole.test(text)) return undefined;
+  if (text === undefined || !durationPattern.test(text)) return undefined;
   let ms = 0;
   for (const [, amount, fraction = "", unit = ""] of text.matchAll(part)) {
     const size = unitMs[unit] ?? Number.NaN;

@@ -55,11 +55,11 @@ export const subtract = (left: IndexSet, right: IndexSet): IndexSet =>
 /** Returns the `count` lowest indexes of a set. */
 export function lowest(set: IndexSet, count: number): IndexSet {
   const taken: number[] = [];
-  let left = count;
+  let remaining = count;
   for (const [start, end] of rangesOf(set)) {
-    if (left <= 0) break;
-    taken.push(start, Math.min(end, start + left));
-    left -= end - start;
+    if (remaining <= 0) break;
+    taken.push(start, Math.min(end, start + remaining));
+    remaining -= end - start;
   }
   return taken;
 }

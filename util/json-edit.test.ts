@@ -75,9 +75,9 @@ test("non-JSON values are omitted or become null, as in JSON, and a bigint is re
 
 test("a member called __proto__ is data, not a prototype", () => {
   const hostile = JSON.parse('{"__proto__":{"polluted":true},"a":1}');
-  for (const made of [copyJson(hostile), mergePatch({}, hostile), mergePatch(hostile, { a: 2 })]) {
-    expect(Object.getPrototypeOf(made)).toBe(Object.prototype);
-    expect(Object.keys(made as object).sort()).toEqual(["__proto__", "a"]);
+  for (const result of [copyJson(hostile), mergePatch({}, hostile), mergePatch(hostile, { a: 2 })]) {
+    expect(Object.getPrototypeOf(result)).toBe(Object.prototype);
+    expect(Object.keys(result as object).sort()).toEqual(["__proto__", "a"]);
   }
   expect((diffMergePatch({}, hostile) as { polluted?: unknown }).polluted).toBeUndefined();
 });

@@ -74,7 +74,7 @@ export function isDeeper(value: unknown, levels: number): boolean {
   let level = [value].filter(isContainer);
   for (let depth = 0; level.length > 0; depth++) {
     if (depth === levels) return true;
-    level = level.flatMap((one) => Object.values(one).filter(isContainer));
+    level = level.flatMap((item) => Object.values(item).filter(isContainer));
   }
   return false;
 }

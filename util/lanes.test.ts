@@ -31,31 +31,31 @@ function setup(limit = 8) {
 
 test("lanes run concurrently, and the effects in a lane run in order", async () => {
   const { log, start, end } = setup();
-  const all = start("a 1", "b 1", "a 2", "b 2");
+  const finished = start("a 1", "b 1", "a 2", "b 2");
   expect(log).toEqual(["a 1", "b 1"]);
   await end("b 1");
   expect(log).toEqual(["a 1", "b 1", "b 2"]);
   await end("a 1");
   await end("a 2");
   await end("b 2");
-  await all;
+  await finished;
 });
 
 test("no more lanes than the limit run at a time", async () => {
   const { log, start, end } = setup(2);
-  const all = start("a 1", "b 1", "c 1");
+  const finished = start("a 1", "b 1", "c 1");
   expect(log).toEqual(["a 1", "b 1"]);
   await end("b 1");
   expect(log).toEqual(["a 1", "b 1", "c 1"]);
   await end("a 1");
   await end("c 1");
-  await all;
+  await finished;
 });
 
 test("a failure blocks only the later effects in its own lane", async () => {
   const { log, start, end, fail } = setup();
-  const all = start("a 1", "b 1", "a 2", "b 2");
-  const outcome = expect(all).rejects.toThrow("no");
+  const finished = start("a 1", "b 1", "a 2", "b 2");
+  const outcome = expect(finished).rejects.toThrow("no");
   await fail("a 1");
   await end("b 1");
   await end("b 2");

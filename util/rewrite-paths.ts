@@ -25,9 +25,9 @@ const isCompiled = (path: string, content: Buffer): boolean =>
   path.endsWith(".pyc") || content.toString("latin1", 0, 4) === "\x7fELF";
 
 /** The longest match wins, and then the first move. The result throws a `TooLarge` if a file would grow too much. */
-export function pathRewriter(all: readonly PathMove[], TooLarge: new (message: string) => Error): RewritePaths {
+export function pathRewriter(allMoves: readonly PathMove[], TooLarge: new (message: string) => Error): RewritePaths {
   const moves = new Map(
-    all
+    allMoves
       .toReversed()
       .map(({ from, to, inCode = to, isPrefix }) => [
         asLatin1(from),

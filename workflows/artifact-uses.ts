@@ -1,7 +1,7 @@
 /** Describes which artifacts a job may download, as far as that is known before the job starts. */
 import { builtinInfo } from "./built-in-actions.ts";
 import { artifactsUsedBy, callOf, type JobPlan, type StepPlan, stepsOf } from "./plan.ts";
-import { type ArtifactReference, fitsPattern, isFromJob } from "./references.ts";
+import { type ArtifactReference, matchesPattern, isFromJob } from "./references.ts";
 
 export interface ArtifactUse {
   readonly producer: string;
@@ -15,7 +15,7 @@ export const useOf = ({ job, name, isPattern }: ArtifactReference): ArtifactUse 
   producer: job,
   seesCalledRuns: false,
   matches: (stored) =>
-    name.expressions.length > 0 || (isPattern ? fitsPattern(stored, name.text) : stored === name.text),
+    name.expressions.length > 0 || (isPattern ? matchesPattern(stored, name.text) : stored === name.text),
 });
 
 export function artifactUses(job: JobPlan): ArtifactUse[] {
@@ -37,7 +37,7 @@ export function mayMatch(artifact: string, { name, pattern }: ArtifactQuery): bo
   if (name) return artifact === name;
   if (!pattern || /[!(\\]/.test(pattern)) return true;
   const widened = pattern.replace(/[{[].*[}\]]/s, "*");
-  return fitsPattern(artifact, widened);
+  return matchesPattern(artifact, widened);
 }
 
 type Selection = (name: string) => boolean;

@@ -26,13 +26,13 @@ const job = (id: string, runsOn: string, artifacts: StepPlan["artifacts"][] = []
   work: {
     kind: "steps",
     runsOn: { text: runsOn, expressions: [] },
-    steps: artifacts.map((each, index) => ({
+    steps: artifacts.map((stepArtifacts, index) => ({
       name: `s${index}`,
       index,
       path: `spec.jobs.${id}.steps[${index}]`,
       env: new Map(),
       continueOnError: false,
-      artifacts: each,
+      artifacts: stepArtifacts,
       work: { kind: "run", run: { text: "true", expressions: [] } },
     })),
   },
@@ -220,9 +220,9 @@ test("a matrix has the artifacts of its instances, and each name appears once", 
     ...(artifacts && { artifacts }),
   });
   const group: JobStatus = { phase: "Succeeded", instances: 2 };
-  const taker = job("deploy", "bash", [[{ job: "build", name: plain("a"), path: "a" }]]);
+  const consumerJob = job("deploy", "bash", [[{ job: "build", name: plain("a"), path: "a" }]]);
   const from = (one: JobStatus, two: JobStatus) =>
-    resolveArtifacts(taker, { build: group, "build.0": one, "build.1": two }, {});
+    resolveArtifacts(consumerJob, { build: group, "build.0": one, "build.1": two }, {});
   expect(from(of({ b: ref }), of({ a: ref }))).toMatchObject({ ok: true });
   expect(from(of({ a: ref }), of({ a: ref }))).toMatchObject({
     ok: false,
@@ -239,7 +239,7 @@ test("a matrix has the artifacts of its instances, and each name appears once", 
 
 const collector = (pattern: string) =>
   job("report", "bash", [[{ job: "test", name: plain(pattern), isPattern: true, path: "in" }]]);
-const leaving = (phase: JobStatus["phase"], ...names: string[]): JobStatus => ({
+const jobWithArtifacts = (phase: JobStatus["phase"], ...names: string[]): JobStatus => ({
   phase,
   artifacts: Object.fromEntries(names.map((name) => [name, ref(name)])),
 });
@@ -256,7 +256,7 @@ test.each([
   ["cover.b*", ["in/cover.b"]],
   ["log.a", undefined],
 ])("the pattern %s selects matching artifacts, including from failed instances", (pattern, paths) => {
-  const jobs = matrixOf(leaving("Succeeded", "log-a"), leaving("Failed", "log-bb", "cover.b"), leaving("Skipped"));
+  const jobs = matrixOf(jobWithArtifacts("Succeeded", "log-a"), jobWithArtifacts("Failed", "log-bb", "cover.b"), jobWithArtifacts("Skipped"));
   const found = resolveArtifacts(collector(pattern), jobs, {});
   expect(found.ok && found.inputs.get("s0")?.map(({ path }) => path)).toEqual(paths);
 });
@@ -264,12 +264,12 @@ test.each([
 test.each([
   [
     "two of one name",
-    matrixOf(leaving("Succeeded", "a"), leaving("Succeeded", "a")),
+    matrixOf(jobWithArtifacts("Succeeded", "a"), jobWithArtifacts("Succeeded", "a")),
     '"test.0" and "test.1" both produced',
   ],
   [
     "more than a Run takes",
-    { test: leaving("Succeeded", ...Array.from({ length: 1025 }, (_, n) => `a${n}`)) },
+    { test: jobWithArtifacts("Succeeded", ...Array.from({ length: 1025 }, (_, n) => `a${n}`)) },
     "1025 artifacts, but the limit is 1024",
   ],
 ])("a pattern that finds %s fails the job", (_, jobs, expected) => {

@@ -7,7 +7,7 @@ import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts"
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
 import { chainOf, type JobPlan, type RunValues, runsOnOf, stepsOf } from "./plan.ts";
-import { type ArtifactSource, checkArtifactName, fitsPattern, isFromJob } from "./references.ts";
+import { type ArtifactSource, checkArtifactName, matchesPattern, isFromJob } from "./references.ts";
 import { downloadLimitError } from "./run-size.ts";
 import { instanceStatuses, memberOf, outcomeOf } from "./values.ts";
 
@@ -72,30 +72,30 @@ export function resolveReference(
     return typeof ref === "object" ? [{ ref, path: source.path }] : [];
   }
   const { job: producer, name: template, isPattern, perInstance, path } = source;
-  const known = evaluateTemplate(template, values);
-  const wrong = known.ok ? checkArtifactName(known.value)?.message : known.message;
-  if (!known.ok || wrong !== undefined)
-    return failure("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${wrong}`);
+  const evaluated = evaluateTemplate(template, values);
+  const problem = evaluated.ok ? checkArtifactName(evaluated.value)?.message : evaluated.message;
+  if (!evaluated.ok || problem !== undefined)
+    return failure("ExpressionFailed", `${step} needs an artifact from job "${producer}": ${problem}`);
   if (perInstance)
-    return gatherInstances({ producer, name: known.value, isPattern, path }, step, jobs, undoes.includes(producer));
+    return gatherInstances({ producer, name: evaluated.value, isPattern, path }, step, jobs, undoes.includes(producer));
   const status = memberOf(jobs, producer) ?? { phase: "Waiting" };
-  const where = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
-  const ending = status.phase === "Succeeded" ? "" : `did not succeed (${status.phase}) and `;
+  const describeNeed = (name: string) => `${step} needs artifact "${name}" from job "${producer}"`;
+  const outcomeClause = status.phase === "Succeeded" ? "" : `did not succeed (${status.phase}) and `;
   const sources = sourcesOf(producer, status, jobs);
-  const all = [...new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)))].sort();
+  const availableNames = [...new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)))].sort();
   const inputs: RunArtifactInput[] = [];
-  for (const name of isPattern ? all.filter((one) => fitsPattern(one, known.value)) : [known.value]) {
+  for (const name of isPattern ? availableNames.filter((candidate) => matchesPattern(candidate, evaluated.value)) : [evaluated.value]) {
     const [found, second] = sources.filter((source) => memberOf(source.artifacts, name) !== undefined);
     const ref = memberOf(found?.artifacts, name);
     if (found === undefined || ref === undefined)
       return failure(
         "ArtifactMissing",
-        `${where(name)}, which ${ending}did not produce it (available artifacts: ${listOf(all)})`,
+        `${describeNeed(name)}, which ${outcomeClause}did not produce it (available artifacts: ${listOf(availableNames)})`,
       );
     if (second !== undefined)
       return failure(
         "ArtifactAmbiguous",
-        `${where(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name; to download from every instance in a step, use jobs.${producer}.instances.*.artifacts${isPattern ? "" : `.${name}`}`,
+        `${describeNeed(name)}, but jobs "${found.id}" and "${second.id}" both produced an artifact with that name; to download from every instance in a step, use jobs.${producer}.instances.*.artifacts${isPattern ? "" : `.${name}`}`,
       );
     inputs.push({ ref, path: isPattern ? `${path}/${name}` : path });
   }
@@ -119,7 +119,7 @@ function gatherInstances(
     // A job that undoes the matrix must also remove what a failed instance has created.
     const isIncluded = isPattern || outcomeOf(instance) === "success" || (isUndone && stored.includes(name));
     if (!isIncluded) continue;
-    for (const selected of isPattern ? stored.filter((each) => fitsPattern(each, name)) : [name]) {
+    for (const selected of isPattern ? stored.filter((each) => matchesPattern(each, name)) : [name]) {
       const ref = memberOf(instance.artifacts, selected);
       if (ref === undefined) {
         const message = `${step} needs artifact "${name}" from job "${instanceKey(producer, index)}", which did not produce it (available artifacts: ${listOf(stored)}); if the artifact is optional, use pattern`;
@@ -170,11 +170,11 @@ export function unreadable({ driver, location }: ArtifactRef, { name, spec }: St
     return `the artifact was stored with driver ${driver}, while Runtime "${name}" uses driver ${store.driver}`;
   const { container: what, containerOf } = storeLocations[driver];
   const at = containerOf(location);
-  const own = containerOf(store);
+  const storeContainer = containerOf(store);
   // A reference need not name the claim.
-  return at === undefined || at === own
+  return at === undefined || at === storeContainer
     ? undefined
-    : `the artifact is in ${what} ${at}, while Runtime "${name}" uses ${what} ${own}`;
+    : `the artifact is in ${what} ${at}, while Runtime "${name}" uses ${what} ${storeContainer}`;
 }
 
 /**

@@ -10,9 +10,9 @@ test("an action is recognized in any case and with any version, but not by a par
 
 test("only inputs that would change the result get a warning", () => {
   const inputs = { Path: "a", "show-progress": false, lfs: true, "ssh-key": "", typo: 1 };
-  const warnings = (given: typeof inputs) =>
+  const warnings = (stepInputs: typeof inputs) =>
     builtinInfo("actions/checkout@v4")
-      ?.warnings(given)
+      ?.warnings(stepInputs)
       .map(({ input }) => input);
   expect(warnings(inputs)).toEqual(["lfs", "typo"]);
   expect(warnings({ ...inputs, lfs: false })).toEqual(["typo"]);

@@ -114,8 +114,8 @@ export function builtinInfo(uses: string): BuiltInInfo | undefined {
   const accepted = `${inputs} ${irrelevant}`.split(" ");
   const isIgnored = (input: string, value: string) =>
     !accepted.includes(input) && value !== "" && value !== only[input];
-  const warnings = (given: Readonly<Record<string, Scalar>>) =>
-    Object.entries(given)
+  const warnings = (stepInputs: Readonly<Record<string, Scalar>>) =>
+    Object.entries(stepInputs)
       .filter(([input, value]) => isIgnored(input.toLowerCase(), `${value ?? ""}`.trim().toLowerCase()))
       .map(([input]) => ({ input, message: `the built-in ${name} ignores the input "${input}"` }));
   return { name, post, downloads, warnings };

@@ -7,7 +7,7 @@ import { isTrial } from "#api/workflows/trials.ts";
 import { controllerReference } from "#kube/builtin.ts";
 
 /** The owners of a WorkflowRun's child. */
-export interface Belonging {
+export interface Ownership {
   readonly owner: WorkflowRun;
   readonly job: string;
   /** The job's attempt, starting at 1. */
@@ -22,7 +22,7 @@ export interface Belonging {
  * Returns the metadata of a child object. The WorkflowRun is its controller, so the child is deleted with it. The
  * labels are used to find the child, and admission uses them to distinguish real children from lookalikes.
  */
-export function childMeta(name: string, component: string, child: Belonging): NewMeta {
+export function childMeta(name: string, component: string, child: Ownership): NewMeta {
   const { owner, job, jobAttempt, runtime, step } = child;
   const { name: ownerName, namespace } = owner.metadata;
   const reference = controllerReference(workflowRuns, owner);

@@ -31,12 +31,12 @@ export interface ChildWorkspaceInput {
 export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
   const { owner, job, jobAttempt, pod, archive } = input;
   const name = childWorkspaceName(input);
-  const belonging = { owner, job: job.id, jobAttempt, runtime: job.runsOn };
+  const ownership = { owner, job: job.id, jobAttempt, runtime: job.runsOn };
   return {
     apiVersion,
     kind: persistentWorkspaces.kind,
     metadata: {
-      ...childMeta(name, "workflow-workspace", belonging),
+      ...childMeta(name, "workflow-workspace", ownership),
       finalizers: [workspaceFinalizer],
     },
     spec: {

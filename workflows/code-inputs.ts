@@ -3,7 +3,7 @@
  * so it works for every syntax. If the source of a value is unclear, every input counts.
  */
 import { isObject } from "#util/json.ts";
-import { all, inputsReadBy, type Node, objectsIn, valuesOf } from "./input-flow.ts";
+import { wildcard, inputsReadBy, type Node, objectsIn, valuesOf } from "./input-flow.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The inputs of an imported GitHub workflow that override its server, repository, commit or event. */
@@ -14,17 +14,17 @@ const sourceOverride =
 const checkoutInputs = ["github-server-url", "repository", "ref"];
 
 const includes = (names: ReadonlySet<string>, name: string): boolean =>
-  names.has(all) || names.has(name) || sourceOverride.test(name);
+  names.has(wildcard) || names.has(name) || sourceOverride.test(name);
 
 /** Returns the given input names that select code, in the run's Workflow or in a Workflow or Action that it uses. */
 export function codeInputs({ workflow, workflows, actions }: Snapshot, names: readonly string[]): string[] {
-  const known = new Map<object, Set<string>>();
+  const cache = new Map<object, Set<string>>();
 
   function inputsOf(spec: object): ReadonlySet<string> {
-    const cached = known.get(spec);
+    const cached = cache.get(spec);
     if (cached !== undefined) return cached;
     const found = new Set<string>();
-    known.set(spec, found);
+    cache.set(spec, found);
     const nodes = objectsIn(spec);
     const selectors = nodes.flatMap(ownSelectors);
     for (const { uses, with: passed, github } of nodes.filter((node) => node.uses !== undefined)) {
@@ -34,7 +34,7 @@ export function codeInputs({ workflow, workflows, actions }: Snapshot, names: re
       );
       selectors.push(...[passed, Object(github).with].flatMap((map) => valuesOf(map, (key) => includes(wanted, key))));
       // A called workflow inherits the `github` and `vars` contexts, which these inputs override.
-      for (const name of wanted) if (/^(github|vars)_/.test(name) || (name === all && github)) found.add(name);
+      for (const name of wanted) if (/^(github|vars)_/.test(name) || (name === wildcard && github)) found.add(name);
     }
     for (const name of inputsReadBy(selectors, nodes)) found.add(name);
     return found;

@@ -22,15 +22,15 @@ const workflows: Record<string, string> = {
   big2: `{jobs: {a: {runs-on: b, steps: [{name: s, run: ${"y".repeat(600_000)}}]}}}`,
 };
 
-const asked: string[] = [];
+const lookups: string[] = [];
 const finder = {
   async workflow(name: string): Promise<Workflow | undefined> {
-    asked.push(name);
+    lookups.push(name);
     const yaml = workflows[name] ?? (name.startsWith("many") ? workflows.leaf : undefined);
     return yaml === undefined ? undefined : { metadata: { uid: "uid", name }, spec: parse(yaml) };
   },
   async action(name: string): Promise<Action | undefined> {
-    asked.push(name);
+    lookups.push(name);
     return name === "lint" ? { metadata: { uid: "uid", name }, spec: { steps: [{ name: "s", run: "x" }] } } : undefined;
   },
 };
@@ -47,12 +47,12 @@ async function errorsOf(yaml: string): Promise<[string, string][]> {
 }
 
 test("each used template is looked up once, however often it is used", async () => {
-  asked.length = 0;
+  lookups.length = 0;
   const { jobs } = top("{jobs: {a: {uses: middle}, b: {uses: leaf}, c: {runs-on: b, steps: [{name: s, uses: lint}]}}}");
   expect(usedBy(jobs)).toEqual({ workflows: ["middle", "leaf"], actions: ["lint"] });
   const found = await collectTemplates(jobs, finder, "spec.jobs");
   expect(found).toMatchObject({ ok: true });
-  expect(asked.toSorted()).toEqual(["leaf", "lint", "middle"]);
+  expect(lookups.toSorted()).toEqual(["leaf", "lint", "middle"]);
 });
 
 const cases: Record<string, { yaml: string; want: [path: string, message: RegExp][] }> = {

@@ -27,9 +27,9 @@ export interface Collected {
 
 /** Returns the distinct template names that jobs and steps use. */
 export function usedBy(jobs: Jobs): { readonly workflows: readonly string[]; readonly actions: readonly string[] } {
-  const all = Object.values(jobs);
-  const workflows = all.flatMap((job) => job.uses ?? []);
-  const actions = all.flatMap((job) => (job.steps ?? []).flatMap((step) => step.uses ?? []));
+  const jobSpecs = Object.values(jobs);
+  const workflows = jobSpecs.flatMap((job) => job.uses ?? []);
+  const actions = jobSpecs.flatMap((job) => (job.steps ?? []).flatMap((step) => step.uses ?? []));
   return { workflows: [...new Set(workflows)], actions: [...new Set(actions)].filter((name) => !builtinInfo(name)) };
 }
 
@@ -73,15 +73,15 @@ function present<T>(values: Iterable<T | undefined>): T[] {
 
 /** Wraps templates in the lookup interface that the compiler uses. */
 export function templatesIn(found: {
-  readonly workflows: Iterable<Named<WorkflowSpec>>;
-  readonly actions: Iterable<Named<ActionSpec>>;
+  readonly workflows: Iterable<NamedTemplate<WorkflowSpec>>;
+  readonly actions: Iterable<NamedTemplate<ActionSpec>>;
 }): Templates {
   const workflows = new Map([...found.workflows].map(({ name, spec }) => [name, spec]));
   const actions = new Map([...found.actions].map(({ name, spec }) => [name, spec]));
   return { workflow: (name) => workflows.get(name), action: (name) => actions.get(name) };
 }
 
-interface Named<Spec> {
+interface NamedTemplate<Spec> {
   readonly name: string;
   readonly spec: Spec;
 }

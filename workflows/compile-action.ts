@@ -15,8 +15,8 @@ import { valueFromErrors } from "./value-from/expression-errors.ts";
 type Spec = Pick<ActionSpec, "steps" | "outputs" | "inputs" | "env">;
 
 /** Compiles an Action: its inputs, its steps and the expressions in them and in its outputs. */
-export function compileAction(spec: Spec, where?: Pick<Where, "path">): Compiled<ActionPlan> {
-  return finish(compilingAction(spec, where));
+export function compileAction(spec: Spec, compileOptions?: Pick<Where, "path">): Compiled<ActionPlan> {
+  return finish(compilingAction(spec, compileOptions));
 }
 
 /** Compiles an Action incrementally. */
@@ -34,9 +34,9 @@ export function* compilingAction(
   const { steps, errors: stepErrors } =
     foreign.length > 0 ? { steps: [], errors: foreign } : yield* compileSteps(plain, context);
   const { texts: outputs, errors: outputErrors } = compileOutputs(spec.outputs, scopes.outputs, under(path, "outputs"));
-  const all: FieldError[] = [...formErrors, ...errors, ...envErrors, ...stepErrors, ...outputErrors];
-  all.push(...valueFromErrors({ env, steps, outputs }, path));
-  return all.length > 0 ? { ok: false, errors: all } : { ok: true, plan: { steps, env, inputs, outputs } };
+  const allErrors: FieldError[] = [...formErrors, ...errors, ...envErrors, ...stepErrors, ...outputErrors];
+  allErrors.push(...valueFromErrors({ env, steps, outputs }, path));
+  return allErrors.length > 0 ? { ok: false, errors: allErrors } : { ok: true, plan: { steps, env, inputs, outputs } };
 }
 
 /** An Action contains only scripts. It cannot use other Actions, wait, or refer to the surrounding jobs. */

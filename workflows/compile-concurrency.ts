@@ -54,14 +54,14 @@ function compileLimit(
 
 /**
  * Compiles the `concurrency` of a workflow or job.
- * @param of the path of the workflow or job
+ * @param owner the path of the workflow or job
  */
 export function compileConcurrency(
   written: unknown,
   scope: Scope,
-  of: string,
+  owner: string,
 ): { readonly concurrency?: ConcurrencyPlan; readonly errors: readonly FieldError[] } {
-  const path = under(of, "concurrency");
+  const path = under(owner, "concurrency");
   const errors: FieldError[] = [];
   const spec = typeof written === "string" ? { group: written } : written;
   if (spec === undefined || !hasForm(ConcurrencyForm, spec, { path, errors })) return { errors };

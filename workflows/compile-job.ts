@@ -20,8 +20,8 @@ type Result<Plan> = { readonly plan: Plan; readonly errors: readonly FieldError[
 
 /** Compiles one job. If there are errors, the plan is incomplete. */
 export function* compileJob(id: string, job: PlainJob, workflow: Workflow): Work<Result<JobPlan>> {
-  const { graph, jobs, where, uses } = workflow;
-  const path = under(where.path, "jobs", id);
+  const { graph, jobs, compileOptions, uses } = workflow;
+  const path = under(compileOptions.path, "jobs", id);
   const needs = graph.needs.get(id) ?? [];
   const variables = [...new Set([...workflow.variables, ...Object.keys(job.env ?? {})])];
   const options = {

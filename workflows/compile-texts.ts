@@ -23,10 +23,10 @@ export function compileEnv(
   if (spec === undefined) return noEnv;
   const env = new Map<string, Template & { external?: ExternalValue }>();
   const errors: FieldError[] = [];
-  for (const [name, given] of Object.entries(spec)) {
+  for (const [name, rawValue] of Object.entries(spec)) {
     const at = under(path, name);
     // `NAME:` with no value.
-    const value = given ?? "";
+    const value = rawValue ?? "";
     errors.push(...nameErrors(name, at));
     if (isValueFrom(value)) {
       const external = compileValueFrom(value, at, errors);
@@ -90,9 +90,9 @@ export function compileOutputs(
   scope: Scope,
   path: string,
 ): { texts: Map<string, Template>; errors: FieldError[] } {
-  const all = Object.entries(outputs ?? {});
+  const entries = Object.entries(outputs ?? {});
   return compileAll(
-    all.map(([name, { value }]) => [name, value, under(path, name, "value")]),
+    entries.map(([name, { value }]) => [name, value, under(path, name, "value")]),
     scope,
   );
 }

@@ -8,8 +8,8 @@ import { stepsOf } from "./plan.ts";
 const specOf = (yaml: string): { jobs: Record<string, JobSpec> } => parse(yaml);
 
 /** Paths and messages of all errors. */
-function errorsOf(yaml: string, where?: Where): [path: string, message: string][] {
-  const result = compileWorkflow(specOf(yaml), where);
+function errorsOf(yaml: string, compileOptions?: Where): [path: string, message: string][] {
+  const result = compileWorkflow(specOf(yaml), compileOptions);
   return result.ok ? [] : result.errors.map(({ path, message }) => [path, message]);
 }
 
@@ -85,7 +85,7 @@ test.each(Object.entries(valid))("%s", (_, yaml) => {
   expect(errorsOf(yaml)).toEqual([]);
 });
 
-const invalid: Record<string, { yaml: string; where?: Where; want: [path: string, message: RegExp][] }> = {
+const invalid: Record<string, { yaml: string; compileOptions?: Where; want: [path: string, message: RegExp][] }> = {
   "no job": { yaml: "jobs: {}", want: [["spec.jobs", /there are no jobs/]] },
   "more jobs than 64": {
     yaml: `jobs: {${Array.from({ length: 65 }, (_, n) => `j${n}: {runs-on: b, steps: [{name: s, run: x}]}`).join()}}`,
@@ -146,12 +146,12 @@ jobs:
   },
   "a place of an expression that the Runtime makes known": {
     yaml: `jobs: {a: {runs-on: py, steps: [{name: s, run: x}, {name: t, run: 'print("\${{ steps.s.outputs.x }}")'}]}}`,
-    where: { path: "spec", languageOf: (runtime) => (runtime === "py" ? "python" : undefined) },
+    compileOptions: { path: "spec", languageOf: (runtime) => (runtime === "py" ? "python" : undefined) },
     want: [["spec.jobs.a.steps[1].run", /^1:8: an expression cannot appear inside a Python string/]],
   },
   "a path of the caller's own": {
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s}]}}",
-    where: { path: "workflow.spec" },
+    compileOptions: { path: "workflow.spec" },
     want: [["workflow.spec.jobs.a.steps[0]", /does nothing/]],
   },
   "all errors together": {
@@ -169,8 +169,8 @@ jobs:
   },
 };
 
-test.each(Object.entries(invalid))("refused: %s", (_, { yaml, where, want }) => {
-  expect(errorsOf(yaml, where)).toEqual(want.map(([path, message]) => [path, expect.stringMatching(message)]));
+test.each(Object.entries(invalid))("refused: %s", (_, { yaml, compileOptions, want }) => {
+  expect(errorsOf(yaml, compileOptions)).toEqual(want.map(([path, message]) => [path, expect.stringMatching(message)]));
 });
 
 test("rejects a workflow with too many expressions", () => {

@@ -11,7 +11,7 @@ import { compileTemplate, type Template } from "./expressions/compile.ts";
 import { limits } from "./expressions/limits.ts";
 import { type Scope, workflowScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
-import { following } from "./follow-uses.ts";
+import { createUsesResolver } from "./follow-uses.ts";
 import { withSourceJob } from "./git/compile.ts";
 import { buildGraph } from "./graph.ts";
 import { checkIdentifiers } from "./identifiers.ts";
@@ -42,70 +42,70 @@ type Spec = WorkflowSpec;
  * Compiles a workflow with everything that it uses, including the graph, ids, artifacts, inputs and expressions. Reports all
  * errors that it finds. Fields that are not implemented yet are checked separately, by `unsupported` in api/.
  */
-export function compileWorkflow(spec: Spec, where: Where = { path: "spec" }): Compiled<WorkflowPlan> {
-  return finish(compilingWorkflow(spec, where));
+export function compileWorkflow(spec: Spec, compileOptions: Where = { path: "spec" }): Compiled<WorkflowPlan> {
+  return finish(compilingWorkflow(spec, compileOptions));
 }
 
 /** Compiles a workflow incrementally, because 1,000 steps full of expressions would block a server for too long. */
-export function compilingWorkflow(spec: Spec, where: Where = { path: "spec" }): Work<Compiled<WorkflowPlan>> {
-  return compile(spec, where, following(where, compile));
+export function compilingWorkflow(spec: Spec, compileOptions: Where = { path: "spec" }): Work<Compiled<WorkflowPlan>> {
+  return compile(spec, compileOptions, createUsesResolver(compileOptions, compile));
 }
 
 /**
  * Returns the errors of a workflow, for admission. Actions and Workflows that are missing from `where.templates` may be
  * created later, so references to them are assumed to be valid.
  */
-export function workflowErrors(spec: Spec, where: Where = { path: "spec" }): readonly FieldError[] {
-  return finish(findingErrors(spec, where));
+export function workflowErrors(spec: Spec, compileOptions: Where = { path: "spec" }): readonly FieldError[] {
+  return finish(findingErrors(spec, compileOptions));
 }
 
 /** Finds a workflow's errors incrementally. */
-export function* findingErrors(spec: Spec, where: Where = { path: "spec" }): Work<readonly FieldError[]> {
-  const compiled = yield* compile(spec, where, following(where, compile, { kind: "unchecked" }));
+export function* findingErrors(spec: Spec, compileOptions: Where = { path: "spec" }): Work<readonly FieldError[]> {
+  const compiled = yield* compile(spec, compileOptions, createUsesResolver(compileOptions, compile, { kind: "unchecked" }));
   return compiled.ok ? [] : compiled.errors;
 }
 
 /** Adds the settings that are the same in all dialects. */
-function* compile(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
+function* compile(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
   const { timeout, ttlSecondsAfterFinished } = spec;
-  const compiled = yield* compileGraph(spec, where, uses);
-  const errors = [...checkDuration(under(where.path, "timeout"), timeout), ...(compiled.ok ? [] : compiled.errors)];
+  const compiled = yield* compileGraph(spec, compileOptions, uses);
+  const errors = [...checkDuration(under(compileOptions.path, "timeout"), timeout), ...(compiled.ok ? [] : compiled.errors)];
   if (!compiled.ok || errors.length > 0) return { ok: false, errors };
-  return { ...compiled, plan: { ...withSourceJob(compiled.plan, where.path), timeout, ttlSecondsAfterFinished } };
+  return { ...compiled, plan: { ...withSourceJob(compiled.plan, compileOptions.path), timeout, ttlSecondsAfterFinished } };
 }
 
-function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
-  const path = under(where.path, "jobs");
+function* compileGraph(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
+  const path = under(compileOptions.path, "jobs");
   const ids = Object.keys(spec.jobs);
   if (ids.length === 0 || ids.length > maxJobs) {
     const message = ids.length === 0 ? "there are no jobs" : `there are ${ids.length} jobs`;
     return { ok: false, errors: [invalid(path, message, `Specify 1 to ${maxJobs} jobs.`)] };
   }
-  const dialect = compileDialect(spec, where, uses);
+  const dialect = compileDialect(spec, compileOptions, uses);
   if (dialect !== undefined) return withSizeLimits(yield* dialect, path);
   const errors: FieldError[] = [];
   const jobs = plainJobs(spec, path, errors);
-  const on = plainTriggers(spec, where.path, errors);
+  const on = plainTriggers(spec, compileOptions.path, errors);
   yield* uses.prepare(jobs);
   const { graph, errors: graphErrors } = buildGraph(jobs, path);
   const idErrors = checkIdentifiers(
     "job",
     ids.map((id) => [id, under(path, id)]),
   );
-  const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(where.path, "inputs"));
+  const { inputs, errors: inputErrors } = compileInputs(on.inputs, under(compileOptions.path, "inputs"));
   const inputNames = [...inputs.keys()];
   const scopes = workflowScopes(
     inputNames,
     Object.entries(jobs).map(([id, job]) => neededJob(id, job, uses)),
   );
-  const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(where.path, "env"));
-  const { errors: headErrors, ...head } = compileHead(spec, scopes.head, where.path);
+  const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(compileOptions.path, "env"));
+  const { errors: headErrors, ...head } = compileHead(spec, scopes.head, compileOptions.path);
   errors.push(...inputErrors, ...envErrors, ...headErrors, ...idErrors, ...graphErrors);
   errors.push(
-    ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(where.path, "on", "schedule", at))),
+    ...on.schedule.flatMap((one, at) => scheduleErrors(one, inputs, under(compileOptions.path, "on", "schedule", at))),
   );
-  if (on.webhook) compileWebhook(on.webhook, inputs, where.path, errors);
-  const source = compileSource(spec, where.path, errors);
+  if (on.webhook) compileWebhook(on.webhook, inputs, compileOptions.path, errors);
+  const source = compileSource(spec, compileOptions.path, errors);
   const context = {
     jobs,
     graph,
@@ -113,7 +113,7 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
     ...artifactDeclarations(inputs, uses),
     variables: [...env.keys()],
     uses,
-    where,
+    compileOptions,
   };
   const plans = new Map<string, JobPlan>();
   for (const id of graph.order) {
@@ -127,13 +127,13 @@ function* compileGraph(spec: Spec, where: Where, uses: Uses): Work<Compiled<Work
   const { texts: outputs, errors: outputErrors } = compileOutputs(
     on.outputs,
     scopes.outputs,
-    under(where.path, "outputs"),
+    under(compileOptions.path, "outputs"),
   );
   errors.push(...outputErrors);
   const artifactOutputs = compileArtifactOutputs(on.artifactOutputs, {
     sources: context,
     scope: scopes.outputs,
-    path: under(where.path, "outputs"),
+    path: under(compileOptions.path, "outputs"),
     errors,
   });
   const count = [...plans.values()].reduce((sum, plan) => sum + expressionsOf(plan), 0);

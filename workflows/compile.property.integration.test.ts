@@ -35,22 +35,22 @@ const text = fc.oneof(
   fc.tuple(expression, expression).map(([a, b]) => `echo "\${{ ${a} }}" '${b}'`),
   fc.string({ maxLength: 20 }),
 );
-const anything = fc.oneof(text, fc.boolean(), fc.integer(), fc.jsonValue({ maxDepth: 2 }));
-const env = fc.dictionary(fc.oneof(word, fc.string({ maxLength: 4 })), anything, { maxKeys: 3 });
+const anyValue = fc.oneof(text, fc.boolean(), fc.integer(), fc.jsonValue({ maxDepth: 2 }));
+const env = fc.dictionary(fc.oneof(word, fc.string({ maxLength: 4 })), anyValue, { maxKeys: 3 });
 
 const step = fc.record(
   {
     name: word,
-    if: anything,
+    if: anyValue,
     env,
     run: text,
     shell: fc.constantFrom("bash", "sh", "python", "node", "zsh"),
     uses: fc.oneof(word, fc.constantFrom("lint", "actions/checkout@v4")),
-    with: fc.dictionary(word, anything, { maxKeys: 2 }),
+    with: fc.dictionary(word, anyValue, { maxKeys: 2 }),
     suspend: fc.record({ duration: fc.constantFrom("1h", "x"), message: text }, { requiredKeys: [] }),
     timeout: fc.constantFrom("1m", "0s", "x"),
     retry: fc.record({ attempts: fc.integer({ min: 1, max: 3 }) }),
-    "continue-on-error": anything,
+    "continue-on-error": anyValue,
     artifacts: fc.array(
       fc.record({ from: fc.constantFrom("jobs.a.artifacts.x", "x"), path: fc.constantFrom("p", "../p") }),
       { maxLength: 2 },
@@ -63,16 +63,16 @@ const job = fc.record(
   {
     "runs-on": fc.oneof(word, text),
     needs: fc.array(word, { maxLength: 3 }),
-    if: anything,
+    if: anyValue,
     env,
     outputs: fc.dictionary(word, text, { maxKeys: 2 }),
     strategy: fc.record(
-      { matrix: fc.oneof(anything, fc.dictionary(word, fc.array(anything, { maxLength: 3 }))) },
+      { matrix: fc.oneof(anyValue, fc.dictionary(word, fc.array(anyValue, { maxLength: 3 }))) },
       { requiredKeys: [] },
     ),
     steps: fc.array(step, { maxLength: 4 }),
     uses: fc.constantFrom("flow", "other"),
-    with: fc.dictionary(word, anything, { maxKeys: 2 }),
+    with: fc.dictionary(word, anyValue, { maxKeys: 2 }),
   },
   { requiredKeys: [] },
 );
@@ -82,7 +82,7 @@ const workflow = fc.record(
     inputs: fc.dictionary(
       word,
       fc.record(
-        { type: fc.constantFrom("string", "number", "boolean", "choice"), default: anything },
+        { type: fc.constantFrom("string", "number", "boolean", "choice"), default: anyValue },
         { requiredKeys: [] },
       ),
     ),

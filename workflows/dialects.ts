@@ -7,10 +7,10 @@ import type { Uses } from "./uses.ts";
 /** Selects the compiler for a workflow in another syntax. Returns undefined for a kruntimes workflow. */
 export const compileDialect = (
   spec: WorkflowSpec,
-  where: Where,
+  compileOptions: Where,
   uses: Uses,
 ): Work<Compiled<WorkflowPlan>> | undefined =>
-  spec.github === undefined ? undefined : compileGithub(spec, spec.github, where, uses);
+  spec.github === undefined ? undefined : compileGithub(spec, spec.github, compileOptions, uses);
 
 /** Whether the runs of a workflow have numbers, which cost a write to the Workflow's status. */
 export const hasRunNumbers = (spec: WorkflowSpec): boolean => spec.github !== undefined;

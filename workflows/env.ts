@@ -26,15 +26,15 @@ export type EnvResult =
  */
 export function evaluateEnv(plan: EnvPlan, values: ContextValues, outer: Env = {}): EnvResult {
   if (plan.size === 0) return { ok: true, env: outer };
-  const own: [string, Env[string]][] = [];
+  const ownEntries: [string, Env[string]][] = [];
   for (const [name, template] of plan) {
-    const whole = template.expressions.find(({ start, end }) => end - start === template.text.length);
-    const placeholder = template.external ?? (whole && placeholderOf(whole, values));
+    const soleExpression = template.expressions.find(({ start, end }) => end - start === template.text.length);
+    const placeholder = template.external ?? (soleExpression && placeholderOf(soleExpression, values));
     const result = placeholder ? { ok: true as const, value: placeholder } : evaluateTemplate(template, values);
     if (!result.ok) return { ok: false, message: `env "${name}": ${result.message}` };
-    own.push([name, result.value]);
+    ownEntries.push([name, result.value]);
   }
-  return { ok: true, env: { ...outer, ...Object.fromEntries(own) } };
+  return { ok: true, env: { ...outer, ...Object.fromEntries(ownEntries) } };
 }
 
 /** Returns the value that an expression passes through without reading it, as `secrets.NAME` or `env.NAME`. */
@@ -115,8 +115,8 @@ export function scriptVariables(
       indirect && (expression.source.includes(`'${result.value}'`) || literals().includes(result.value));
     // In `timeout 60 EXPRESSION`, the author has chosen to let the value name the program.
     const asData = sites.filter((site) => !namesProgram(site));
-    const danger = asData.map((site) => checkValue(site, parts)).find(Boolean) ?? (isLiteral ? undefined : indirect);
-    if (danger !== undefined) return { ok: false, message: `${what}: ${danger.message}. ${danger.advice}` };
+    const unsafeUse = asData.map((site) => checkValue(site, parts)).find(Boolean) ?? (isLiteral ? undefined : indirect);
+    if (unsafeUse !== undefined) return { ok: false, message: `${what}: ${unsafeUse.message}. ${unsafeUse.advice}` };
     const error = add(name, encoded.value, what);
     if (error !== undefined) return { ok: false, message: error };
   }

@@ -10,9 +10,9 @@ export function under(path: string, ...segments: readonly PathSegment[]): string
 
 /** Formats up to `limit` errors, one per line, followed by the number of remaining errors. */
 export function formatErrors(errors: readonly FieldError[], limit = 10): string {
-  const shown = errors.slice(0, limit).map(formatFieldError);
-  if (errors.length > limit) shown.push(`and ${errors.length - limit} more`);
-  return shown.join("\n");
+  const lines = errors.slice(0, limit).map(formatFieldError);
+  if (errors.length > limit) lines.push(`and ${errors.length - limit} more`);
+  return lines.join("\n");
 }
 
 export { listOf } from "#util/list-of.ts";

@@ -50,10 +50,10 @@ test.each<[string, (condition: string) => Record<string, JobSpec>, string, strin
     "needs.ask.result != 'failure'",
     "run.reason == ''",
   ],
-])("%s that runs after a Stop is reported, with a condition that removes the warning", (_, jobsWith, wrong, check) => {
-  const right = `${wrong} && ${check}`;
-  expect(suggestions(jobsWith(wrong))).toEqual([right]);
-  expect(suggestions(jobsWith(right))).toEqual([]);
+])("%s that runs after a Stop is reported, with a condition that removes the warning", (_, jobsWith, unsafeCondition, check) => {
+  const safeCondition = `${unsafeCondition} && ${check}`;
+  expect(suggestions(jobsWith(unsafeCondition))).toEqual([safeCondition]);
+  expect(suggestions(jobsWith(safeCondition))).toEqual([]);
 });
 
 test.each([
@@ -76,10 +76,10 @@ test.each<[string, Record<string, JobSpec>, string, string]>([
   ["a required gate", { ask: { ...job(gate), concurrency } }, notStopped, "needs.ask.result == 'success'"],
   ["a gate or stopped", { ask: { ...optional, concurrency } }, notRejected, `!cancelled() && ${noneCancelled}`],
   ["a job before a gate", { build: replaceable, ask: { ...optional, needs: "build" } }, notStopped, "run.reason == ''"],
-])("a job that runs after the replacement of %s is reported", (_, earlier, wrong, check) => {
-  const right = `${wrong} && ${check}`;
-  expect(suggestions({ ...earlier, b: laterJob(wrong) })).toEqual([right]);
-  expect(suggestions({ ...earlier, b: laterJob(right) })).toEqual([]);
+])("a job that runs after the replacement of %s is reported", (_, earlier, unsafeCondition, check) => {
+  const safeCondition = `${unsafeCondition} && ${check}`;
+  expect(suggestions({ ...earlier, b: laterJob(unsafeCondition) })).toEqual([safeCondition]);
+  expect(suggestions({ ...earlier, b: laterJob(safeCondition) })).toEqual([]);
 });
 
 test.each([

@@ -19,29 +19,29 @@ export function gateOutputs(
   const names = [...declared.keys()];
   const unknown = Object.keys(supplied).find((name) => !declared.has(name));
   if (unknown !== undefined) {
-    const known = names.length === 0 ? "it has no outputs" : `its outputs are ${names.join(", ")}`;
+    const hint = names.length === 0 ? "it has no outputs" : `its outputs are ${names.join(", ")}`;
     return {
       ok: false,
-      message: `gate ${gate} does not expect the output "${unknown}": ${known}`,
+      message: `gate ${gate} does not expect the output "${unknown}": ${hint}`,
       ...causes({ Gate: gate }),
     };
   }
   const outputs: Record<string, string> = {};
   for (const [name, { default: fallback, options }] of declared) {
     const value = Object.hasOwn(supplied, name) ? supplied[name] : fallback;
-    const about = causes({ Gate: gate, GateOutput: name.slice(0, 256) });
+    const details = causes({ Gate: gate, GateOutput: name.slice(0, 256) });
     if (value === undefined) {
       return {
         ok: false,
         message: `gate ${gate} requires a value for the output "${name}", which has no default`,
-        ...about,
+        ...details,
       };
     }
     if (options !== undefined && !options.includes(value)) {
       return {
         ok: false,
         message: `gate ${gate}: "${value}" is not a valid value for the output "${name}"; choose one of ${options.join(", ")}`,
-        ...about,
+        ...details,
       };
     }
     outputs[name] = value;

@@ -33,8 +33,8 @@ export interface GateSwitches {
 /** @param root the run's Workflow, or its inline jobs */
 export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitches {
   /** An entry is undefined if the Workflow has no gate with approvers, at any depth. */
-  const known = new Map<WorkflowSpec, GateSwitches | undefined>();
-  const everything = [root, ...[...snapshot.workflows, ...snapshot.actions].map(({ spec }) => spec)];
+  const cache = new Map<WorkflowSpec, GateSwitches | undefined>();
+  const allSpecs = [root, ...[...snapshot.workflows, ...snapshot.actions].map(({ spec }) => spec)];
 
   function calledBy({ uses }: JobSpec): GateSwitches | undefined {
     const called = snapshot.workflows.find(({ name }) => name === uses);
@@ -42,8 +42,8 @@ export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitch
   }
 
   function analyze(spec: WorkflowSpec): GateSwitches | undefined {
-    if (known.has(spec)) return known.get(spec);
-    known.set(spec, undefined);
+    if (cache.has(spec)) return cache.get(spec);
+    cache.set(spec, undefined);
     const gated = Object.entries(spec.jobs).filter(([, job]) => job.steps?.some(hasApprovers) || calledBy(job));
     if (gated.length === 0) return undefined;
     const gatedIds = new Set(gated.map(([id]) => id));
@@ -56,12 +56,12 @@ export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitch
     const result = {
       usesInput: (name: string) => usesAnyInput || sources.includes(`inputs.${name.toLowerCase()}`),
       canChangeWithoutInputs:
-        (usesAnyInput ? referencesIn(everything) : sources).some(canContainAttempt) ||
-        (usesAnyInput && objectsIn(everything).some(isOpenQuestion)) ||
+        (usesAnyInput ? referencesIn(allSpecs) : sources).some(canContainAttempt) ||
+        (usesAnyInput && objectsIn(allSpecs).some(isUnrestrictedInputGate)) ||
         isPassedByStop(gatedIds, spec) ||
         gated.some(([, job]) => calledBy(job)?.canChangeWithoutInputs),
     };
-    known.set(spec, result);
+    cache.set(spec, result);
     return result;
   }
 
@@ -70,7 +70,7 @@ export function gateSwitches(root: WorkflowSpec, snapshot: Snapshot): GateSwitch
 
 const hasApprovers = ({ suspend }: Pick<StepSpec, "suspend">): boolean => suspend?.approvers !== undefined;
 
-const isOpenQuestion = (step: StepSpec): boolean => step.suspend?.outputs !== undefined && !hasApprovers(step);
+const isUnrestrictedInputGate = (step: StepSpec): boolean => step.suspend?.outputs !== undefined && !hasApprovers(step);
 
 const canContainAttempt = (reference: string): boolean =>
   ["run", "run.attempt", "job", "job.attempt", "github", "github.run_attempt"].includes(reference);
@@ -139,15 +139,15 @@ const afterSuccess: Situation = { status: { success: true, failure: false, cance
 const afterFailure: Situation = { status: { success: false, failure: true, cancelled: false } };
 
 /** A gate that asks only after a failure depends on what the earlier steps compute. */
-function ownCondition(each: Conditional): string[] {
-  const tree = parseCondition(each.if);
+function ownCondition(conditional: Conditional): string[] {
+  const tree = parseCondition(conditional.if);
   const needsFailure = tree !== undefined && canBecomeTrue(tree, afterSuccess, afterFailure);
   return [...referencesOf(tree), ...(needsFailure ? ["steps"] : [])];
 }
 
 /** Later work usually requires a result in order to respect the gate, or to report a failure. That opens no other way in. */
-function laterCondition(each: Conditional): string[] {
-  const tree = parseCondition(each.if);
+function laterCondition(conditional: Conditional): string[] {
+  const tree = parseCondition(conditional.if);
   if (tree === undefined) return referencesOf(tree);
   return requirementsOf(tree)
     .filter((requirement) => !isResultCheck(requirement))

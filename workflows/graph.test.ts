@@ -25,7 +25,7 @@ test.each(Object.entries(orders))("%s", (_, { needs, want }) => {
   expect(graphOf(needs)).toMatchObject({ graph: { order: want }, errors: [] });
 });
 
-const faults: Record<string, { needs: Record<string, string[]>; want: [path: string, message: string][] }> = {
+const invalidGraphs: Record<string, { needs: Record<string, string[]>; want: [path: string, message: string][] }> = {
   "a need that is no job": {
     needs: { a: ["b", "c"], b: [] },
     want: [["spec.jobs.a.needs[1]", 'there is no job "c"']],
@@ -56,7 +56,7 @@ const faults: Record<string, { needs: Record<string, string[]>; want: [path: str
   },
 };
 
-test.each(Object.entries(faults))("refused: %s", (_, { needs, want }) => {
+test.each(Object.entries(invalidGraphs))("refused: %s", (_, { needs, want }) => {
   const { errors, graph } = graphOf(needs);
   expect(errors.map(({ path, message }) => [path, message])).toEqual(want);
   expect(errors.every(({ advice }) => (advice ?? "") !== "")).toBe(true);
@@ -116,9 +116,9 @@ test("a cycle is found exactly when a job is reachable from itself, and each pri
       expect(errors.length > 0).toBe(jobs.some(([name]) => reaches(name, name)));
       expect(new Set(graph.order)).toEqual(new Set(needs.keys()));
       for (const { message } of errors) {
-        const way = /: (.*)$/.exec(message)?.[1]?.split(" -> ") ?? [];
-        way.slice(1).forEach((need, index) => {
-          expect(needs.get(way[index] ?? "")).toContain(need);
+        const cycle = /: (.*)$/.exec(message)?.[1]?.split(" -> ") ?? [];
+        cycle.slice(1).forEach((need, index) => {
+          expect(needs.get(cycle[index] ?? "")).toContain(need);
         });
       }
     }),

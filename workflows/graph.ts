@@ -112,9 +112,9 @@ function sort(
   for (let id = ready.shift(); id !== undefined; id = ready.shift()) {
     order.push(id);
     const freed = (dependents.get(id) ?? []).filter((dependent) => {
-      const left = (open.get(dependent) ?? 0) - 1;
-      open.set(dependent, left);
-      return left === 0;
+      const remaining = (open.get(dependent) ?? 0) - 1;
+      open.set(dependent, remaining);
+      return remaining === 0;
     });
     ready.push(...freed);
     ready.sort((a, b) => (position.get(a) ?? 0) - (position.get(b) ?? 0));
@@ -125,6 +125,6 @@ function sort(
 /** All jobs that it waits for, nearest first. */
 export function ancestorsOf(id: string, { needs }: JobGraph): string[] {
   const found = new Set(needs.get(id));
-  for (const one of found) for (const next of needs.get(one) ?? []) found.add(next);
+  for (const ancestor of found) for (const next of needs.get(ancestor) ?? []) found.add(next);
   return [...found];
 }

@@ -25,13 +25,13 @@ export function checkIdentifiers(
       continue;
     }
     const key = namePart(id);
-    const twin = seen.get(key);
-    if (twin === undefined) seen.set(key, id);
+    const conflictingName = seen.get(key);
+    if (conflictingName === undefined) seen.set(key, id);
     else {
       const message =
-        twin === id
+        conflictingName === id
           ? `there are two ${what}s named "${id}"`
-          : `"${id}" and "${twin}" conflict, because both become "${key}" in object names`;
+          : `"${id}" and "${conflictingName}" conflict, because both become "${key}" in object names`;
       const advice = `Give each ${what} a unique name. Names are case-insensitive, and - and _ count as the same character.`;
       errors.push(duplicate(path, message, advice));
     }

@@ -3,17 +3,17 @@ import { isObject } from "#util/json.ts";
 import { splitTemplate } from "./expressions/template.ts";
 
 /** Represents every input, or every member of a context. */
-export const all = "*";
+export const wildcard = "*";
 
 export type Node = Readonly<Record<string, unknown>>;
 
 /** Follows variables and matrix values back to the inputs. */
 export function inputsReadBy(values: readonly unknown[], nodes: readonly Node[]): string[] {
   return sourcesOf(referencesIn(values), nodes, referencesIn).map((reference) => {
-    const [context, name = all] = reference.split(".");
+    const [context, name = wildcard] = reference.split(".");
     if (context === "inputs") return name;
     // Otherwise, a step computes the value, and can use any input.
-    return (context === "github" || context === "vars") && name !== all ? `${context}_${name}` : all;
+    return (context === "github" || context === "vars") && name !== wildcard ? `${context}_${name}` : wildcard;
   });
 }
 
@@ -26,11 +26,11 @@ export function sourcesOf(
   const sources: string[] = [];
   const references = new Set(start);
   for (const reference of references) {
-    const [context = "", name = all] = reference.split(".");
+    const [context = "", name = wildcard] = reference.split(".");
     const maps = nodes.flatMap(({ env, matrix }) =>
       context === "env" ? [env] : context === "matrix" ? [matrix, Object(matrix).include].flat() : [],
     );
-    const definitions = maps.flatMap((map) => valuesOf(map, (key) => name === all || key === name));
+    const definitions = maps.flatMap((map) => valuesOf(map, (key) => name === wildcard || key === name));
     if (definitions.length === 0) sources.push(reference);
     for (const next of read(definitions)) references.add(next);
   }

@@ -95,13 +95,13 @@ function anyUsesOutputs(expressions: readonly Expression[], needs: readonly stri
 export const passesJobStatus = ({ env, work }: StepPlan): boolean =>
   anyUses([...inEnv(env), ...stepKind(work).templates(work).flatMap(inTemplate)], new Set(["status"]), "job");
 
-function anyUses(expressions: readonly Expression[], names: ReadonlySet<string>, of = "inputs"): boolean {
+function anyUses(expressions: readonly Expression[], names: ReadonlySet<string>, contextName = "inputs"): boolean {
   if (names.size === 0) return false;
   const wanted = new Set([...names].map((name) => name.toLowerCase()));
   return expressions.some(({ references }) =>
     // A reference without a name means all inputs, or an input with a computed name.
     [...references.values()].some(
-      ({ path: [context, name] }) => context === of && (name === undefined || wanted.has(name.toLowerCase())),
+      ({ path: [context, name] }) => context === contextName && (name === undefined || wanted.has(name.toLowerCase())),
     ),
   );
 }

@@ -50,7 +50,7 @@ test("an input named like an inherited object member is still required", () => {
   });
 });
 
-const refused: Record<string, { value: unknown; input: InputPlan }> = {
+const rejected: Record<string, { value: unknown; input: InputPlan }> = {
   "an empty number": { value: " ", input: plan("number") },
   "a number without end": { value: "Infinity", input: plan("number") },
   "a truth value as a number": { value: true, input: plan("number") },
@@ -61,7 +61,7 @@ const refused: Record<string, { value: unknown; input: InputPlan }> = {
   "a string that no variable can hold": { value: "x".repeat(32_769), input: plan("string") },
 };
 
-test.each(Object.entries(refused))("refused: %s", (_, { value, input }) => {
+test.each(Object.entries(rejected))("refused: %s", (_, { value, input }) => {
   expect(convertInput(value, input)).toMatchObject({
     ok: false,
     message: expect.stringMatching(/./),

@@ -35,7 +35,7 @@ export function compileInputs(
   const errors: FieldError[] = [];
   for (const [name, spec] of Object.entries(specs ?? {})) {
     const at = under(path, name);
-    const { type = "string", required: must = false, options, description, default: given } = spec;
+    const { type = "string", required: must = false, options, description, default: rawDefault } = spec;
     const unquoted = truthWords.get(name);
     if (!allowAnyName && (unquoted !== undefined || !inputName.test(name))) {
       const advice =
@@ -64,7 +64,7 @@ export function compileInputs(
       ...(description === undefined ? {} : { description }),
     };
     const fallback =
-      given === undefined ? undefined : type === "artifact" ? noArtifactDefault : convertInput(given, base);
+      rawDefault === undefined ? undefined : type === "artifact" ? noArtifactDefault : convertInput(rawDefault, base);
     if (fallback?.ok === false) errors.push(invalid(under(at, "default"), fallback.message, fallback.advice));
     inputs.set(name, fallback?.ok === true ? { ...base, default: fallback.value } : base);
   }
@@ -74,12 +74,12 @@ export function compileInputs(
 /** The same syntax as on GitHub. */
 const inputName = /^[A-Za-z_][A-Za-z0-9_-]*$/;
 
-export type Converted =
+export type ConversionResult =
   | { readonly ok: true; readonly value: InputValue }
   | { readonly ok: false; readonly message: string; readonly advice: string };
 
 /** Admission checks the permission for a reference only in a WorkflowRun or a Retry. */
-const noArtifactDefault: Converted = {
+const noArtifactDefault: ConversionResult = {
   ok: false,
   message: "an artifact input cannot have a default",
   advice: "Remove it.",
@@ -88,11 +88,11 @@ const noArtifactDefault: Converted = {
 /** The size limit of an artifact reference as JSON, which is more than its known fields need. */
 const maxReferenceBytes = 8192;
 
-function convertArtifact(value: unknown, shown: string): Converted {
+function convertArtifact(value: unknown, displayValue: string): ConversionResult {
   const advice =
     "Upload a file or folder with the krt flag --upload NAME=PATH or with an SDK, or copy a reference from the status of a run.";
   if (!isObject(value) || jsonBytes(value) > maxReferenceBytes)
-    return { ok: false, message: `${shown} is not an artifact reference`, advice };
+    return { ok: false, message: `${displayValue} is not an artifact reference`, advice };
   const problem = checkSchema({ ...ArtifactRef, additionalProperties: false }, value);
   if (problem !== undefined)
     return { ok: false, message: `invalid artifact reference: ${problem.field}: ${problem.message}`, advice };
@@ -102,14 +102,14 @@ function convertArtifact(value: unknown, shown: string): Converted {
 }
 
 /** Converts a value to the declared type. Strings are converted to numbers and booleans, and vice versa. */
-export function convertInput(value: unknown, { type, options = [] }: InputPlan): Converted {
-  const shown =
+export function convertInput(value: unknown, { type, options = [] }: InputPlan): ConversionResult {
+  const displayValue =
     typeof value === "string" ? `"${value.slice(0, 80)}"` : (JSON.stringify(value) ?? "nothing").slice(0, 80);
-  if (type === "artifact") return convertArtifact(value, shown);
+  if (type === "artifact") return convertArtifact(value, displayValue);
   if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
     const advice =
       "Use a string, a number or a boolean. To pass a list or an object, encode it as a JSON string and read it with fromJSON(inputs.NAME).";
-    return { ok: false, message: `${shown} is not a scalar value`, advice };
+    return { ok: false, message: `${displayValue} is not a scalar value`, advice };
   }
   const text = String(value);
   if (text.length > maxInputLength) {
@@ -122,16 +122,16 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
     case "number": {
       const number = typeof value === "boolean" || text.trim() === "" ? Number.NaN : Number(text);
       if (Number.isFinite(number)) return { ok: true, value: number };
-      return { ok: false, message: `${shown} is not a number`, advice: "Use a number, for example 3 or 1.5." };
+      return { ok: false, message: `${displayValue} is not a number`, advice: "Use a number, for example 3 or 1.5." };
     }
     case "boolean":
       for (const [truth, words] of truthWords) {
         if (text === truth || words.includes(text.toLowerCase())) return { ok: true, value: truth === "true" };
       }
-      return { ok: false, message: `${shown} is neither true nor false`, advice: "Use true or false." };
+      return { ok: false, message: `${displayValue} is neither true nor false`, advice: "Use true or false." };
     case "choice":
       if (options.includes(text)) return { ok: true, value: text };
-      return { ok: false, message: `${shown} is not one of the options`, advice: `Choose one of ${listOf(options)}.` };
+      return { ok: false, message: `${displayValue} is not one of the options`, advice: `Choose one of ${listOf(options)}.` };
   }
 }
 
@@ -158,27 +158,27 @@ export type InputsResult =
  * Builds the `inputs` context: the given values converted to their declared types, and defaults for the remaining
  * inputs.
  *
- * @param given the values by name, e.g. `spec.inputs` of a WorkflowRun or the strings in `with`
+ * @param rawDefault the values by name, e.g. `spec.inputs` of a WorkflowRun or the strings in `with`
  * @param used the object that declares the inputs, for messages: `Workflow "ci"`
  * @param path the field path of the given values
  */
 export function inputValues(
   inputs: ReadonlyMap<string, InputPlan>,
-  given: Readonly<Record<string, unknown>>,
+  provided: Readonly<Record<string, unknown>>,
   used: string,
   path: string,
 ): InputsResult {
   const errors: FieldError[] = [];
   const values: [string, InputValue][] = [];
-  for (const name of Object.keys(given)) {
+  for (const name of Object.keys(provided)) {
     if (inputs.has(name)) continue;
     errors.push(
       invalid(under(path, name), `${used} has no input "${name}"`, `Available inputs: ${listOf(inputs.keys())}.`),
     );
   }
   for (const [name, input] of inputs) {
-    if (Object.hasOwn(given, name)) {
-      const converted = convertInput(given[name], input);
+    if (Object.hasOwn(provided, name)) {
+      const converted = convertInput(provided[name], input);
       if (converted.ok) values.push([name, converted.value]);
       else errors.push(invalid(under(path, name), converted.message, converted.advice));
     } else if (input.required && input.default === undefined) {

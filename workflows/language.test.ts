@@ -65,7 +65,7 @@ test.each(Object.entries(accepted))("%s", (_, yaml) => {
   expect(errorsOf(yaml)).toEqual([]);
 });
 
-const refused: Record<string, { yaml: string; want: RegExp[] }> = {
+const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
   "an if of a job over its own steps": {
     yaml: job("if: steps.s.outcome == 'success'"),
     want: [/^spec\.jobs\.a\.if: 1:1: "steps" is not available in a job's if condition$/],
@@ -250,7 +250,7 @@ const refused: Record<string, { yaml: string; want: RegExp[] }> = {
   "a whole job as a string": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
 };
 
-test.each(Object.entries(refused))("refused: %s", (_, { yaml, want }) => {
+test.each(Object.entries(rejected))("refused: %s", (_, { yaml, want }) => {
   expect(errorsOf(yaml)).toEqual(want.map((message) => expect.stringMatching(message)));
 });
 

@@ -93,7 +93,7 @@ const storing = (phase: JobStatus["phase"], ...names: string[]): JobStatus => ({
 const downloading = (...artifacts: NonNullable<StepSpec["artifacts"]>) => ({
   steps: [{ name: "s", run: "true", artifacts }],
 });
-const all = "jobs.each.instances.*.artifacts";
+const allArtifacts = "jobs.each.instances.*.artifacts";
 
 function gather(from: string, instances: JobStatus[], path = "in"): string[] {
   const found = resolveArtifacts(compile(downloading({ from, path })).sum, statusOf(instances), {});
@@ -103,7 +103,7 @@ function gather(from: string, instances: JobStatus[], path = "in"): string[] {
 
 test("one step gathers four artifacts from each of 256 instances, in paths that sort in matrix order", () => {
   const paths = gather(
-    all,
+    allArtifacts,
     fullMatrix.map(() => storing("Succeeded", "a", "b", "c", "d")),
   );
   expect(new Set(paths).size).toBe(1024);
@@ -112,8 +112,8 @@ test("one step gathers four artifacts from each of 256 instances, in paths that 
 
 test("a name leaves out the instances that did not succeed, and a pattern includes them", () => {
   const instances = [storing("Failed", "a"), storing("Skipped"), storing("Succeeded", "a")];
-  expect(gather(`${all}.a`, instances)).toEqual(["in/002/a"]);
-  expect(gather(all, instances)).toEqual(["in/000/a", "in/002/a"]);
+  expect(gather(`${allArtifacts}.a`, instances)).toEqual(["in/002/a"]);
+  expect(gather(allArtifacts, instances)).toEqual(["in/000/a", "in/002/a"]);
 });
 
 test.each([
@@ -121,19 +121,19 @@ test.each([
   ["list", ["in/003/a"]],
 ])("a cleanup job that undoes the job %s downloads %j by name", (undoes, paths) => {
   const instances = [storing("Failed", "a"), storing("Failed"), storing("Cancelled", "a"), storing("Succeeded", "a")];
-  const { sum } = compile({ if: "always()", undoes, ...downloading({ from: `${all}.a`, path: "in" }) });
+  const { sum } = compile({ if: "always()", undoes, ...downloading({ from: `${allArtifacts}.a`, path: "in" }) });
   const found = resolveArtifacts(sum, statusOf(instances), {});
   expect(found.ok && found.inputs.get("s")?.map(({ path }) => path)).toEqual(paths);
 });
 
 test("a successful instance must have the named artifact", () => {
   const instances = [storing("Succeeded", "a"), storing("Succeeded", "b")];
-  expect(() => gather(`${all}.a`, instances)).toThrow('from job "each.1", which did not produce it');
+  expect(() => gather(`${allArtifacts}.a`, instances)).toThrow('from job "each.1", which did not produce it');
 });
 
 test("references that would make the Run too large fail the job", () => {
   const instances = fullMatrix.map(() => storing("Succeeded", "a", "b", "c", "d"));
-  expect(() => gather(all, instances, `${"directory/".repeat(60)}in`)).toThrow("but the limit is 786432");
+  expect(() => gather(allArtifacts, instances, `${"directory/".repeat(60)}in`)).toThrow("but the limit is 786432");
 });
 
 test("only a matrix can be gathered", () => {
@@ -141,7 +141,7 @@ test("only a matrix can be gathered", () => {
 });
 
 test("too many downloads are reported as soon as the size of the matrix is known", () => {
-  const consumer = downloading(...[..."abcde"].map((name) => ({ from: `${all}.${name}`, path: name })));
+  const consumer = downloading(...[..."abcde"].map((name) => ({ from: `${allArtifacts}.${name}`, path: name })));
   expect(() => compile(consumer, fullMatrix)).toThrow('step "s" of job "sum" downloads 1280 artifacts');
   const { plan } = compile(consumer);
   expect(sizeLimitError(plan, {}, () => 204)).toBeUndefined();
@@ -153,7 +153,7 @@ test("a pattern counts the artifacts that a called Workflow declares", () => {
   const templates = { action: () => undefined, workflow: () => ({ outputs, jobs: { work: job({}) } }) };
   const compileCalls = (pattern: string) => {
     const each = { uses: "called", strategy: { matrix: { item: fullMatrix } } };
-    const sum = job({ needs: ["each"], ...downloading({ from: all, pattern, path: "in" }) });
+    const sum = job({ needs: ["each"], ...downloading({ from: allArtifacts, pattern, path: "in" }) });
     return compileWorkflow({ jobs: { each, sum } }, { path: "spec", templates });
   };
   expect(compileCalls("a*").ok).toBe(true);

@@ -143,12 +143,12 @@ function included(rows: readonly Values[], include: readonly Values[], axes: Val
   const extra: Values[] = [];
   for (const added of include) {
     const members = Object.entries(added);
-    const own = Object.fromEntries(members.filter(([key]) => keyIn(axes, key) !== undefined));
-    const more = members.filter(([key]) => keyIn(axes, key) === undefined);
-    const fits = extended.filter(({ original }) => contains(original, own));
-    if (fits.length === 0) extra.push(added);
-    for (const one of fits) {
-      one.row = { ...one.row, ...Object.fromEntries(more.map(([key, value]) => [keyIn(one.row, key) ?? key, value])) };
+    const axisValues = Object.fromEntries(members.filter(([key]) => keyIn(axes, key) !== undefined));
+    const extraValues = members.filter(([key]) => keyIn(axes, key) === undefined);
+    const matchingRows = extended.filter(({ original }) => contains(original, axisValues));
+    if (matchingRows.length === 0) extra.push(added);
+    for (const match of matchingRows) {
+      match.row = { ...match.row, ...Object.fromEntries(extraValues.map(([key, value]) => [keyIn(match.row, key) ?? key, value])) };
     }
   }
   return [...extended.map(({ row }) => row), ...extra];

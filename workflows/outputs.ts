@@ -40,13 +40,13 @@ export function evaluateOutputs(outputs: ReadonlyMap<string, Template>, values: 
  */
 export function knownOutputs(outputs: ReadonlyMap<string, Template>, values: ContextValues): Record<string, string> {
   const members: [string, string][] = [];
-  let left = maxOutputs;
+  let remaining = maxOutputs;
   for (const [name, template] of outputs) {
     const result = evaluateTemplate(template, values);
     if (!result.ok || result.value.length > maxOutput) continue;
     const size = name.length + result.value.length;
-    if (size > left) continue;
-    left -= size;
+    if (size > remaining) continue;
+    remaining -= size;
     members.push([name, result.value]);
   }
   return Object.fromEntries(members);

@@ -22,7 +22,7 @@ const called: WorkflowSpec = {
   jobs: { make },
 };
 const data = { from: "inputs.data" };
-const calling = (given: Record<string, unknown>) => ({ jobs: { make, call: { uses: "called", with: given } } });
+const calling = (provided: Record<string, unknown>) => ({ jobs: { make, call: { uses: "called", with: provided } } });
 const templates = { action: () => undefined, workflow: () => called };
 const compile = (change: Partial<WorkflowSpec>) =>
   compileWorkflow({ ...called, ...change }, { path: "spec", templates });

@@ -34,13 +34,13 @@ export const artifactDeclarations = (inputs: ReadonlyMap<string, InputPlan>, use
  */
 export function compileArtifactArguments(
   job: string,
-  given: Readonly<Record<string, unknown>>,
+  provided: Readonly<Record<string, unknown>>,
   declared: ReadonlyMap<string, InputPlan> | undefined,
   { sources, scope, path, errors }: ReferenceContext,
 ): { artifacts: Map<string, ArtifactSource>; handled: string[] } {
   const artifacts = new Map<string, ArtifactSource>();
   const handled: string[] = [];
-  for (const [name, value] of Object.entries(given)) {
+  for (const [name, value] of Object.entries(provided)) {
     const from = isObject(value) && Object.keys(value).length === 1 ? value.from : undefined;
     const type = declared?.get(name)?.type;
     if ((from === undefined && type !== "artifact") || declared?.has(name) === false) continue;

@@ -120,9 +120,9 @@ test("a matrix is expanded when the workflow is compiled, or from the outputs of
       { key: "test.2", index: 2, values: { on: "py", n: 1 } },
     ],
   });
-  const each = jobOf(plan, "each").strategy;
+  const matrixStrategy = jobOf(plan, "each").strategy;
   const values = { needs: { list: { outputs: { all: '[{"name":"a"},{"name":"b"}]' } } } };
-  expect(each && instancesOf("each", each.matrix, values)).toMatchObject({
+  expect(matrixStrategy && instancesOf("each", matrixStrategy.matrix, values)).toMatchObject({
     instances: [
       { key: "each.0", values: { item: { name: "a" } } },
       { key: "each.1", values: { item: { name: "b" } } },
@@ -142,14 +142,14 @@ test("conditions and strings are evaluated with the values of their scope", () =
   };
   expect(evaluateTemplate(go.work.run, values)).toEqual({ ok: true, value: "go 3 w o" });
   const approve = stepOf(job, "approve").if;
-  const well = { success: true, failure: false, cancelled: false };
-  const badly = { success: false, failure: true, cancelled: false };
-  expect(approve && evaluateCondition(approve, values, well)).toEqual({ ok: true, holds: true });
-  expect(approve && evaluateCondition(approve, values, badly)).toEqual({ ok: true, holds: false });
+  const afterSuccess = { success: true, failure: false, cancelled: false };
+  const afterFailure = { success: false, failure: true, cancelled: false };
+  expect(approve && evaluateCondition(approve, values, afterSuccess)).toEqual({ ok: true, holds: true });
+  expect(approve && evaluateCondition(approve, values, afterFailure)).toEqual({ ok: true, holds: false });
   const clean = stepOf(job, "clean").if;
-  expect(clean && evaluateCondition(clean, values, badly)).toEqual({ ok: true, holds: true });
+  expect(clean && evaluateCondition(clean, values, afterFailure)).toEqual({ ok: true, holds: true });
   const ship = jobOf(plan, "ship").if;
-  expect(ship && evaluateCondition(ship, { needs: { each: { result: "failure" } } }, badly)).toEqual({
+  expect(ship && evaluateCondition(ship, { needs: { each: { result: "failure" } } }, afterFailure)).toEqual({
     ok: true,
     holds: true,
   });

@@ -102,9 +102,9 @@ export function checkArtifacts(
     }
     const violation = checkDestination(destination);
     if (violation !== undefined) errors.push(invalid(`${at}.path`, violation.message, violation.advice));
-    const twin = artifacts.findIndex((other) => pathsOverlap(other.path, destination));
-    if (twin >= index) continue;
-    const message = `"${written}" overlaps with the path "${artifacts[twin]?.path}" of artifacts[${twin}]`;
+    const overlapIndex = artifacts.findIndex((other) => pathsOverlap(other.path, destination));
+    if (overlapIndex >= index) continue;
+    const message = `"${written}" overlaps with the path "${artifacts[overlapIndex]?.path}" of artifacts[${overlapIndex}]`;
     errors.push(duplicate(`${at}.path`, message, "Give each artifact a separate path."));
   }
   return { references, errors };
@@ -229,18 +229,18 @@ function checkDeclaredArtifact(
  * Reports whether a name matches a pattern, in which `*` is any string and `?` is one character. The running time is at most the
  * product of their lengths.
  */
-export function fitsPattern(name: string, pattern: string): boolean {
+export function matchesPattern(name: string, pattern: string): boolean {
   const text = [...name];
-  const wanted = [...pattern];
+  const patternChars = [...pattern];
   let at = 0;
   let next = 0;
   /** The position after the last `*`, and how far that star matches. */
   let star: { next: number; at: number } | undefined;
   while (at < text.length) {
-    if (wanted[next] === "*") star = { next: ++next, at };
-    else if (wanted[next] === "?" || wanted[next] === text[at]) [at, next] = [at + 1, next + 1];
+    if (patternChars[next] === "*") star = { next: ++next, at };
+    else if (patternChars[next] === "?" || patternChars[next] === text[at]) [at, next] = [at + 1, next + 1];
     else if (star === undefined) return false;
     else [at, next] = [++star.at, star.next];
   }
-  return wanted.slice(next).every((char) => char === "*");
+  return patternChars.slice(next).every((char) => char === "*");
 }

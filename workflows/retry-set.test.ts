@@ -76,13 +76,13 @@ test.each([
   ["job=good", true, ["good"]],
   ["step=s", false, ["bad", "other"]],
   ["step=s", true, ["bad", "good", "other"]],
-])("the selector %s, with restartSuccessful %s, selects %j", (text, restartSuccessful, meant) => {
+])("the selector %s, with restartSuccessful %s, selects %j", (text, restartSuccessful, expectedJobs) => {
   const parsed = parseNodeFieldSelector(text);
   if (!parsed.ok) throw new Error(parsed.message);
   const three = plan(`{jobs: {bad: ${job("")}, good: ${job("")}, other: ${job("")}}}`);
   const jobs = { bad: failed, good: succeeded, other: failed };
   const chosen = retrySet(three, jobs, { selector: parsed.selector, restartSuccessful, ...unchanged });
-  expect(chosen.ok && [...chosen.set.keys()]).toEqual(meant);
+  expect(chosen.ok && [...chosen.set.keys()]).toEqual(expectedJobs);
 });
 
 test.each(Object.entries(used))("a job that uses the input in %s runs again", (_, fields) => {

@@ -55,10 +55,10 @@ type RetrySetResult =
  */
 export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): RetrySetResult {
   const set = new Map<string, Rerun>();
-  const wrong = new Map<string, string>();
+  const problems = new Map<string, string>();
   for (const [id, job] of plan.jobs) {
     const rerun = chosenOf(plan, job, jobs, choice);
-    if (typeof rerun === "object" && "error" in rerun) wrong.set(id, rerun.error);
+    if (typeof rerun === "object" && "error" in rerun) problems.set(id, rerun.error);
     // An excluded matrix is skipped as a whole. It would succeed if only its failed instances were skipped.
     else if (rerun !== undefined) set.set(id, isNowExcluded(job, jobs, choice.values) ? "all" : rerun);
   }
@@ -70,7 +70,7 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
     addDependentsAndUndone(plan, jobs, choice.values, set);
     addStoppedApprovals(plan, jobs, choice, set);
   }
-  const error = [...wrong].find(([id]) => set.get(id) !== "all");
+  const error = [...problems].find(([id]) => set.get(id) !== "all");
   if (error !== undefined) return { ok: false, message: error[1] };
   return { ok: true, set: new Map(plan.order.flatMap((id) => entryOf(set, id))) };
 }
@@ -123,10 +123,10 @@ function addStoppedApprovals(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice
 
 /** Returns the jobs with unanswered gates that a job in the set could run after, although a rejection would stop it. */
 export function bypassedGates({ plan, jobs, values, set, skipped }: UndoContext): JobPlan[] {
-  const all = [...plan.jobs.values()];
-  const running = all.filter(({ id }) => set.has(id) && !skipped?.has(id));
-  const stopped = new Set(all.map(({ id }) => id).filter((id) => !set.has(id) && wasStopped(memberOf(jobs, id))));
-  return all
+  const allJobs = [...plan.jobs.values()];
+  const running = allJobs.filter(({ id }) => set.has(id) && !skipped?.has(id));
+  const stopped = new Set(allJobs.map(({ id }) => id).filter((id) => !set.has(id) && wasStopped(memberOf(jobs, id))));
+  return allJobs
     .filter((gate) => hasGate(gate) && isUndecided(memberOf(jobs, gate.id)))
     .filter(({ id, ancestors }) => [id, ...ancestors].some((each) => stopped.has(each)))
     .filter(({ id }) =>
@@ -165,16 +165,16 @@ export function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: Reado
 
 /** Returns the jobs with gates that come before a job that uses a new value, or before one of its dependents. */
 export function gatesBefore(plan: WorkflowPlan, jobs: Jobs, usesNewValue: (job: JobPlan) => boolean): string[] {
-  const all = [...plan.jobs.values()];
-  const users = all.filter(usesNewValue);
+  const allJobs = [...plan.jobs.values()];
+  const users = allJobs.filter(usesNewValue);
   // A gate in a matrix approves one instance, so a change to that matrix alone leaves the approval valid.
   const guards = (gate: string, { id, ancestors }: JobPlan) =>
     ancestors.includes(gate) &&
     users.some((user) => user.id !== gate && (user.id === id || ancestors.includes(user.id)));
-  return all
+  return allJobs
     .filter((job) => hasGate(job) && !neverRan(memberOf(jobs, job.id)))
     .map(({ id }) => id)
-    .filter((gate) => all.some((job) => guards(gate, job)));
+    .filter((gate) => allJobs.some((job) => guards(gate, job)));
 }
 
 function entryOf(set: RetrySet, id: string): [string, Rerun][] {
@@ -207,28 +207,28 @@ function chosenOf(
   if (keys.length === 0) {
     return hasOther || isChosen(job, job.id, jobs, choice) ? "all" : undefined;
   }
-  const isAgain = (key: string) => isChosen(job, key, jobs, choice);
+  const shouldRerun = (key: string) => isChosen(job, key, jobs, choice);
   const matrixOf = (key: string): Placed["values"] => ({ ...(memberOf(jobs, key)?.matrix as object | undefined) });
   if (job.strategy === undefined || !hasOther) {
-    const placed = keys.map((key) => ({ values: matrixOf(key), from: key, runs: isAgain(key) }));
+    const placed = keys.map((key) => ({ values: matrixOf(key), from: key, runs: shouldRerun(key) }));
     return placed.some(({ runs }) => runs) ? placed : undefined;
   }
-  const known = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, choice.values));
-  if (!known.ok) {
-    const fieldPath = ["strategy", "matrix", ...known.path].join(".");
-    return { error: `${fieldPath} of job "${job.id}": ${known.message}; ${known.advice}` };
+  const evaluated = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, choice.values));
+  if (!evaluated.ok) {
+    const fieldPath = ["strategy", "matrix", ...evaluated.path].join(".");
+    return { error: `${fieldPath} of job "${job.id}": ${evaluated.message}; ${evaluated.advice}` };
   }
-  if (known.instances.length === 0) return "all";
-  const left = new Set(keys);
-  const seesOtherTotal = known.instances.length !== keys.length && usesStrategy(job, ["job-total", "max-parallel"]);
+  if (evaluated.instances.length === 0) return "all";
+  const remaining = new Set(keys);
+  const seesOtherTotal = evaluated.instances.length !== keys.length && usesStrategy(job, ["job-total", "max-parallel"]);
   const seesIndex = usesStrategy(job, ["job-index"]);
-  const placed = known.instances.map(({ key: to, values }): Placed => {
-    const from = [...left].find((key) => jsonEqual(matrixOf(key), values));
+  const placed = evaluated.instances.map(({ key: to, values }): Placed => {
+    const from = [...remaining].find((key) => jsonEqual(matrixOf(key), values));
     if (from === undefined) return { values, runs: true };
-    left.delete(from);
-    return { values, from, runs: isAgain(from) || seesOtherTotal || (seesIndex && from !== to) };
+    remaining.delete(from);
+    return { values, from, runs: shouldRerun(from) || seesOtherTotal || (seesIndex && from !== to) };
   });
-  const isSame = left.size === 0 && placed.every(({ from, runs }, index) => from === keys[index] && !runs);
+  const isSame = remaining.size === 0 && placed.every(({ from, runs }, index) => from === keys[index] && !runs);
   return isSame ? undefined : placed;
 }
 

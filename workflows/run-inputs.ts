@@ -9,10 +9,10 @@ import { under } from "./field-error.ts";
 import { compileInputs, type InputPlan, type InputsResult, type InputValue, inputValues } from "./inputs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
 
-type Given = Readonly<Record<string, unknown>>;
+type RawInputs = Readonly<Record<string, unknown>>;
 
 /** Returns the values that a WorkflowRun was given, by name. All code reads the inputs through this function. */
-export const givenInputs = ({ spec, status }: Pick<WorkflowRun, "spec" | "status">): Given =>
+export const givenInputs = ({ spec, status }: Pick<WorkflowRun, "spec" | "status">): RawInputs =>
   status?.inputs ?? spec.inputs ?? {};
 
 /** Builds a WorkflowRun's `inputs` context. */
@@ -21,7 +21,7 @@ export function inputsOfRun(inputs: ReadonlyMap<string, InputPlan>, run: Workflo
 }
 
 /** Returns the values that the jobs of a run see, including all defaults. For invalid inputs, returns the given values. */
-export function effectiveInputs(workflow: WorkflowSpec, run: WorkflowRun): Given {
+export function effectiveInputs(workflow: WorkflowSpec, run: WorkflowRun): RawInputs {
   const { inputs } = compileInputs(plainTriggers(workflow).inputs, "spec.inputs");
   const result = inputsOfRun(inputs, run);
   return result.ok ? result.values : givenInputs(run);
@@ -31,7 +31,7 @@ export type Override =
   | {
       readonly ok: true;
       /** The WorkflowRun's new given values. */
-      readonly given: Given;
+      readonly given: RawInputs;
       /** The new `inputs` context. */
       readonly values: Readonly<Record<string, InputValue>>;
       /** Names of the inputs whose values changed. */
@@ -48,7 +48,7 @@ export type Override =
 export function overrideInputs(
   inputs: ReadonlyMap<string, InputPlan>,
   run: WorkflowRun,
-  overrides: Given,
+  overrides: RawInputs,
   path: string,
 ): Override {
   if (run.spec.workflowRef === undefined) {

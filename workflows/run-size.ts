@@ -4,7 +4,7 @@ import { tooLong } from "#api/validation/rule.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import { instancesOf, maxInstances } from "./matrix.ts";
 import { type Compiled, callOf, type JobPlan, type MatrixPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { type ArtifactSource, fitsPattern, isFromJob } from "./references.ts";
+import { type ArtifactSource, matchesPattern, isFromJob } from "./references.ts";
 import { stepKind } from "./steps/kinds.ts";
 
 /** The maximum number of steps in one WorkflowRun. It allows the largest matrix of the longest job, and other jobs around it. */
@@ -85,7 +85,7 @@ function tooManyDownloads({ jobs }: WorkflowPlan, sizes: ReadonlyMap<string, num
     // Only a called Workflow declares its artifacts. Other matches are unknown until the producer has finished.
     const producer = jobs.get(source.job);
     const declared = (producer && callOf(producer)?.plan?.artifactOutputs?.keys()) ?? [];
-    return instances * [...declared].filter((name) => fitsPattern(name, source.name.text)).length;
+    return instances * [...declared].filter((name) => matchesPattern(name, source.name.text)).length;
   };
   for (const job of jobs.values()) {
     for (const { name, artifacts } of stepsOf(job)) {

@@ -10,7 +10,7 @@ const label = new RegExp(patterns.label);
  * Converts a runner label or an image to a Runtime name. `ubuntu-24.04` becomes `ubuntu-24-04`, and `ghcr.io/org/node:20`
  * becomes `node-20`.
  */
-export const namedLike = (text: string): string =>
+export const toRuntimeName = (text: string): string =>
   (
     text
       .split("@")[0]
@@ -27,7 +27,7 @@ export const namedLike = (text: string): string =>
  * until they can be evaluated.
  */
 export const runtimeFor = (text: string, isImage: boolean): string =>
-  !text.includes("${{") && (isImage || /^(ubuntu|macos|windows)-\d/.test(text)) ? namedLike(text) : text;
+  !text.includes("${{") && (isImage || /^(ubuntu|macos|windows)-\d/.test(text)) ? toRuntimeName(text) : text;
 
 /**
  * Returns the Runtime of a job from a file that may not have been validated, or undefined if an expression selects the

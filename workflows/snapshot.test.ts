@@ -54,7 +54,7 @@ test("a snapshot belongs to its WorkflowRun and can be found from it", () => {
   });
 });
 
-const strangers: Record<string, { change: (revision: ControllerRevision) => void; want: RegExp }> = {
+const invalidRevisions: Record<string, { change: (revision: ControllerRevision) => void; want: RegExp }> = {
   "without an owner": { change: (r) => delete r.metadata.ownerReferences, want: /has a different owner/ },
   "of a namesake with another uid": {
     change: (r) => {
@@ -77,7 +77,7 @@ const strangers: Record<string, { change: (revision: ControllerRevision) => void
   },
 };
 
-test.each(Object.entries(strangers))("a ControllerRevision %s is rejected", (_, { change, want }) => {
+test.each(Object.entries(invalidRevisions))("a ControllerRevision %s is rejected", (_, { change, want }) => {
   const revision = stored(withUid(snapshotOf(owner, workflow)));
   change(revision);
   expect(readSnapshot(revision, owner)).toEqual({ ok: false, message: expect.stringMatching(want) });

@@ -5,16 +5,16 @@ import { type Map_, nameFrom } from "./written-values.ts";
 /**
  * Returns a unique name for each step of a kruntimes workflow.
  *
- * @param given the names that are already fixed, by position
+ * @param explicitNames the names that are already fixed, by position
  */
-export function nameSteps(steps: readonly Map_[], given: readonly (string | undefined)[]): string[] {
-  const taken = new Set(["set-up-job", ...given.map((name = "") => key(name))]);
+export function nameSteps(steps: readonly Map_[], explicitNames: readonly (string | undefined)[]): string[] {
+  const taken = new Set(["set-up-job", ...explicitNames.map((name = "") => key(name))]);
   return steps.map((step, index) => {
-    const fixed = given[index];
+    const fixed = explicitNames[index];
     if (fixed !== undefined) return fixed;
     const wanted = wantedName(step, index);
     let free = wanted;
-    for (let more = 2; taken.has(key(free)); more++) free = `${wanted}-${more}`;
+    for (let suffix = 2; taken.has(key(free)); suffix++) free = `${wanted}-${suffix}`;
     taken.add(key(free));
     return free;
   });
@@ -51,4 +51,4 @@ export function firstLines(steps: readonly Map_[]): (string | undefined)[] {
 const key = (name: string) => name.toLowerCase().replaceAll("_", "-");
 
 /** Shortens a generated step name, and keeps it unique. */
-export const fitted = (name: string): string => (name.length <= 60 ? name : `${name.slice(0, 51)}-${hash8(name)}`);
+export const truncateName = (name: string): string => (name.length <= 60 ? name : `${name.slice(0, 51)}-${hash8(name)}`);

@@ -112,7 +112,7 @@ function* passedByLaterJob(jobId: string, job: PlainJob, gates: readonly Gate[])
   if (passed !== undefined || tree === undefined) return;
   // A job that runs regardless of a gate can leave the check to its steps.
   const unchecked = gates.filter((gate) =>
-    unansweredEndings(gate).some((ending) => truthIn(situationOf(gate, ending), tree) !== false),
+    unansweredOutcomes(gate).some((outcome) => truthIn(situationOf(gate, outcome), tree) !== false),
   );
   const situationOfStep = inStepsOf(job);
   for (const step of job.steps?.filter((each) => each.if !== undefined) ?? []) {
@@ -122,7 +122,7 @@ function* passedByLaterJob(jobId: string, job: PlainJob, gates: readonly Gate[])
 }
 
 /** How a gate has ended, and whether other work has failed. */
-interface Ending {
+interface GateOutcome {
   readonly result: "success" | "failure" | "cancelled" | "skipped";
   readonly hasOtherFailure: boolean;
   /** Set if the gate has ended because this job was replaced. The run is then not stopping. */
@@ -130,14 +130,14 @@ interface Ending {
 }
 
 /** A Stop cancels a gate that is waiting, and skips a gate that has not asked yet. */
-const stops: readonly Ending[] = (["cancelled", "skipped"] as const).flatMap((result) =>
+const stops: readonly GateOutcome[] = (["cancelled", "skipped"] as const).flatMap((result) =>
   [false, true].map((hasOtherFailure) => ({ result, hasOtherFailure })),
 );
 
-function unansweredEndings({ name, replaceable }: Gate): Ending[] {
+function unansweredOutcomes({ name, replaceable }: Gate): GateOutcome[] {
   const replacements = replaceable.flatMap((replaced) =>
     [false, true].map(
-      (hasOtherFailure): Ending => ({
+      (hasOtherFailure): GateOutcome => ({
         result: replaced.name === name ? "cancelled" : "skipped",
         hasOtherFailure,
         replaced,
@@ -154,19 +154,19 @@ function findPassed(
   assume: typeof situationOf,
 ): Pick<PassedGate, "gate" | "replaced"> | undefined {
   for (const gate of gates) {
-    const passing = unansweredEndings(gate).find((ending) => {
+    const passing = unansweredOutcomes(gate).find((outcome) => {
       if (tree === undefined) return true;
-      const { hasOtherFailure } = ending;
+      const { hasOtherFailure } = outcome;
       const rejected = assume(gate, { result: "failure", hasOtherFailure });
       const approved = assume(gate, { result: "success", hasOtherFailure });
-      return canBecomeTrue(tree, rejected, assume(gate, ending)) && canBecomeTrue(tree, rejected, approved);
+      return canBecomeTrue(tree, rejected, assume(gate, outcome)) && canBecomeTrue(tree, rejected, approved);
     });
     if (passing !== undefined) return { gate, replaced: passing.replaced?.name };
   }
   return undefined;
 }
 
-function situationOf(gate: Gate, { result, hasOtherFailure, replaced }: Ending): Situation {
+function situationOf(gate: Gate, { result, hasOtherFailure, replaced }: GateOutcome): Situation {
   const isUnanswered = result === "cancelled" || result === "skipped";
   const cancelled = isUnanswered && replaced === undefined;
   const failure = hasOtherFailure || result === "failure";
@@ -206,13 +206,13 @@ function situationOf(gate: Gate, { result, hasOtherFailure, replaced }: Ending):
 /** The status functions of a step describe its own job, and the job's variables can contain the gate's result. */
 function inStepsOf({ env = {} }: PlainJob): typeof situationOf {
   const variables = new Map(Object.entries(env).map(([name, value]) => [name.toLowerCase(), pathsIn(value)]));
-  return (gate, ending) => {
-    const outer = situationOf(gate, ending);
+  return (gate, outcome) => {
+    const outer = situationOf(gate, outcome);
     function valueAt(path: readonly string[]): PartialValue | undefined {
       const [context, name] = path;
       if (context !== "env") return outer.valueAt?.(path);
       const readsGate = name === undefined || variables.get(name)?.some((each) => outer.valueAt?.(each));
-      return readsGate ? `variable after ${ending.result}` : undefined;
+      return readsGate ? `variable after ${outcome.result}` : undefined;
     }
     return { ...outer, status: {}, valueAt };
   };

@@ -15,10 +15,10 @@ const problem = {
 export function unquotedWarnings(plan: WorkflowPlan, { languageOf: runtime }: Pick<Where, "languageOf">): FieldError[] {
   return [...plan.jobs.values()].flatMap((job) => {
     const runsOn = chainOf(job)?.runsOn;
-    const of = runsOn?.expressions.length === 0 ? runtime?.(runsOn.text) : undefined;
+    const jobRuntime = runsOn?.expressions.length === 0 ? runtime?.(runsOn.text) : undefined;
     return stepsOf(job).flatMap((step) => {
       const { run, shell } = scriptOf(step);
-      return unquotedValues(run, shell ?? languageOf(run.text, of ?? "bash"))
+      return unquotedValues(run, shell ?? languageOf(run.text, jobRuntime ?? "bash"))
         .filter((expression) => mayHaveSpaces(expression, job, plan.inputs))
         .map(({ start }) => located(under(step.path, "run"), run.text, start, problem));
     });

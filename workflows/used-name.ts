@@ -25,8 +25,8 @@ const foreign: readonly (readonly [form: RegExp, message: string, advice: string
 
 /** Validates the value of `uses`, which must be the name of an Action or Workflow in the same namespace. */
 export function checkUsedName(kind: "Action" | "Workflow", name: string, path: string): FieldError[] {
-  const known = foreign.find(([form]) => form.test(name));
-  if (known !== undefined) return [invalid(path, `"${name}": ${known[1]}`, known[2])];
+  const match = foreign.find(([form]) => form.test(name));
+  if (match !== undefined) return [invalid(path, `"${name}": ${match[1]}`, match[2])];
   if (subdomain.test(name)) return [];
   const message = `"${name}" is not a valid ${kind} name`;
   const advice = name.includes("${{")

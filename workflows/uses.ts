@@ -11,7 +11,7 @@ import type { ActionPlan, WorkflowPlan } from "./plan.ts";
 export const maxLevels = 4;
 
 /** The result of resolving a name in `uses`. */
-export type Used<Plan> =
+export type UsesResult<Plan> =
   | { readonly kind: "plan"; readonly plan: Plan }
   /** The name was not looked up, because the template may be created later. */
   | { readonly kind: "unchecked" }
@@ -19,8 +19,8 @@ export type Used<Plan> =
 
 /** Resolves the templates that jobs and steps use. */
 export interface Uses {
-  action(name: string): Used<ActionPlan>;
-  workflow(name: string): Used<WorkflowPlan>;
+  action(name: string): UsesResult<ActionPlan>;
+  workflow(name: string): UsesResult<WorkflowPlan>;
   /** Incrementally compiles all templates that the jobs use, so that the results are ready when requested. */
   prepare(jobs: Readonly<Record<string, JobSpec>>): Work<void>;
 }
@@ -33,6 +33,6 @@ export const unchecked: Uses = {
 };
 
 /** Returns the error for a `uses` that cannot be resolved, if any. */
-export function useErrors(used: Used<unknown>, path: string): FieldError[] {
+export function useErrors(used: UsesResult<unknown>, path: string): FieldError[] {
   return used.kind === "wrong" ? [invalid(path, used.message, used.advice)] : [];
 }

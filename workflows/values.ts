@@ -96,16 +96,16 @@ export interface Instance {
  */
 export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: Instance): ContextValues {
   const needs = jobValues(job.needs, jobs, run);
-  const known = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
-  if (instance === undefined) return job.github === undefined ? known : { ...known, strategy: withoutMatrix };
-  const { failFast, maxParallel = instance.total } = limitsOf(job, run, known);
+  const baseContexts = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
+  if (instance === undefined) return job.github === undefined ? baseContexts : { ...baseContexts, strategy: withoutMatrix };
+  const { failFast, maxParallel = instance.total } = limitsOf(job, run, baseContexts);
   const strategy = {
     "fail-fast": failFast,
     "job-index": instance.index,
     "job-total": instance.total,
     "max-parallel": maxParallel,
   };
-  return { ...known, matrix: instance.values, strategy };
+  return { ...baseContexts, matrix: instance.values, strategy };
 }
 
 /** Returns a job's `fail-fast` and `max-parallel`. */

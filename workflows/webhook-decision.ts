@@ -42,15 +42,15 @@ export function evaluateWebhook(
   if (condition?.holds === false) return { kind: "skip" };
   const key = plan.key && evaluateKey(plan.key, request, isAuthenticated);
   if (key?.ok === false) return reject("key", key.message);
-  const given = new Map<string, string>();
+  const providedInputs = new Map<string, string>();
   for (const [name, template] of plan.inputs) {
     const result = evaluateInput(template, plan.declared.get(name), request);
     if (!result.ok) return reject(`inputs.${name}`, result.message);
-    if (result.value !== undefined) given.set(name, result.value);
+    if (result.value !== undefined) providedInputs.set(name, result.value);
   }
-  const typed = inputValues(plan.declared, Object.fromEntries(given), "the Workflow", "on.webhook.inputs");
+  const typed = inputValues(plan.declared, Object.fromEntries(providedInputs), "the Workflow", "on.webhook.inputs");
   if (!typed.ok) return { kind: "reject", message: formatErrors(typed.errors, 3) };
-  const inputs = Object.entries(typed.values).filter(([name]) => given.has(name));
+  const inputs = Object.entries(typed.values).filter(([name]) => providedInputs.has(name));
   return { kind: "start", inputs: Object.fromEntries(inputs), key: key?.value ?? [] };
 }
 
@@ -85,8 +85,8 @@ function evaluateInput(
     const problem = problemWith(result.value, input);
     return problem === undefined ? result : failed(problem);
   }
-  const whole = template.expressions.find(({ start, end }) => end - start === template.text.length);
-  const missing = whole && whyMissing(whole, request);
+  const soleExpression = template.expressions.find(({ start, end }) => end - start === template.text.length);
+  const missing = soleExpression && whyMissing(soleExpression, request);
   if (missing === undefined) return result;
   if (input?.default === undefined) return failed(`${missing}; to make the field optional, give the input a default`);
   return { ok: true, value: undefined };

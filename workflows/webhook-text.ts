@@ -48,8 +48,8 @@ export function untrustedText({ metadata, spec }: Pick<WorkflowRun, "metadata" |
 export function deniedNodeOptions(untrusted: readonly string[], written: () => readonly string[]): EnvVar[] {
   const sent = new Set(untrusted.flatMap((text) => codeOptionsIn(text.replaceAll("\0", ""))));
   if (sent.size === 0) return [];
-  const own = plainOptions(written().join(" "));
-  const options = [...sent].filter((option) => !own.includes(option));
+  const literalOptions = plainOptions(written().join(" "));
+  const options = [...sent].filter((option) => !literalOptions.includes(option));
   // Truncating the list would let a sender hide an option behind many others.
   const denied = options.length > maxDeniedOptions ? new Set(options.map(withoutArgument)) : options;
   const value = [...denied].join("\n").toWellFormed();

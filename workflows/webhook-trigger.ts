@@ -27,7 +27,7 @@ const countOperations = ({ references, source }: Expression): number =>
 
 const body: Shape = { ...valuesOf("field"), deep: true };
 const requestScope: Scope = {
-  place: "on.webhook",
+  location: "on.webhook",
   contexts: new Map(Object.entries({ body, headers: valuesOf("header") })),
   status: false,
 };
@@ -72,8 +72,8 @@ export function compileWebhook(
     const message = "the key has no expression, so only the first delivery would start a run";
     errors.push(invalid(under(path, "key"), message, "Use a value such as ${{ body.id }}."));
   }
-  const given = Object.entries(trigger.inputs ?? {});
-  const inputs = new Map(given.map(([name, value]) => [name, compile(String(value), "inputs", name)]));
+  const providedInputs = Object.entries(trigger.inputs ?? {});
+  const inputs = new Map(providedInputs.map(([name, value]) => [name, compile(String(value), "inputs", name)]));
   errors.push(
     ...inputErrors(trigger.inputs ?? {}, declared, under(path, "inputs")),
     ...checkDuration(under(path, "duplicateWindow"), trigger.duplicateWindow, { minMs: 60_000, maxMs: 30 * dayMs }),
@@ -86,14 +86,14 @@ export function compileWebhook(
 
 /** The value of an expression is not known yet, so its input is checked as a string. */
 function inputErrors(
-  given: Readonly<Record<string, unknown>>,
+  providedInputs: Readonly<Record<string, unknown>>,
   declared: ReadonlyMap<string, InputPlan>,
   path: string,
 ): readonly FieldError[] {
   const relaxed = [...declared].map(([name, input]): [string, InputPlan] => [
     name,
-    String(given[name]).includes("${{") ? { ...input, type: "string" } : input,
+    String(providedInputs[name]).includes("${{") ? { ...input, type: "string" } : input,
   ]);
-  const values = inputValues(new Map(relaxed), given, "the Workflow", path);
+  const values = inputValues(new Map(relaxed), providedInputs, "the Workflow", path);
   return values.ok ? [] : values.errors;
 }

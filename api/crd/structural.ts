@@ -58,7 +58,7 @@ const before = [
 
 const nested = ["properties", "additionalProperties", "items"] as const;
 
-const known: ReadonlySet<string> = new Set([...before, ...nested]);
+const knownKeywords: ReadonlySet<string> = new Set([...before, ...nested]);
 
 /**
  * Converts a TypeBox type to a structural schema. Properties keep their order and keywords get a fixed order, so the output is
@@ -67,7 +67,7 @@ const known: ReadonlySet<string> = new Set([...before, ...nested]);
  * @throws Error if the type uses a keyword that structural schemas do not support. The message includes the path of the node.
  */
 export function structural(schema: TSchema, path = "$"): Structural {
-  const foreign = Object.keys(schema).filter((keyword) => !known.has(keyword));
+  const foreign = Object.keys(schema).filter((keyword) => !knownKeywords.has(keyword));
   if (foreign.length > 0) throw new Error(`${path}: a structural schema must not contain ${foreign.join(", ")}`);
   const node: Record<string, unknown> = {};
   for (const keyword of before) {

@@ -25,16 +25,16 @@ export interface ObjectsWithHistory {
 }
 export type KindWithHistory = keyof ObjectsWithHistory;
 
-type Untimed = Omit<Transition, "time">;
+type UntimedTransition = Omit<Transition, "time">;
 
 const rules: { readonly [Kind in KindWithHistory]: (object: ObjectsWithHistory[Kind]) => Transition[] } = {
-  Run: ofRun,
+  Run: runTransitions,
   // No timestamp of a Function proves a transition, so every transition is stored.
   Function: () => [],
-  Batch: ofBatch,
-  WorkflowRun: ofWorkflowRun,
-  PersistentWorkspace: ofWorkspace,
-  WorkflowAction: ofWorkflowAction,
+  Batch: batchTransitions,
+  WorkflowRun: workflowRunTransitions,
+  PersistentWorkspace: workspaceTransitions,
+  WorkflowAction: workflowActionTransitions,
 };
 
 export const hasHistory = (kind: string): kind is KindWithHistory => Object.hasOwn(rules, kind);
@@ -47,10 +47,10 @@ export function impliedTransitions<Kind extends KindWithHistory>(
   return rules[kind](object);
 }
 
-const at = (time: string | undefined, transition: Untimed): Transition[] =>
+const at = (time: string | undefined, transition: UntimedTransition): Transition[] =>
   time === undefined ? [] : [{ ...transition, time }];
 
-const because = (reason: string | undefined): Pick<Transition, "reason"> =>
+const reasonField = (reason: string | undefined): Pick<Transition, "reason"> =>
   reason === undefined ? {} : { reason: reason.slice(0, maxReasonLength) };
 
 const claim = { from: "Scheduled", to: "Running", event: "CLAIM", writer: "agent" };
@@ -58,7 +58,7 @@ const serve = { from: "Running", to: "Ready", event: "SERVE", writer: "agent" };
 const finalize = { from: "Ready", to: "Finalizing", event: "FINALIZE", writer: "agent" };
 const podLostReasons = ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"];
 
-function ofRun({ spec, status }: Run): Transition[] {
+function runTransitions({ spec, status }: Run): Transition[] {
   if (status === undefined) return [];
   const { phase, attempts = [], startTime, completionTime, conditions } = status;
   const ready = findCondition(conditions, "Ready");
@@ -70,13 +70,13 @@ function ofRun({ spec, status }: Run): Transition[] {
         from: "Running",
         to: "Pending",
         ...causeOfFailure(attempt.reason),
-        ...because(attempt.reason),
+        ...reasonField(attempt.reason),
       }),
     ]),
     ...at(startTime, claim),
     ...at(ready?.lastTransitionTime, ready?.status === "True" ? serve : finalize),
     ...(isTerminal(phase)
-      ? at(completionTime, { ...endOfRun(status, modeOf(spec) === "task"), ...because(failure) })
+      ? at(completionTime, { ...endOfRun(status, modeOf(spec) === "task"), ...reasonField(failure) })
       : []),
   ];
 }
@@ -87,7 +87,7 @@ function causeOfFailure(reason = ""): Pick<Transition, "event" | "writer"> {
     : { event: "FAIL", writer: "agent" };
 }
 
-function endOfRun({ phase: to, reason, startTime, assignedPod }: RunStatus, isTask: boolean): Untimed {
+function endOfRun({ phase: to, reason, startTime, assignedPod }: RunStatus, isTask: boolean): UntimedTransition {
   if (assignedPod === undefined && startTime === undefined) {
     if (to === "Cancelled") return { from: "Pending", to, event: "CANCEL", writer: "scheduler" };
     if (reason === "InvalidResources") return { from: "Pending", to, event: "INVALID", writer: "scheduler" };
@@ -101,9 +101,9 @@ function endOfRun({ phase: to, reason, startTime, assignedPod }: RunStatus, isTa
   return { ...source, to, ...causeOfFailure(reason) };
 }
 
-const byController = (from: string, event: string, to: string): Untimed => ({ from, to, event, writer: "controller" });
+const byController = (from: string, event: string, to: string): UntimedTransition => ({ from, to, event, writer: "controller" });
 
-function ofWorkflowRun({ status }: WorkflowRun): Transition[] {
+function workflowRunTransitions({ status }: WorkflowRun): Transition[] {
   if (status === undefined) return [];
   const { phase, attempt = 1, startTime, completionTime, conditions } = status;
   // A run that has been suspended may have started in either Running or Suspended.
@@ -112,11 +112,11 @@ function ofWorkflowRun({ status }: WorkflowRun): Transition[] {
     ...(attempt > 1 ? at(startTime, { to: "Running", event: "RETRY", writer: "controller" }) : []),
     ...(attempt === 1 && !wasSuspended ? at(startTime, byController("Pending", "START", "Running")) : []),
     ...(phase === "Succeeded" ? at(completionTime, byController("Running", "JOBS_SUCCEEDED", phase)) : []),
-    ...(phase === "Failed" ? at(completionTime, { ...failureOfWorkflowRun(status), ...because(status.reason) }) : []),
+    ...(phase === "Failed" ? at(completionTime, { ...failureOfWorkflowRun(status), ...reasonField(status.reason) }) : []),
   ];
 }
 
-function failureOfWorkflowRun({ reason, startTime }: WorkflowRunStatus): Untimed {
+function failureOfWorkflowRun({ reason, startTime }: WorkflowRunStatus): UntimedTransition {
   if (startTime === undefined) {
     const event = reason === "Stopped" ? "STOP" : reason === "Terminated" ? "TERMINATE" : "INVALID";
     return byController("Pending", event, "Failed");
@@ -126,18 +126,18 @@ function failureOfWorkflowRun({ reason, startTime }: WorkflowRunStatus): Untimed
   return { to: "Failed", writer: "controller" };
 }
 
-function ofBatch({ status }: Batch): Transition[] {
+function batchTransitions({ status }: Batch): Transition[] {
   if (status === undefined) return [];
   const { phase, attempt, reason, startTime, completionTime } = status;
   const retry = { to: "Running", event: "SPEC_SEEN", writer: "controller" };
   const from = phase === "Succeeded" || reason === "FailedIndexes" ? "Running" : "Stopping";
   return [
     ...at(startTime, attempt === 1 ? byController("Pending", "CREATED", "Running") : retry),
-    ...at(completionTime, { ...byController(from, "ITEMS_SEEN", phase), ...(phase === "Failed" && because(reason)) }),
+    ...at(completionTime, { ...byController(from, "ITEMS_SEEN", phase), ...(phase === "Failed" && reasonField(reason)) }),
   ];
 }
 
-function ofWorkspace({ status }: PersistentWorkspace): Transition[] {
+function workspaceTransitions({ status }: PersistentWorkspace): Transition[] {
   if (status?.boundTime === undefined) return [];
   const lostTime = status.phase === "Lost" ? findCondition(status.conditions, "Bound")?.lastTransitionTime : undefined;
   return [
@@ -147,7 +147,7 @@ function ofWorkspace({ status }: PersistentWorkspace): Transition[] {
   ];
 }
 
-function ofWorkflowAction({ status }: WorkflowAction): Transition[] {
+function workflowActionTransitions({ status }: WorkflowAction): Transition[] {
   if (status === undefined || status.phase === "Pending") return [];
   const event = status.phase === "Succeeded" ? "APPLY" : "REFUSE";
   return at(status.completionTime, byController("Pending", event, status.phase));

@@ -49,8 +49,8 @@ export function addTransitions<Kind extends KindWithHistory, Status extends Stor
     const { reason } = implied.find(({ to, time }) => to === transition.to && time === transition.time) ?? {};
     return reason === undefined ? transition : { ...transition, reason };
   });
-  const all = [...knownTransitions(kind, object), ...added];
-  if (jsonEqual(knownTransitions(kind, { ...object, status }), all)) return status;
-  const dropped = (status.droppedTransitions ?? 0) + Math.max(0, all.length - maxHistory);
-  return { ...status, history: all.slice(-maxHistory), ...(dropped > 0 && { droppedTransitions: dropped }) };
+  const combined = [...knownTransitions(kind, object), ...added];
+  if (jsonEqual(knownTransitions(kind, { ...object, status }), combined)) return status;
+  const dropped = (status.droppedTransitions ?? 0) + Math.max(0, combined.length - maxHistory);
+  return { ...status, history: combined.slice(-maxHistory), ...(dropped > 0 && { droppedTransitions: dropped }) };
 }

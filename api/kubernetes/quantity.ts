@@ -17,7 +17,7 @@ const suffixes: Readonly<Record<string, bigint>> = {
 /** The maximum length of a quantity that is parsed. */
 const maxLength = 64;
 
-const form = /^\+?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d{1,2})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$/;
+const quantityPattern = /^\+?(\d+(?:\.\d*)?|\.\d+)([eE][+-]?\d{1,2})?(m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$/;
 
 /** The named amounts of a Pod's logical capacity, or of a Run's requests. */
 export type Amounts = Readonly<Record<string, number>>;
@@ -38,17 +38,17 @@ export function wholeNumber(quantity: number | string): number | undefined {
 /** Parses a non-negative quantity, multiplies it by `scale`, and rounds it up to an integer. */
 function parse(quantity: number | string, scale = 1n): { value: number; isExact: boolean } | undefined {
   const text = String(quantity);
-  const match = text.length > maxLength ? null : form.exec(text);
+  const match = text.length > maxLength ? null : quantityPattern.exec(text);
   if (match === null) return undefined;
   const [, digits = "", exponent = "", suffix = ""] = match;
   if (exponent !== "" && suffix !== "") return undefined; // Kubernetes accepts an exponent or a suffix, but not both
   const [whole = "", fraction = ""] = digits.split(".");
   const power = Number(exponent.slice(1)) - fraction.length - (suffix === "m" ? 3 : 0);
   // Use integer arithmetic, because in floating point 1.001k would be slightly less than 1001.
-  const over = scale * BigInt(whole + fraction) * (suffixes[suffix] ?? 1n) * 10n ** BigInt(Math.max(0, power));
-  const under = 10n ** BigInt(Math.max(0, -power));
-  const value = Number((over + under - 1n) / under);
-  return Number.isSafeInteger(value) ? { value, isExact: over % under === 0n } : undefined;
+  const numerator = scale * BigInt(whole + fraction) * (suffixes[suffix] ?? 1n) * 10n ** BigInt(Math.max(0, power));
+  const denominator = 10n ** BigInt(Math.max(0, -power));
+  const value = Number((numerator + denominator - 1n) / denominator);
+  return Number.isSafeInteger(value) ? { value, isExact: numerator % denominator === 0n } : undefined;
 }
 
 /** CPU amounts are multiples of this fraction of a core, so that their sums are exact and three times 100m fits into 300m. */

@@ -49,8 +49,8 @@ export function itemsIn({ attempt, seq: first, time, stream, messages, offset, w
   return messages.map((message, index) => {
     const seq = first + index;
     end += Buffer.byteLength(message) + 1;
-    const own = index === messages.length - 1 ? cursor : `${before}${seq}${between}${end}${after}`;
-    return { attempt, seq, time, stream, message, cursor: own };
+    const itemCursor = index === messages.length - 1 ? cursor : `${before}${seq}${between}${end}${after}`;
+    return { attempt, seq, time, stream, message, cursor: itemCursor };
   });
 }
 

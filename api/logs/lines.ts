@@ -37,11 +37,11 @@ export function recordsIn(printable: Printable): LogRecord[] {
  * @throws RangeError as {@link encodeRecord} does
  */
 export function encodeRecords(records: readonly Printable[]): Buffer[] {
-  const lines = new Lines();
+  const lines = new LineWriter();
   for (const record of records) {
-    if ("text" in record) lines.share(record);
-    else if (isShareable(record)) lines.share({ ...record, text: Buffer.from(record.message) });
-    else lines.alone(record);
+    if ("text" in record) lines.addBlock(record);
+    else if (isShareable(record)) lines.addBlock({ ...record, text: Buffer.from(record.message) });
+    else lines.addRecord(record);
   }
   return lines.end();
 }
@@ -65,7 +65,7 @@ const sharedLineBytes = maxLineBytes - 40;
 /** Holds the messages of the open line, plus one more that may not fit. It is empty between calls. */
 const messages = new JsonStrings(2 * maxLineBytes);
 
-class Lines {
+class LineWriter {
   readonly #closed: Buffer[] = [];
   /** The state of the open line: the fields that its records share, their number, and the bytes available for messages. */
   #head: RecordBlock | undefined;
@@ -79,12 +79,12 @@ class Lines {
     messages.size = 0;
   }
 
-  alone(record: LogRecord): void {
+  addRecord(record: LogRecord): void {
     this.#close();
     this.#closed.push(Buffer.from(encodeRecord(record)));
   }
 
-  share(block: RecordBlock): void {
+  addBlock(block: RecordBlock): void {
     const text = dataViewOf(block.text);
     const begin = block.end - text.byteLength - 1;
     if (!this.#continuesWith(block, begin)) this.#open(block, block.seq);

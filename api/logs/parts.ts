@@ -7,7 +7,7 @@
 export const partHeading = (part: number): string => `{"part":${part}}\n`;
 
 /** Returns the number of the part that a line begins, or undefined for any other line. */
-export function partBegunBy(line: string): number | undefined {
+export function parsePartHeading(line: string): number | undefined {
   const [, part] = /^\{"part":(\d{1,9})\}$/.exec(line) ?? [];
   return part === undefined ? undefined : Number(part);
 }

@@ -49,16 +49,16 @@ const record: fc.Arbitrary<LogRecord> = fc
 
 test("a line parses to its original record and is rendered as that record would be encoded", () => {
   fc.assert(
-    fc.property(record, fc.boolean(), (one, isCut) => {
-      const line = isCut ? encodeRecord(one).slice(0, -1) : encodeRecord(one);
+    fc.property(record, fc.boolean(), (original, isCut) => {
+      const line = isCut ? encodeRecord(original).slice(0, -1) : encodeRecord(original);
       const [read] = RecordLine.read(line);
-      const { run: _, end, last, ...shown } = one;
-      expect(read).toMatchObject({ attempt: one.attempt, seq: one.seq, time: one.time, stream: one.stream });
+      const { run: _, end, last, ...visibleFields } = original;
+      expect(read).toMatchObject({ attempt: original.attempt, seq: original.seq, time: original.time, stream: original.stream });
       expect([read?.end, read?.last]).toEqual([end, last ?? false]);
-      expect(JSON.parse(`{${read?.members}}`)).toEqual(shown);
-      expect(read?.bytes).toBe(recordBytes(one).length);
-      expect(read?.record()).toEqual(one);
-      expect([RecordLine.of(one)]).toEqual(RecordLine.read(encodeRecord(one)));
+      expect(JSON.parse(`{${read?.members}}`)).toEqual(visibleFields);
+      expect(read?.bytes).toBe(recordBytes(original).length);
+      expect(read?.record()).toEqual(original);
+      expect([RecordLine.of(original)]).toEqual(RecordLine.read(encodeRecord(original)));
     }),
   );
 });

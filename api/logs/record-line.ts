@@ -19,7 +19,7 @@ export class RecordLine {
   /** The number of bytes that the Run wrote: the message, plus its newline if the line is complete. */
   readonly bytes: number;
   /**
-   * Greater than 1 only in the result of {@link RecordLine.together}. In that case, `seq` and `end` belong to the last record,
+   * Greater than 1 only in the result of {@link RecordLine.readGroup}. In that case, `seq` and `end` belong to the last record,
    * and `members` contains `messages`.
    */
   count = 1;
@@ -42,58 +42,58 @@ export class RecordLine {
    * order in which `encodeRecords`, the only writer, writes them.
    */
   static read(line: string): readonly RecordLine[] {
-    const scan = new Scan(line);
-    const head = headOf(scan);
+    const scanner = new Scanner(line);
+    const head = headOf(scanner);
     if (head === undefined) return [];
-    if (scan.pass(',"messages":[')) return RecordLine.#readShared(scan, head);
-    const record = RecordLine.#readAlone(scan, head);
+    if (scanner.skip(',"messages":[')) return RecordLine.#readShared(scanner, head);
+    const record = RecordLine.#readSingle(scanner, head);
     return record === undefined ? [] : [record];
   }
 
   /** Reads all records of a shared line as one value, without allocating per record. Returns undefined for any other line. */
-  static together(line: string): RecordLine | undefined {
-    const scan = new Scan(line);
-    const head = headOf(scan);
-    if (head === undefined || !scan.pass(',"messages":[')) return undefined;
-    const start = scan.at;
+  static readGroup(line: string): RecordLine | undefined {
+    const scanner = new Scanner(line);
+    const head = headOf(scanner);
+    if (head === undefined || !scanner.skip(',"messages":[')) return undefined;
+    const start = scanner.at;
     let count = 0;
     do {
-      if (!scan.passString()) return undefined;
+      if (!scanner.skipString()) return undefined;
       count++;
-    } while (scan.pass(","));
+    } while (scanner.skip(","));
     // Subtract two quotes per message and the commas between messages, and add the newlines.
-    const bytes = textBytes(scan.from(start)) - 2 * count + 1;
-    if (count === 1 || !scan.pass("]")) return undefined;
-    const members = scan.from(head.membersAt);
-    const end = scan.number(',"end":');
-    if (end < bytes || !scan.pass("}") || !scan.isAtLineEnd) return undefined;
+    const bytes = textBytes(scanner.from(start)) - 2 * count + 1;
+    if (count === 1 || !scanner.skip("]")) return undefined;
+    const members = scanner.from(head.membersAt);
+    const end = scanner.number(',"end":');
+    if (end < bytes || !scanner.skip("}") || !scanner.isAtLineEnd) return undefined;
     return Object.assign(new RecordLine(head, head.seq + count - 1, members, bytes, end, false), { count });
   }
 
-  static #readAlone(scan: Scan, head: Head): RecordLine | undefined {
-    if (!scan.pass(',"message":')) return undefined;
-    const message = scan.string();
+  static #readSingle(scanner: Scanner, head: Head): RecordLine | undefined {
+    if (!scanner.skip(',"message":')) return undefined;
+    const message = scanner.string();
     if (message === undefined) return undefined;
-    const partial = scan.pass(',"partial":true');
-    const base64 = scan.pass(',"encoding":"base64"');
-    const members = scan.from(head.membersAt);
-    const end = scan.number(',"end":') || undefined;
-    const last = scan.pass(',"last":true');
-    if (!scan.pass("}") || !scan.isAtLineEnd) return undefined;
+    const partial = scanner.skip(',"partial":true');
+    const base64 = scanner.skip(',"encoding":"base64"');
+    const members = scanner.from(head.membersAt);
+    const end = scanner.number(',"end":') || undefined;
+    const last = scanner.skip(',"last":true');
+    if (!scanner.skip("}") || !scanner.isAtLineEnd) return undefined;
     const bytes = (base64 ? Buffer.byteLength(message, "base64") : textBytes(message)) + (partial ? 0 : 1);
     return new RecordLine(head, head.seq, members, bytes, end, last);
   }
 
   /** Reads consecutive records of one stream that share all fields except `seq`, the message and `end`. */
-  static #readShared(scan: Scan, head: Head): RecordLine[] {
+  static #readShared(scanner: Scanner, head: Head): RecordLine[] {
     const messages: string[] = [];
     do {
-      const message = scan.string();
+      const message = scanner.string();
       if (message === undefined) return [];
       messages.push(message);
-    } while (scan.pass(","));
-    const lastEnd = scan.pass("]") ? scan.number(',"end":') : 0;
-    if (lastEnd === 0 || !scan.pass("}") || !scan.isAtLineEnd) return [];
+    } while (scanner.skip(","));
+    const lastEnd = scanner.skip("]") ? scanner.number(',"end":') : 0;
+    if (lastEnd === 0 || !scanner.skip("}") || !scanner.isAtLineEnd) return [];
     const sizes = messages.map((message) => textBytes(message) + 1);
     let end = lastEnd - sizes.reduce((sum, size) => sum + size, 0);
     if (end < 0) return [];
@@ -132,22 +132,22 @@ interface Head {
   readonly membersAt: number;
 }
 
-function headOf(scan: Scan): Head | undefined {
-  const run = scan.text(recordOpening);
-  if (run === "" || !scan.pass(",")) return undefined;
-  const membersAt = scan.at;
-  const attempt = scan.number('"attempt":');
-  const seq = scan.number(',"seq":');
-  const time = scan.text(',"time":"');
-  const stream = streamOf(scan);
+function headOf(scanner: Scanner): Head | undefined {
+  const run = scanner.text(recordOpening);
+  if (run === "" || !scanner.skip(",")) return undefined;
+  const membersAt = scanner.at;
+  const attempt = scanner.number('"attempt":');
+  const seq = scanner.number(',"seq":');
+  const time = scanner.text(',"time":"');
+  const stream = streamOf(scanner);
   if (attempt === 0 || seq === 0 || time === "" || stream === undefined) return undefined;
   return { run, attempt, seq, time, stream, membersAt };
 }
 
-function streamOf(scan: Scan): LogStream | undefined {
-  if (scan.pass(',"stream":"stdout"')) return "stdout";
-  if (scan.pass(',"stream":"stderr"')) return "stderr";
-  return scan.pass(',"stream":"system"') ? "system" : undefined;
+function streamOf(scanner: Scanner): LogStream | undefined {
+  if (scanner.skip(',"stream":"stdout"')) return "stdout";
+  if (scanner.skip(',"stream":"stderr"')) return "stderr";
+  return scanner.skip(',"stream":"system"') ? "system" : undefined;
 }
 
 /** Returns the decoded size of a JSON string, in bytes. */
@@ -163,7 +163,7 @@ function textBytes(json: string): number {
 }
 
 /** Scans a line. The position only advances over input that matches. */
-class Scan {
+class Scanner {
   at = 0;
   readonly #line: string;
 
@@ -176,7 +176,7 @@ class Scan {
     return this.#line.slice(start, this.at);
   }
 
-  pass(text: string): boolean {
+  skip(text: string): boolean {
     const fits = this.#line.startsWith(text, this.at);
     if (fits) this.at += text.length;
     return fits;
@@ -184,7 +184,7 @@ class Scan {
 
   /** @returns the positive integer after the prefix `before`, or 0 if there is none */
   number(before: string): number {
-    if (!this.pass(before)) return 0;
+    if (!this.skip(before)) return 0;
     let value = 0;
     for (;;) {
       const digit = this.#line.charCodeAt(this.at) - 0x30;
@@ -196,7 +196,7 @@ class Scan {
 
   /** @returns the text between the prefix `before` and the next quote, or an empty string if there is none */
   text(before: string): string {
-    if (!this.pass(before)) return "";
+    if (!this.skip(before)) return "";
     const start = this.at;
     const end = this.#line.indexOf('"', start);
     if (end < 0) return "";
@@ -207,11 +207,11 @@ class Scan {
   /** @returns the raw contents of a JSON string without its quotes, or undefined if there is none */
   string(): string | undefined {
     const start = this.at;
-    return this.passString() ? this.#line.slice(start + 1, this.at - 1) : undefined;
+    return this.skipString() ? this.#line.slice(start + 1, this.at - 1) : undefined;
   }
 
-  passString(): boolean {
-    if (!this.pass('"')) return false;
+  skipString(): boolean {
+    if (!this.skip('"')) return false;
     for (let end = this.#line.indexOf('"', this.at); end >= 0; end = this.#line.indexOf('"', end + 1)) {
       let escapes = 0;
       while (this.#line.charCodeAt(end - 1 - escapes) === backslash) escapes++;

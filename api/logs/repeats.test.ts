@@ -32,29 +32,29 @@ const text = fc
 const position = fc.nat(40);
 
 test("output that restarts repeat with different splits is delivered once, forwards and backwards", () => {
-  const life = fc.record({ back: position, ahead: position, cuts: fc.array(position) });
+  const agentProcess = fc.record({ back: position, ahead: position, cuts: fc.array(position) });
   fc.assert(
-    fc.property(text, fc.array(life, { maxLength: 4 }), (bytes, lives) => {
+    fc.property(text, fc.array(agentProcess, { maxLength: 4 }), (bytes, agentProcesses) => {
       const log: LogRecord[] = [];
       let printed = 0;
-      for (const { back, ahead, cuts } of [...lives, { back: 3, ahead: bytes.length, cuts: [] }]) {
+      for (const { back, ahead, cuts } of [...agentProcesses, { back: 3, ahead: bytes.length, cuts: [] }]) {
         const to = Math.min(bytes.length, printed + ahead);
         log.push(...records(bytes, Math.max(0, printed - back), to, new Set(cuts)));
         printed = Math.max(printed, to);
       }
 
       let ends = nothingDelivered;
-      const forwards = log.flatMap((each) => {
-        const fresh = afterEnds(each, ends);
-        ends = endsWith(each, ends);
+      const forwards = log.flatMap((entry) => {
+        const fresh = afterEnds(entry, ends);
+        ends = endsWith(entry, ends);
         return fresh === undefined ? [] : [Buffer.from(recordBytes(fresh))];
       });
       expect(Buffer.concat(forwards).toString()).toBe(bytes.toString());
 
       let begin = Number.POSITIVE_INFINITY;
-      const backwards = log.toReversed().flatMap((each) => {
-        const fresh = beforeBegin(each, begin);
-        begin = Math.min(begin, beginOf(each));
+      const backwards = log.toReversed().flatMap((entry) => {
+        const fresh = beforeBegin(entry, begin);
+        begin = Math.min(begin, beginOf(entry));
         return fresh === undefined ? [] : [Buffer.from(recordBytes(fresh))];
       });
       expect(Buffer.concat(backwards.reverse()).toString()).toBe(bytes.toString());
@@ -63,21 +63,21 @@ test("output that restarts repeat with different splits is delivered once, forwa
 });
 
 test("records of many Runs are delivered once, and each attempt is tracked separately", () => {
-  const once = new Once();
+  const deduplicator = new Once();
   const line = record(4, Buffer.from("abc"), false);
   const other = { ...line, run: "other" };
   const next = { ...line, attempt: 2 };
-  const passed = [line, line, other, next, other, next].map((each) => once.take(each));
+  const passed = [line, line, other, next, other, next].map((entry) => deduplicator.take(entry));
   expect(passed).toEqual([line, undefined, other, next, undefined, undefined]);
 });
 
 test("system records and records without a position are always delivered", () => {
   const { end: _, ...old } = record(3, Buffer.from("ab"), false);
   const word: LogRecord = { ...old, stream: "system" };
-  for (const each of [old, word]) {
-    expect(afterEnds(each, { stdout: 100, stderr: 100 })).toBe(each);
-    expect(beforeBegin(each, 0)).toBe(each);
-    expect(endsWith(each, nothingDelivered)).toBe(nothingDelivered);
+  for (const entry of [old, word]) {
+    expect(afterEnds(entry, { stdout: 100, stderr: 100 })).toBe(entry);
+    expect(beforeBegin(entry, 0)).toBe(entry);
+    expect(endsWith(entry, nothingDelivered)).toBe(nothingDelivered);
   }
 });
 

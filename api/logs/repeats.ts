@@ -17,13 +17,13 @@ export function afterEnds(record: LogRecord, ends: StreamEnds): LogRecord | unde
   const fresh = record.end - ends[record.stream];
   if (fresh <= 0) return undefined;
   // In the most common case, no part of the record was delivered before. This check avoids decoding the bytes.
-  if (fresh >= mostBytes(record)) return record;
+  if (fresh >= maxBytes(record)) return record;
   const bytes = recordBytes(record);
   return fresh >= bytes.length ? record : withBytes(record, bytes.subarray(bytes.length - fresh), record.partial);
 }
 
 /** An upper bound on the number of stream bytes that the record represents. */
-const mostBytes = ({ message }: LogRecord): number => Buffer.byteLength(message) + 1;
+const maxBytes = ({ message }: LogRecord): number => Buffer.byteLength(message) + 1;
 
 /** Returns the delivered offsets after a record has been delivered. */
 export function endsWith(

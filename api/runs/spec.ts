@@ -109,7 +109,7 @@ const kindOf: Readonly<Record<string, readonly RunFailureReason[]>> = {
  * How often a Run can fail because other Runs used up the memory, without losing an attempt. There is a limit because the Run
  * may be the cause itself, and allocate too quickly to be detected.
  */
-const maxExcused = 3;
+const maxUncountedAttempts = 3;
 
 /**
  * Returns the policy with one extra attempt for each attempt that failed because other Runs used up the memory, including the
@@ -122,11 +122,11 @@ export function withExcused(
 ): Retry {
   if (retry.atMostOnce) return retry;
   const lost = [...attempts, { reason }].filter((attempt) => attempt.reason === "PodOutOfMemory").length;
-  const isExcused = reason === "PodOutOfMemory" && lost <= maxExcused;
+  const isUncounted = reason === "PodOutOfMemory" && lost <= maxUncountedAttempts;
   return {
     ...retry,
-    maxAttempts: retry.maxAttempts + Math.min(lost, maxExcused),
-    ...(isExcused && { reasons: [], exitCodes: [] }),
+    maxAttempts: retry.maxAttempts + Math.min(lost, maxUncountedAttempts),
+    ...(isUncounted && { reasons: [], exitCodes: [] }),
   };
 }
 

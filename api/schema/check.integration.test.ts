@@ -8,8 +8,8 @@ import { checkSchema } from "./check.ts";
 import { Closed, Count, exactlyOneOf, PassedOn, Text } from "./contract.ts";
 import { Enum, MapOf } from "./kind.ts";
 
-const either = Type.Partial(Type.Object({ a: Text(""), b: Text("") }), exactlyOneOf("a", "b"));
-const passedOn = PassedOn(Type.Object({ theirs: Count(""), own: Text("") }), { own: Count("") });
+const exclusiveFields = Type.Partial(Type.Object({ a: Text(""), b: Text("") }), exactlyOneOf("a", "b"));
+const passThrough = PassedOn(Type.Object({ theirs: Count(""), own: Text("") }), { own: Count("") });
 
 test.each<[TSchema, unknown, string | undefined]>([
   [Closed({ a: Count("") }), {}, "a: is required; use an integer of at least 0"],
@@ -28,9 +28,9 @@ test.each<[TSchema, unknown, string | undefined]>([
   [Type.String({ pattern: "^a$", "x-expected": "the letter a" }), "b", ': "b" is not valid; use the letter a'],
   [Type.String({ format: "short" }), "long", ": too long"],
   [Type.Union([Type.Null(), Type.Number({ maximum: 1 })]), 2, ": 2 is not valid; use null, or a number of at most 1"],
-  [either, { a: "", b: "" }, ": must have exactly one of a and b"],
-  [passedOn, { theirs: "?", own: 1, unknown: 1 }, undefined],
-  [passedOn, { own: "?" }, 'own: "?" is not valid; use an integer of at least 0'],
+  [exclusiveFields, { a: "", b: "" }, ": must have exactly one of a and b"],
+  [passThrough, { theirs: "?", own: 1, unknown: 1 }, undefined],
+  [passThrough, { own: "?" }, 'own: "?" is not valid; use an integer of at least 0'],
 ])("describes the first problem (%#)", (schema, value, expected) => {
   const problem = checkSchema(schema, value, { short: (text) => (text.length > 1 ? "too long" : undefined) });
   expect(problem && `${problem.field}: ${problem.message}`).toBe(expected);
@@ -44,19 +44,19 @@ test("a value that is nested too deeply to print is reported", () => {
 /** Values that are mostly valid, or near the limits of the schema. */
 function near(schema: TSchema): fc.Arbitrary<unknown> {
   const any = fc.constantFrom(null, true, 0, 1.5, "", "a/b", [], {});
-  return fc.oneof({ arbitrary: shaped(schema), weight: 15 }, any);
+  return fc.oneof({ arbitrary: arbitraryFor(schema), weight: 15 }, any);
 }
 
-function shaped(schema: TSchema): fc.Arbitrary<unknown> {
-  const around = (...limits: (number | undefined)[]) =>
+function arbitraryFor(schema: TSchema): fc.Arbitrary<unknown> {
+  const nearLimits = (...limits: (number | undefined)[]) =>
     fc.constantFrom(1, ...limits.flatMap((limit) => (limit === undefined ? [] : [limit - 1, limit, limit + 1])));
   if (schema.anyOf) return fc.oneof(...(schema.anyOf as TSchema[]).map(near));
   if (schema.enum || "const" in schema) return fc.constantFrom(...(schema.enum ?? [schema.const]));
   if (schema.type === "array") return fc.array(near(schema.items), { maxLength: 2 });
   if (schema.type === "boolean") return fc.boolean();
   if (schema.type === "string")
-    return around(schema.minLength, schema.maxLength).map((n) => "a".repeat(Math.max(n, 0)));
-  if (schema.type !== "object") return around(schema.minimum, schema.exclusiveMinimum, schema.maximum);
+    return nearLimits(schema.minLength, schema.maxLength).map((n) => "a".repeat(Math.max(n, 0)));
+  if (schema.type !== "object") return nearLimits(schema.minimum, schema.exclusiveMinimum, schema.maximum);
   const fields = Object.entries<TSchema>(schema.properties ?? { key: schema.additionalProperties ?? {} });
   const record = (entries: typeof fields) =>
     fc.record(Object.fromEntries(entries.map(([name, field]) => [name, near(field)])), {

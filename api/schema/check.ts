@@ -56,11 +56,11 @@ const below = (name: string, { field, message }: SchemaProblem): SchemaProblem =
 
 function checkFields(schema: TSchema, value: Fields, formats: Formats): SchemaProblem | undefined {
   const properties: Readonly<Record<string, TSchema>> = schema.properties ?? {};
-  const given = (name: string) => (Object.hasOwn(value, name) ? value[name] : undefined);
+  const fieldValue = (name: string) => (Object.hasOwn(value, name) ? value[name] : undefined);
   for (const [name, property] of Object.entries(properties)) {
-    if (given(name) === undefined && !schema.required?.includes(name)) continue;
+    if (fieldValue(name) === undefined && !schema.required?.includes(name)) continue;
     if (schema["x-validated-by-api-server"]?.includes(name)) continue;
-    const problem = checkSchema(property, given(name), formats);
+    const problem = checkSchema(property, fieldValue(name), formats);
     if (problem !== undefined) return below(name, problem);
   }
   const others: TSchema | boolean = schema.additionalProperties ?? true;
@@ -72,16 +72,16 @@ function checkFields(schema: TSchema, value: Fields, formats: Formats): SchemaPr
     if (problem !== undefined) return below(abbreviate(name), problem);
   }
   const choices = (schema.oneOf as { required: string[] }[] | undefined)?.flatMap(({ required }) => required);
-  if (choices === undefined || choices.filter((name) => given(name) !== undefined).length === 1) return undefined;
+  if (choices === undefined || choices.filter((name) => fieldValue(name) !== undefined).length === 1) return undefined;
   return { field: "", message: `must have exactly one of ${new Intl.ListFormat("en-GB").format(choices)}` };
 }
 
-const isWithin = (size: number, least = -Infinity, most = Infinity): boolean => size >= least && size <= most;
+const isWithin = (size: number, min = -Infinity, max = Infinity): boolean => size >= min && size <= max;
 
 /** JSON Schema counts code points, and each takes one or two units of a string. Most strings do not need to be counted. */
-function hasLength(text: string, least = 0, most = Infinity): boolean {
-  if (text.length >= 2 * least && text.length <= most) return true;
-  return text.length <= 2 * most && isWithin([...text].length, least, most);
+function hasLength(text: string, min = 0, max = Infinity): boolean {
+  if (text.length >= 2 * min && text.length <= max) return true;
+  return text.length <= 2 * max && isWithin([...text].length, min, max);
 }
 
 /** Whether the value itself matches. Its items and fields are checked separately. */
@@ -156,8 +156,8 @@ function expectation(schema: TSchema): string {
   }
 }
 
-function range(least: number | undefined, most: number | undefined, unit?: string): string {
-  const units = unit === undefined ? "" : ` ${unit}${(most ?? least) === 1 ? "" : "s"}`;
-  if (most === undefined) return least === undefined ? "" : ` of at least ${least}${units}`;
-  return least === undefined ? ` of at most ${most}${units}` : ` of ${least} to ${most}${units}`;
+function range(min: number | undefined, max: number | undefined, unit?: string): string {
+  const units = unit === undefined ? "" : ` ${unit}${(max ?? min) === 1 ? "" : "s"}`;
+  if (max === undefined) return min === undefined ? "" : ` of at least ${min}${units}`;
+  return min === undefined ? ` of at most ${max}${units}` : ` of ${min} to ${max}${units}`;
 }

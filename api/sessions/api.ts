@@ -55,13 +55,13 @@ export function encodeMessage(message: ClientMessage | ServerMessage, data?: Uin
   return data === undefined ? Buffer.from(head) : Buffer.concat([Buffer.from(`${head}\n`), data]);
 }
 
-export interface Decoded<T> {
+export interface DecodedMessage<T> {
   readonly message: T;
   readonly data: Buffer;
 }
 
 /** @throws SyntaxError if the first line is not JSON */
-export function decodeMessage<T extends { readonly type: string }>(bytes: Buffer): Decoded<T> {
+export function decodeMessage<T extends { readonly type: string }>(bytes: Buffer): DecodedMessage<T> {
   const end = bytes.indexOf(lineFeed);
   const head = end < 0 ? bytes : bytes.subarray(0, end);
   return { message: parseJson(head.toString("utf8")) as T, data: end < 0 ? empty : bytes.subarray(end + 1) };

@@ -26,8 +26,8 @@ export interface Cause {
 }
 
 /** Builds the `causes` field of `status.details` or of a WorkflowAction's status. */
-export const causes = (about: Partial<Record<CauseReason, string>>): { causes: Cause[] } => ({
-  causes: Object.entries(about).map(([reason, message]) => ({ reason, message })),
+export const causes = (details: Partial<Record<CauseReason, string>>): { causes: Cause[] } => ({
+  causes: Object.entries(details).map(([reason, message]) => ({ reason, message })),
 });
 
 /** Returns the message of the cause that has the given reason. */

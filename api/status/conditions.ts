@@ -28,11 +28,11 @@ export function isTrue(conditions: readonly Condition[] | undefined, type: strin
  */
 export function setCondition(
   conditions: readonly Condition[] | undefined,
-  given: ConditionState,
+  desired: ConditionState,
   now: number,
 ): readonly Condition[] {
   const list = conditions ?? [];
-  const state = { ...given, message: clip(given.message, maxConditionMessageLength) };
+  const state = { ...desired, message: clip(desired.message, maxConditionMessageLength) };
   const old = findCondition(list, state.type);
   if (old === undefined) return [...list, { ...state, lastTransitionTime: timestamp(now) }];
   const same =

@@ -65,19 +65,19 @@ test("changing an existing unsupported value is rejected", () => {
 
 test("every key that is declared only to be rejected has an entry", () => {
   const declared = Object.entries(kinds).flatMap(([kind, { spec }]) =>
-    refusedFields(structural(spec), "spec").map((path) => `${kind} ${path}`),
+    rejectedFields(structural(spec), "spec").map((path) => `${kind} ${path}`),
   );
   const listed = new Set(unsupportedEntries.map(({ kind, path }) => `${kind} ${path}`));
   expect(declared.length).toBeGreaterThan(15);
   expect(declared.filter((field) => !listed.has(field))).toEqual([]);
 });
 
-function refusedFields(node: Structural, path: string): string[] {
+function rejectedFields(node: Structural, path: string): string[] {
   if (node.description === "Not supported. An object that sets this field is rejected.") return [path];
   return [
-    ...Object.entries(node.properties ?? {}).flatMap(([name, member]) => refusedFields(member, `${path}.${name}`)),
-    ...(node.additionalProperties ? refusedFields(node.additionalProperties, `${path}.*`) : []),
-    ...(node.items ? refusedFields(node.items, `${path}.*`) : []),
+    ...Object.entries(node.properties ?? {}).flatMap(([name, member]) => rejectedFields(member, `${path}.${name}`)),
+    ...(node.additionalProperties ? rejectedFields(node.additionalProperties, `${path}.*`) : []),
+    ...(node.items ? rejectedFields(node.items, `${path}.*`) : []),
   ];
 }
 

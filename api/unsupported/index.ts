@@ -42,19 +42,19 @@ export function newlyUnsupported(kind: Kind, old: KubeObject, object: KubeObject
     });
 }
 
-interface Found {
+interface FieldMatch {
   readonly path: readonly PathSegment[];
   readonly value: unknown;
 }
 
 /** Returns the fields that match an entry's path and satisfy its condition. */
-function found(entry: Unsupported, object: KubeObject): Found[] {
-  let matches: Found[] = [{ path: [], value: object }];
+function found(entry: Unsupported, object: KubeObject): FieldMatch[] {
+  let matches: FieldMatch[] = [{ path: [], value: object }];
   for (const segment of entry.path.split(".")) matches = matches.flatMap((match) => step(match, segment));
   return matches.filter(({ value }) => value !== undefined && (entry.when?.(value) ?? true));
 }
 
-function step({ path, value }: Found, segment: string): Found[] {
+function step({ path, value }: FieldMatch, segment: string): FieldMatch[] {
   if (typeof value !== "object" || value === null) return [];
   if (segment === "*") {
     const members: [PathSegment, unknown][] = Array.isArray(value) ? [...value.entries()] : Object.entries(value);

@@ -29,7 +29,7 @@ export function checkDuration(
     invalid(
       path,
       `${text} is outside the range that this field allows`,
-      `Use a duration from ${brief(minMs)} to ${brief(maxMs)}.`,
+      `Use a duration from ${formatShort(minMs)} to ${formatShort(maxMs)}.`,
     ),
   ];
 }
@@ -47,9 +47,9 @@ export function checkBackoff(
   ];
   const maxMs = parseDuration(maxBackoff) ?? defaultMaxBackoffMs;
   if (errors.length > 0 || (parseDuration(backoff) ?? 0) <= maxMs) return errors;
-  const message = `${backoff} is longer than maxBackoff, which is ${brief(maxMs)}`;
+  const message = `${backoff} is longer than maxBackoff, which is ${formatShort(maxMs)}`;
   return [invalid(`${path}.backoff`, message, `Set maxBackoff to at least ${backoff}, or use a shorter backoff.`)];
 }
 
 /** Formats a bound as users write it: 24h instead of 24h0m0s. */
-const brief = (ms: number) => formatDuration(ms).replace(/(?<=h)0m0s$|(?<=m)0s$/, "");
+const formatShort = (ms: number) => formatDuration(ms).replace(/(?<=h)0m0s$|(?<=m)0s$/, "");

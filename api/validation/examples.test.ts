@@ -88,7 +88,7 @@ test("the data-sharing example matches the specification", () => {
   });
 });
 
-const wrong: Record<string, { spec: object; at: string }> = {
+const invalidCases: Record<string, { spec: object; at: string }> = {
   "an unknown field": { spec: { runtime: "bash", sauce: {} }, at: "" },
   "an unknown field inside": { spec: { runtime: "bash", source: { inlined: "x" } }, at: "/source" },
   "a number instead of a string": { spec: { runtime: 5 }, at: "/runtime" },
@@ -97,7 +97,7 @@ const wrong: Record<string, { spec: object; at: string }> = {
   "nothing required": { spec: {}, at: "" },
 };
 
-test.each(Object.entries(wrong))("a strict client gets an error for %s", (_, { spec, at }) => {
+test.each(Object.entries(invalidCases))("a strict client gets an error for %s", (_, { spec, at }) => {
   const validate = validatorOf("Run");
   expect(validate(spec)).toBe(false);
   expect(validate.errors?.[0]?.instancePath).toBe(at);

@@ -39,8 +39,8 @@ const avoid = (labelSelector: Selector): Partial<RunSpec> => ({
 const selector = "spec.affinity.runAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector";
 
 /** Each case lists the rejected paths. An empty list means that the Run is valid. */
-const cases: Record<string, { spec: Partial<RunSpec>; refused: string[] }> = {
-  "a plain script": { spec: {}, refused: [] },
+const cases: Record<string, { spec: Partial<RunSpec>; rejected: string[] }> = {
+  "a plain script": { spec: {}, rejected: [] },
   "ordinary variables": {
     spec: {
       env: [
@@ -48,69 +48,69 @@ const cases: Record<string, { spec: Partial<RunSpec>; refused: string[] }> = {
         { name: "HOMEPAGE", value: "x" },
       ],
     },
-    refused: [],
+    rejected: [],
   },
-  "a reserved variable": { spec: { env: [{ name: "A" }, { name: "KRUNTIME_X" }] }, refused: ["spec.env[1].name"] },
+  "a reserved variable": { spec: { env: [{ name: "A" }, { name: "KRUNTIME_X" }] }, rejected: ["spec.env[1].name"] },
   "HOME and TMPDIR are inside the workspace": {
     spec: { env: [{ name: "HOME" }, { name: "TMPDIR" }] },
-    refused: ["spec.env[0].name", "spec.env[1].name"],
+    rejected: ["spec.env[0].name", "spec.env[1].name"],
   },
-  "whole amounts": { spec: { resources: { requests: { runs: 2, gpu: "1", "example.com/gpu": 1 } } }, refused: [] },
-  "half a place": { spec: { resources: { requests: { gpu: "500m" } } }, refused: ["spec.resources.requests.gpu"] },
-  "a negative amount": { spec: { resources: { requests: { gpu: -1 } } }, refused: ["spec.resources.requests.gpu"] },
-  "no place at all": { spec: { resources: { requests: { runs: 0 } } }, refused: ["spec.resources.requests.runs"] },
+  "whole amounts": { spec: { resources: { requests: { runs: 2, gpu: "1", "example.com/gpu": 1 } } }, rejected: [] },
+  "half a place": { spec: { resources: { requests: { gpu: "500m" } } }, rejected: ["spec.resources.requests.gpu"] },
+  "a negative amount": { spec: { resources: { requests: { gpu: -1 } } }, rejected: ["spec.resources.requests.gpu"] },
+  "no place at all": { spec: { resources: { requests: { runs: 0 } } }, rejected: ["spec.resources.requests.runs"] },
   "a resource without a name": {
     spec: { resources: { requests: { "a b": 1 } } },
-    refused: ["spec.resources.requests[a b]"],
+    rejected: ["spec.resources.requests[a b]"],
   },
-  "a timeout": { spec: { timeout: "1h30m" }, refused: [] },
-  "a timeout of nothing": { spec: { timeout: "0s" }, refused: ["spec.timeout"] },
-  "a timeout of decades": { spec: { timeout: "900000h" }, refused: ["spec.timeout"] },
-  "a timeout without unit": { spec: { timeout: "90" }, refused: ["spec.timeout"] },
-  "no delay between attempts": { spec: { retryPolicy: { maxAttempts: 2, backoff: "0s" } }, refused: [] },
+  "a timeout": { spec: { timeout: "1h30m" }, rejected: [] },
+  "a timeout of nothing": { spec: { timeout: "0s" }, rejected: ["spec.timeout"] },
+  "a timeout of decades": { spec: { timeout: "900000h" }, rejected: ["spec.timeout"] },
+  "a timeout without unit": { spec: { timeout: "90" }, rejected: ["spec.timeout"] },
+  "no delay between attempts": { spec: { retryPolicy: { maxAttempts: 2, backoff: "0s" } }, rejected: [] },
   "a first delay beyond the longest one": {
     spec: { retryPolicy: { maxAttempts: 2, backoff: "2m" } },
-    refused: ["spec.retryPolicy.backoff"],
+    rejected: ["spec.retryPolicy.backoff"],
   },
-  "inputs beside each other": { spec: inputs("a", "b/c", "b/d", "ab"), refused: [] },
-  "two inputs at one place": { spec: inputs("a", "a"), refused: ["spec.artifactInputs[1].path"] },
-  "an input below another": { spec: inputs("a", "a/b"), refused: ["spec.artifactInputs[1].path"] },
-  "an input above another": { spec: inputs("a/b", "c", "a"), refused: ["spec.artifactInputs[2].path"] },
-  "an input in our directory": { spec: inputs(".kruntimes/x"), refused: ["spec.artifactInputs[0].path"] },
-  "our directory further down": { spec: inputs("x/.kruntimes"), refused: ["spec.artifactInputs[0].path"] },
-  "our directory in other letters": { spec: inputs(".KRuntimes/x"), refused: ["spec.artifactInputs[0].path"] },
-  "an input that climbs": { spec: inputs("a/../../b"), refused: ["spec.artifactInputs[0].path"] },
-  "an absolute input": { spec: inputs("/etc/passwd"), refused: ["spec.artifactInputs[0].path"] },
-  "an input with a newline": { spec: inputs("a\nb"), refused: ["spec.artifactInputs[0].path"] },
-  "a name beyond 255 bytes": { spec: inputs("é".repeat(128)), refused: ["spec.artifactInputs[0].path"] },
-  "hidden files are fine": { spec: inputs(".cache/x", "..data", "a..b"), refused: [] },
+  "inputs beside each other": { spec: inputs("a", "b/c", "b/d", "ab"), rejected: [] },
+  "two inputs at one place": { spec: inputs("a", "a"), rejected: ["spec.artifactInputs[1].path"] },
+  "an input below another": { spec: inputs("a", "a/b"), rejected: ["spec.artifactInputs[1].path"] },
+  "an input above another": { spec: inputs("a/b", "c", "a"), rejected: ["spec.artifactInputs[2].path"] },
+  "an input in our directory": { spec: inputs(".kruntimes/x"), rejected: ["spec.artifactInputs[0].path"] },
+  "our directory further down": { spec: inputs("x/.kruntimes"), rejected: ["spec.artifactInputs[0].path"] },
+  "our directory in other letters": { spec: inputs(".KRuntimes/x"), rejected: ["spec.artifactInputs[0].path"] },
+  "an input that climbs": { spec: inputs("a/../../b"), rejected: ["spec.artifactInputs[0].path"] },
+  "an absolute input": { spec: inputs("/etc/passwd"), rejected: ["spec.artifactInputs[0].path"] },
+  "an input with a newline": { spec: inputs("a\nb"), rejected: ["spec.artifactInputs[0].path"] },
+  "a name beyond 255 bytes": { spec: inputs("é".repeat(128)), rejected: ["spec.artifactInputs[0].path"] },
+  "hidden files are fine": { spec: inputs(".cache/x", "..data", "a..b"), rejected: [] },
   "an entrypoint in our directory": {
     spec: { source: { repoURL: "https://example.com/r" }, mode: { task: { entrypoint: ".kruntimes/x" } } },
-    refused: ["spec.mode.task.entrypoint"],
+    rejected: ["spec.mode.task.entrypoint"],
   },
   "repositories over https and ssh": {
     spec: { source: { repoURL: "https://git.example.com/a/b.git", commitSHA: "feature/x@2" } },
-    refused: [],
+    rejected: [],
   },
   "a repository with a user": {
     spec: { source: { repoURL: "ssh://git@example.com:22/a", credentialsSecretName: "key" } },
-    refused: [],
+    rejected: [],
   },
   "a repository as scp names it": {
     spec: { source: { repoURL: "git@example.com:a/b.git", credentialsSecretName: "key" } },
-    refused: [],
+    rejected: [],
   },
   "a repository over ssh without a key": {
     spec: { source: { repoURL: "ssh://git@example.com/a" } },
-    refused: ["spec.source.credentialsSecretName"],
+    rejected: ["spec.source.credentialsSecretName"],
   },
   "a repository as scp names it without a key": {
     spec: { source: { repoURL: "git@example.com:a/b.git" } },
-    refused: ["spec.source.credentialsSecretName"],
+    rejected: ["spec.source.credentialsSecretName"],
   },
   "a private repository over https": {
     spec: { source: { repoURL: "https://example.com/a", credentialsSecretName: "token" } },
-    refused: [],
+    rejected: [],
   },
   "variables from Secrets and ConfigMaps": {
     spec: {
@@ -119,80 +119,80 @@ const cases: Record<string, { spec: Partial<RunSpec>; refused: string[] }> = {
         { name: "B", valueFrom: { configMapKeyRef: { name: "c", key: "k", optional: true } } },
       ],
     },
-    refused: [],
+    rejected: [],
   },
   "a token in the address": {
     spec: { source: { repoURL: "https://ghp_token@example.com/a" } },
-    refused: ["spec.source.repoURL"],
+    rejected: ["spec.source.repoURL"],
   },
   "a password in the address": {
     spec: { source: { repoURL: "https://me:secret@example.com/a" } },
-    refused: ["spec.source.repoURL"],
+    rejected: ["spec.source.repoURL"],
   },
   "a repository without encryption": {
     spec: { source: { repoURL: "http://example.com/a" } },
-    refused: ["spec.source.repoURL"],
+    rejected: ["spec.source.repoURL"],
   },
-  "a file of the Pod": { spec: { source: { repoURL: "file:///etc" } }, refused: ["spec.source.repoURL"] },
-  "a helper program as address": { spec: { source: { repoURL: "ext::sh -c id" } }, refused: ["spec.source.repoURL"] },
-  "an option as address": { spec: { source: { repoURL: "--upload-pack=id" } }, refused: ["spec.source.repoURL"] },
+  "a file of the Pod": { spec: { source: { repoURL: "file:///etc" } }, rejected: ["spec.source.repoURL"] },
+  "a helper program as address": { spec: { source: { repoURL: "ext::sh -c id" } }, rejected: ["spec.source.repoURL"] },
+  "an option as address": { spec: { source: { repoURL: "--upload-pack=id" } }, rejected: ["spec.source.repoURL"] },
   "an option as commit": {
     spec: { source: { repoURL: "https://example.com/a", commitSHA: "--output=x" } },
-    refused: ["spec.source.commitSHA"],
+    rejected: ["spec.source.commitSHA"],
   },
   "a range as commit": {
     spec: { source: { repoURL: "https://example.com/a", commitSHA: "a..b" } },
-    refused: ["spec.source.commitSHA"],
+    rejected: ["spec.source.commitSHA"],
   },
   "a refspec as commit": {
     spec: { source: { repoURL: "https://example.com/a", commitSHA: "a:b" } },
-    refused: ["spec.source.commitSHA"],
+    rejected: ["spec.source.commitSHA"],
   },
-  "a selector": { spec: near({ matchLabels: { app: "a" } }), refused: [] },
-  "an empty selector": { spec: near({}), refused: [selector] },
+  "a selector": { spec: near({ matchLabels: { app: "a" } }), rejected: [] },
+  "an empty selector": { spec: near({}), rejected: [selector] },
   "an empty selector with empty members": {
     spec: near({ matchLabels: {}, matchExpressions: [] }),
-    refused: [selector],
+    rejected: [selector],
   },
   "an empty preference": {
     spec: avoid({}),
-    refused: [
+    rejected: [
       "spec.affinity.runAntiAffinity.preferredDuringSchedulingIgnoredDuringExecution[0].runAffinityTerm.labelSelector",
     ],
   },
   "In without values": {
     spec: near({ matchExpressions: [{ key: "a", operator: "In" }] }),
-    refused: [`${selector}.matchExpressions[0].values`],
+    rejected: [`${selector}.matchExpressions[0].values`],
   },
   "Exists with values": {
     spec: near({ matchExpressions: [{ key: "a", operator: "Exists", values: ["x"] }] }),
-    refused: [`${selector}.matchExpressions[0].values`],
+    rejected: [`${selector}.matchExpressions[0].values`],
   },
   "a key that no label has": {
     spec: near({ matchExpressions: [{ key: "a b", operator: "Exists" }] }),
-    refused: [`${selector}.matchExpressions[0].key`],
+    rejected: [`${selector}.matchExpressions[0].key`],
   },
   "a value that no label has": {
     spec: near({ matchLabels: { app: "a b" } }),
-    refused: [`${selector}.matchLabels[app]`],
+    rejected: [`${selector}.matchLabels[app]`],
   },
   "a function": {
     spec: {
       mode: { function: { handler: "pkg/a.b", callTimeout: "1m", workerMemory: "256Mi" } },
       source: { inline: "x", inlinePath: "pkg/a.py" },
     },
-    refused: [],
+    rejected: [],
   },
   "a function that cannot be found, waits too long and has no memory": {
     spec: {
       mode: { function: { handler: "handle", callTimeout: "2h", workerMemory: "0" } },
       source: { inline: "x", inlinePath: "a.py" },
     },
-    refused: ["spec.mode.function.handler", "spec.mode.function.callTimeout", "spec.mode.function.workerMemory"],
+    rejected: ["spec.mode.function.handler", "spec.mode.function.callTimeout", "spec.mode.function.workerMemory"],
   },
   "a spec beyond 512 KiB": {
     spec: { env: Array.from({ length: 20 }, (_, index) => ({ name: `V${index}`, value: "x".repeat(30_000) })) },
-    refused: ["spec"],
+    rejected: ["spec"],
   },
 };
 
@@ -200,14 +200,14 @@ test("a spec that is nested too deeply is rejected before any rule walks it", ()
   let value: unknown = 1;
   for (let level = 0; level < 100_000; level++) value = level % 2 === 0 ? [value] : { a: value };
   const deep = { ...run({}), spec: { ...run({}).spec, affinity: value } } as Run;
-  const refused = [{ path: "spec", message: expect.stringContaining("levels deep") }];
-  expect(validateCreate("Run", deep)).toMatchObject(refused);
-  expect(validateUpdate("Run", run({}), deep)).toMatchObject(refused);
+  const rejected = [{ path: "spec", message: expect.stringContaining("levels deep") }];
+  expect(validateCreate("Run", deep)).toMatchObject(rejected);
+  expect(validateUpdate("Run", run({}), deep)).toMatchObject(rejected);
 });
 
-test.each(Object.entries(cases))("%s", (_, { spec, refused }) => {
+test.each(Object.entries(cases))("%s", (_, { spec, rejected }) => {
   const errors = validateCreate("Run", run(spec));
-  expect(errors.map((error) => error.path)).toEqual(refused);
+  expect(errors.map((error) => error.path)).toEqual(rejected);
   for (const error of errors) {
     expect(error.message).toMatch(/[^.]$/);
     expect(error.advice).toMatch(/^[A-Z].*\.$/s);
@@ -218,7 +218,7 @@ test("a Run that predates a rule can still be cancelled, but cannot gain new err
   const old = run({ env: [{ name: "HOME", value: "/x" }] });
   const cancelled = { ...old, spec: { ...old.spec, termination: { mode: "Immediate" as const } } };
   expect(validateUpdate("Run", old, cancelled)).toEqual([]);
-  const worse = { ...old, spec: { ...old.spec, isolation: "Pod" as const, workspace: { name: "w" } } };
-  expect(validateUpdate("Run", old, worse).map((error) => error.path)).toEqual(["spec.isolation"]);
+  const withNewError = { ...old, spec: { ...old.spec, isolation: "Pod" as const, workspace: { name: "w" } } };
+  expect(validateUpdate("Run", old, withNewError).map((error) => error.path)).toEqual(["spec.isolation"]);
   expect(validateUpdate("Run", old, { ...old, metadata: { uid: "uid", name: "a", finalizers: [] } })).toEqual([]);
 });

@@ -64,10 +64,10 @@ export const runPaths: Rule<Run> = ({ spec }) => {
     ...checkPath("spec.source.inlinePath", spec.source?.inlinePath),
     ...checkPath("spec.mode.task.entrypoint", spec.mode?.task?.entrypoint),
     ...inputs.flatMap(checkInput),
-    ...overlappingPaths(inputs.map(({ path }) => path)).map(([twin, index]) =>
+    ...overlappingPaths(inputs.map(({ path }) => path)).map(([otherIndex, index]) =>
       duplicate(
         `spec.artifactInputs[${index}].path`,
-        `"${inputs[index]?.path}" overlaps with "${inputs[twin]?.path}" in artifactInputs[${twin}]`,
+        `"${inputs[index]?.path}" overlaps with "${inputs[otherIndex]?.path}" in artifactInputs[${otherIndex}]`,
         "Give each artifact a separate path.",
       ),
     ),

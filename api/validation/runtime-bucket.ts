@@ -42,8 +42,8 @@ export const runtimeBucket: Rule<Runtime> = ({ spec }) => {
   if (secret === undefined) return errors;
   const listed = (spec.secrets ?? []).flatMap((name, index) => (name === secret ? [`spec.secrets[${index}]`] : []));
   const message = `Secret ${secret} holds the credentials of the artifact store and must not be exposed to Runs, because they could use it to change each other's artifacts`;
-  const shown = [...listed, ...usesOf(secret, spec.template.spec, "spec.template.spec")];
-  return [...errors, ...shown.map((path) => forbidden(path, message, "Use a separate Secret for your programs."))];
+  const exposures = [...listed, ...usesOf(secret, spec.template.spec, "spec.template.spec")];
+  return [...errors, ...exposures.map((path) => forbidden(path, message, "Use a separate Secret for your programs."))];
 };
 
 /** Returns the fields of a Pod that refer to a Secret: variables, `envFrom`, volumes and projections. */

@@ -71,12 +71,12 @@ function reservedVariables({ path, container }: At): FieldError[] {
   });
 }
 
-const ourPorts: ReadonlySet<unknown> = new Set(Object.values(podPorts));
+const managedPorts: ReadonlySet<unknown> = new Set(Object.values(podPorts));
 
 function reservedPorts({ path, container }: At): FieldError[] {
   return listOf(container.ports).flatMap((port, index) => {
     const { containerPort } = objectOf(port);
-    if (!ourPorts.has(containerPort)) return [];
+    if (!managedPorts.has(containerPort)) return [];
     const at = `${path}.ports[${index}].containerPort`;
     return [forbidden(at, `port ${containerPort} is reserved for the kruntimes agent`, "Choose another port.")];
   });

@@ -5,7 +5,7 @@ import { listOf, objectOf } from "./pod-template.ts";
 import { forbidden, type Rule } from "./rule.ts";
 
 /** Forbidden values in the Pod spec, each with an explanation and advice. */
-const refused: readonly {
+const forbiddenFields: readonly {
   readonly field: string;
   readonly when: (value: unknown) => boolean;
   readonly message: string;
@@ -58,14 +58,14 @@ const refused: readonly {
 
 /** Rejects settings that would break the boundary between programs and the agent, or that would be overwritten. */
 export const runtimePod: Rule<Runtime> = ({ spec }) => [
-  ...refused.flatMap(({ field, when, message, advice }) => {
+  ...forbiddenFields.flatMap(({ field, when, message, advice }) => {
     const value = objectOf(spec.template.spec)[field];
     return value !== undefined && when(value) ? [forbidden(`spec.template.spec.${field}`, message, advice)] : [];
   }),
-  ...(["labels", "annotations"] as const).flatMap((field) => ourKeys(field, spec.template.metadata)),
+  ...(["labels", "annotations"] as const).flatMap((field) => reservedKeyErrors(field, spec.template.metadata)),
 ];
 
-function ourKeys(field: string, metadata: Readonly<Record<string, unknown>> | undefined): FieldError[] {
+function reservedKeyErrors(field: string, metadata: Readonly<Record<string, unknown>> | undefined): FieldError[] {
   return Object.keys(objectOf(metadata?.[field])).flatMap((key) => {
     const domain = key.split("/")[0] ?? "";
     if (!key.includes("/") || (domain !== group && !domain.endsWith(`.${group}`))) return [];

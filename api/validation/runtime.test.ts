@@ -13,11 +13,11 @@ const first = (fields: object): Partial<RuntimeSpec> => ({
 });
 const spec = "spec.template.spec";
 
-const cases: Record<string, { object: Runtime; refused: string[] }> = {
-  "an image is enough": { object: runtime(), refused: [] },
+const cases: Record<string, { object: Runtime; rejected: string[] }> = {
+  "an image is enough": { object: runtime(), rejected: [] },
   "the account of an agent as the identity of programs": {
     object: runtime({ identity: { serviceAccountName: "runtime-bash" } }),
-    refused: ["spec.identity.serviceAccountName"],
+    rejected: ["spec.identity.serviceAccountName"],
   },
   "sidecars, volumes and limits of the user's own": {
     object: runtime(
@@ -33,51 +33,51 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         hostNetwork: false,
       }),
     ),
-    refused: [],
+    rejected: [],
   },
   "a role for the ServiceAccount": {
     object: runtime({ serviceAccount: { annotations: { "eks.amazonaws.com/role-arn": "arn", Note_1: "" } } }),
-    refused: [],
+    rejected: [],
   },
   "ServiceAccount annotations that are malformed, reserved or could expose the agent's token": {
     object: runtime({
       serviceAccount: { annotations: { "a,b": "", "kruntimes.io/x": "", "eks.amazonaws.com/audience": "api" } },
     }),
-    refused: ["a,b", "kruntimes.io/x", "eks.amazonaws.com/audience"].map(
+    rejected: ["a,b", "kruntimes.io/x", "eks.amazonaws.com/audience"].map(
       (key) => `spec.serviceAccount.annotations[${key}]`,
     ),
   },
   "another first container": {
     object: runtime({ template: { spec: { containers: [{ name: "main", image: "x" }, container] } } }),
-    refused: [`${spec}.containers[0].name`],
+    rejected: [`${spec}.containers[0].name`],
   },
   "no image": {
     object: runtime({ template: { spec: { containers: [{ name: "runtime" }] } } }),
-    refused: [`${spec}.containers[0].image`],
+    rejected: [`${spec}.containers[0].image`],
   },
   "a second container named runtime": {
     object: runtime(pod({ containers: [container, container] })),
-    refused: [`${spec}.containers[1].name`],
+    rejected: [`${spec}.containers[1].name`],
   },
   "a container named like the agent": {
     object: runtime(pod({ containers: [container, { name: "runtimed", image: "x" }] })),
-    refused: [`${spec}.containers[1].name`],
+    rejected: [`${spec}.containers[1].name`],
   },
   "an init container named like the injector": {
     object: runtime(pod({ initContainers: [{ name: "kruntimes-injector", image: "x" }] })),
-    refused: [`${spec}.initContainers[0].name`],
+    rejected: [`${spec}.initContainers[0].name`],
   },
   "a custom command": {
     object: runtime(first({ command: ["sleep"], args: ["1"] })),
-    refused: [`${spec}.containers[0].command`, `${spec}.containers[0].args`],
+    rejected: [`${spec}.containers[0].command`, `${spec}.containers[0].args`],
   },
   "a preStop hook": {
     object: runtime(first({ lifecycle: { preStop: { exec: { command: ["true"] } } } })),
-    refused: [`${spec}.containers[0].lifecycle.preStop`],
+    rejected: [`${spec}.containers[0].lifecycle.preStop`],
   },
   "a user for one container": {
     object: runtime(first({ securityContext: { runAsUser: 0 } })),
-    refused: [`${spec}.containers[0].securityContext.runAsUser`],
+    rejected: [`${spec}.containers[0].securityContext.runAsUser`],
   },
   "a reserved variable": {
     object: runtime(
@@ -88,31 +88,31 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         ],
       }),
     ),
-    refused: [`${spec}.containers[0].env[1].name`],
+    rejected: [`${spec}.containers[0].env[1].name`],
   },
   "a shared process namespace": {
     object: runtime(pod({ shareProcessNamespace: true })),
-    refused: [`${spec}.shareProcessNamespace`],
+    rejected: [`${spec}.shareProcessNamespace`],
   },
   "namespaces of the node": {
     object: runtime(pod({ hostPID: true, hostIPC: true, hostNetwork: true })),
-    refused: [`${spec}.hostPID`, `${spec}.hostIPC`, `${spec}.hostNetwork`],
+    rejected: [`${spec}.hostPID`, `${spec}.hostIPC`, `${spec}.hostNetwork`],
   },
   "Pods that are not restarted": {
     object: runtime(pod({ restartPolicy: "Never" })),
-    refused: [`${spec}.restartPolicy`],
+    rejected: [`${spec}.restartPolicy`],
   },
   "ephemeral containers": {
     object: runtime(pod({ ephemeralContainers: [{ name: "d" }] })),
-    refused: [`${spec}.ephemeralContainers`],
+    rejected: [`${spec}.ephemeralContainers`],
   },
   "an identity for programs": {
     object: runtime(pod({ automountServiceAccountToken: true, serviceAccountName: "admin" })),
-    refused: [`${spec}.automountServiceAccountToken`, `${spec}.serviceAccountName`],
+    rejected: [`${spec}.automountServiceAccountToken`, `${spec}.serviceAccountName`],
   },
   "a grace period": {
     object: runtime(pod({ terminationGracePeriodSeconds: 5 })),
-    refused: [`${spec}.terminationGracePeriodSeconds`],
+    rejected: [`${spec}.terminationGracePeriodSeconds`],
   },
   "labels of our domain": {
     object: runtime({
@@ -124,7 +124,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         spec: { containers: [container] },
       },
     }),
-    refused: [
+    rejected: [
       "spec.template.metadata.labels[kruntimes.io/runtime]",
       "spec.template.metadata.annotations[workflows.kruntimes.io/a]",
     ],
@@ -137,11 +137,11 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         })),
       }),
     ),
-    refused: [0, 1, 2, 3, 4].map((index) => `${spec}.volumes[${index}].name`),
+    rejected: [0, 1, 2, 3, 4].map((index) => `${spec}.volumes[${index}].name`),
   },
   "mounts of our volumes": {
     object: runtime(first({ volumeMounts: [{ name: "socket", mountPath: "/x" }] })),
-    refused: [`${spec}.containers[0].volumeMounts[0].name`],
+    rejected: [`${spec}.containers[0].volumeMounts[0].name`],
   },
   "mounts over our directories": {
     object: runtime(
@@ -151,7 +151,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         ),
       }),
     ),
-    refused: [0, 1, 2, 3, 4].map((index) => `${spec}.containers[0].volumeMounts[${index}].mountPath`),
+    rejected: [0, 1, 2, 3, 4].map((index) => `${spec}.containers[0].volumeMounts[${index}].mountPath`),
   },
   "the agent's identity in a projected volume": {
     object: runtime(
@@ -166,7 +166,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         ],
       }),
     ),
-    refused: [
+    rejected: [
       `${spec}.volumes[1].projected.sources[1].serviceAccountToken`,
       `${spec}.volumes[2].projected.sources[0].podCertificate`,
     ],
@@ -185,11 +185,11 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         ].map((path, index) => ({ name: `v${index}`, hostPath: { path } })),
       }),
     ),
-    refused: [0, 1, 2, 3, 4].map((index) => `${spec}.volumes[${index}].hostPath.path`),
+    rejected: [0, 1, 2, 3, 4].map((index) => `${spec}.volumes[${index}].hostPath.path`),
   },
   "a workspace where a node keeps tokens": {
     object: runtime({ workspace: { hostPath: { path: "/var" } } }),
-    refused: ["spec.workspace.hostPath.path"],
+    rejected: ["spec.workspace.hostPath.path"],
   },
   "the artifact store as a volume of programs": {
     object: runtime({
@@ -199,7 +199,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
       workspace: { persistentVolumeClaim: { claimName: "artifacts" } },
       artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } },
     }),
-    refused: [`${spec}.volumes[0].persistentVolumeClaim.claimName`, "spec.workspace.persistentVolumeClaim.claimName"],
+    rejected: [`${spec}.volumes[0].persistentVolumeClaim.claimName`, "spec.workspace.persistentVolumeClaim.claimName"],
   },
   "ports of the agent, in any container": {
     object: runtime(
@@ -210,38 +210,38 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         ],
       }),
     ),
-    refused: [`${spec}.containers[0].ports[1].containerPort`, `${spec}.containers[1].ports[0].containerPort`],
+    rejected: [`${spec}.containers[0].ports[1].containerPort`, `${spec}.containers[1].ports[0].containerPort`],
   },
-  "whole capacity": { object: runtime({ capacity: { resources: { runs: "8", gpu: 0 } } }), refused: [] },
+  "whole capacity": { object: runtime({ capacity: { resources: { runs: "8", gpu: 0 } } }), rejected: [] },
   "half a place": {
     object: runtime({ capacity: { resources: { runs: "1500m" } } }),
-    refused: ["spec.capacity.resources.runs"],
+    rejected: ["spec.capacity.resources.runs"],
   },
   "a Pod without a place": {
     object: runtime({ capacity: { resources: { runs: 0 } } }),
-    refused: ["spec.capacity.resources.runs"],
+    rejected: ["spec.capacity.resources.runs"],
   },
-  "no time to drain": { object: runtime({ drain: { timeout: "0s" } }), refused: [] },
-  "the longest time to exit": { object: runtime({ terminationGracePeriod: "10m" }), refused: [] },
-  "an hour to exit": { object: runtime({ terminationGracePeriod: "1h" }), refused: ["spec.terminationGracePeriod"] },
-  "days to drain": { object: runtime({ drain: { timeout: "48h" } }), refused: ["spec.drain.timeout"] },
+  "no time to drain": { object: runtime({ drain: { timeout: "0s" } }), rejected: [] },
+  "the longest time to exit": { object: runtime({ terminationGracePeriod: "10m" }), rejected: [] },
+  "an hour to exit": { object: runtime({ terminationGracePeriod: "1h" }), rejected: ["spec.terminationGracePeriod"] },
+  "days to drain": { object: runtime({ drain: { timeout: "48h" } }), rejected: ["spec.drain.timeout"] },
   "an idle timeout below one second": {
     object: runtime({ autoscaling: { maxReplicas: 1, idleTimeout: "10ms" } }),
-    refused: ["spec.autoscaling.idleTimeout"],
+    rejected: ["spec.autoscaling.idleTimeout"],
   },
-  "a name of 40 characters": { object: runtime({}, "a".repeat(40)), refused: [] },
-  "a name of 41 characters": { object: runtime({}, "a".repeat(41)), refused: ["metadata.name"] },
-  "a name with a dot": { object: runtime({}, "python.3"), refused: ["metadata.name"] },
-  "a custom server": { object: runtime({ server: { type: "Custom" } }), refused: ["spec.server.type"] },
+  "a name of 40 characters": { object: runtime({}, "a".repeat(40)), rejected: [] },
+  "a name of 41 characters": { object: runtime({}, "a".repeat(41)), rejected: ["metadata.name"] },
+  "a name with a dot": { object: runtime({}, "python.3"), rejected: ["metadata.name"] },
+  "a custom server": { object: runtime({ server: { type: "Custom" } }), rejected: ["spec.server.type"] },
   "a bucket": {
     object: runtime({ artifactStore: { driver: "S3", s3: { bucket: "b" } } }),
-    refused: [],
+    rejected: [],
   },
   "a bucket that cannot be reached as it is written": {
     object: runtime({
       artifactStore: { driver: "S3", s3: { bucket: "b", endpoint: "minio:9000", prefix: "a/../b", caBundle: "LS0t" } },
     }),
-    refused: ["endpoint", "prefix", "caBundle"].map((field) => `spec.artifactStore.s3.${field}`),
+    rejected: ["endpoint", "prefix", "caBundle"].map((field) => `spec.artifactStore.s3.${field}`),
   },
   "the Secret of a bucket where programs see it": {
     object: runtime({
@@ -254,7 +254,7 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
         } as never,
       },
     }),
-    refused: [
+    rejected: [
       "spec.secrets[1]",
       "spec.template.spec.containers[0].envFrom[0].secretRef",
       "spec.template.spec.volumes[0].secret",
@@ -262,13 +262,13 @@ const cases: Record<string, { object: Runtime; refused: string[] }> = {
   },
   "odd shapes that only Kubernetes may judge": {
     object: runtime(pod({ volumes: "x", initContainers: [1, { name: 5, volumeMounts: {}, env: [null] }] })),
-    refused: [],
+    rejected: [],
   },
 };
 
-test.each(Object.entries(cases))("%s", (_, { object, refused }) => {
+test.each(Object.entries(cases))("%s", (_, { object, rejected }) => {
   const errors = validateCreate("Runtime", object);
-  expect(errors.map((error) => error.path)).toEqual(refused);
+  expect(errors.map((error) => error.path)).toEqual(rejected);
   for (const error of errors) {
     expect(error.message).toMatch(/[^.]$/);
     expect(error.advice).toMatch(/^[A-Z].*\.$/s);
@@ -279,6 +279,6 @@ test("an update is validated, but existing errors are ignored", () => {
   const old = runtime(pod({ hostPID: true }));
   const scaled = { ...old, spec: { ...old.spec, replicas: 3 } };
   expect(validateUpdate("Runtime", old, scaled)).toEqual([]);
-  const worse = { ...old, spec: { ...old.spec, capacity: { resources: { runs: -1 } } } };
-  expect(validateUpdate("Runtime", old, worse).map((error) => error.path)).toEqual(["spec.capacity.resources.runs"]);
+  const withNewError = { ...old, spec: { ...old.spec, capacity: { resources: { runs: -1 } } } };
+  expect(validateUpdate("Runtime", old, withNewError).map((error) => error.path)).toEqual(["spec.capacity.resources.runs"]);
 });

@@ -58,8 +58,8 @@ export function applyChanges(before: JobStatuses, changes: readonly JobChange[])
 
 function withFields(old: Member | undefined, [index, ...below]: readonly number[], fields: Fields): Member {
   if (index === undefined || old === undefined) {
-    const { steps: count, ...own } = fields;
-    return count === undefined ? own : { ...own, steps: old?.steps?.slice(0, count) ?? [] };
+    const { steps: count, ...ownFields } = fields;
+    return count === undefined ? ownFields : { ...ownFields, steps: old?.steps?.slice(0, count) ?? [] };
   }
   const steps = [...(old.steps ?? [])];
   steps[index] = withFields(steps[index], below, fields);

@@ -10,13 +10,13 @@ const wasCancelled = ({ phase, reason = "" }: JobStatus): boolean =>
 
 /** Returns `status.jobResults`, such as `1/4, 3 failed`. A matrix job counts as its instances. */
 export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string | undefined {
-  const all = Object.values(jobs).filter(({ instances }) => instances === undefined);
-  const failed = all.filter(({ phase, continued }) => phase === "Failed" && !continued).length;
-  const cancelled = all.filter(wasCancelled).length;
+  const leafJobs = Object.values(jobs).filter(({ instances }) => instances === undefined);
+  const failed = leafJobs.filter(({ phase, continued }) => phase === "Failed" && !continued).length;
+  const cancelled = leafJobs.filter(wasCancelled).length;
   if (failed + cancelled === 0) return undefined;
-  const succeeded = all.filter(({ phase, continued }) => phase === "Succeeded" || (phase === "Failed" && continued));
+  const succeeded = leafJobs.filter(({ phase, continued }) => phase === "Succeeded" || (phase === "Failed" && continued));
   const counts = [
-    `${succeeded.length}/${all.length}`,
+    `${succeeded.length}/${leafJobs.length}`,
     failed && `${failed} failed`,
     cancelled && `${cancelled} cancelled`,
   ];

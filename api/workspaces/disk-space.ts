@@ -21,11 +21,11 @@ export const usableBytesOf = (capacityBytes: number): number =>
 export const spaceStepOf = (totalBytes: number): number => Math.ceil(totalBytes / 20);
 
 /** What an empty Pod reports. */
-const mostFreeOf = (totalBytes: number): number => 19 * spaceStepOf(totalBytes);
+const maxFreeOf = (totalBytes: number): number => 19 * spaceStepOf(totalBytes);
 
 /** Returns `FREE/TOTAL`. */
 export function formatSpace({ freeBytes, totalBytes }: PodSpace): string {
-  const free = Math.max(0, Math.min(freeBytes, mostFreeOf(totalBytes)));
+  const free = Math.max(0, Math.min(freeBytes, maxFreeOf(totalBytes)));
   return `${free - (free % spaceStepOf(totalBytes))}/${totalBytes}`;
 }
 
@@ -43,7 +43,7 @@ export function parseSpace(text: string | undefined): PodSpace | undefined {
 export const hasSpaceFor = (space: PodSpace | undefined, bytes: number, promisedBytes = 0): boolean =>
   space === undefined ||
   bytes === 0 ||
-  Math.min(bytes, mostFreeOf(space.totalBytes)) + promisedBytes <= space.freeBytes;
+  Math.min(bytes, maxFreeOf(space.totalBytes)) + promisedBytes <= space.freeBytes;
 
 /** Returns 0 for an archive of release 0.3.0, whose ID does not have a size. */
 export const restoreBytesOf = (workspace: PersistentWorkspace | undefined): number =>

@@ -41,9 +41,9 @@ export function whyPodIsRejected(
 ): string | undefined {
   if (!hasContainers) return "a local cluster cannot run container images; use a Kubernetes cluster";
   const runtime = `Runtime ${metadata.name}`;
-  for (const each of [...(image === undefined ? [] : [image]), ...services.map((service) => service.image)]) {
-    if (!isImageAllowed(each, spec.isolatedPods?.allowedImages))
-      return `${runtime} does not allow the image ${each}; add it to spec.isolatedPods.allowedImages of the Runtime`;
+  for (const reference of [...(image === undefined ? [] : [image]), ...services.map((service) => service.image)]) {
+    if (!isImageAllowed(reference, spec.isolatedPods?.allowedImages))
+      return `${runtime} does not allow the image ${reference}; add it to spec.isolatedPods.allowedImages of the Runtime`;
   }
   const { containers, initContainers = [] } = spec.template.spec as Record<string, { name: string }[] | undefined>;
   for (const { name, env = [] } of services) {
@@ -59,8 +59,8 @@ export function whyPodIsRejected(
     const allowed = amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0;
     if ((amountOf(name, quantity) ?? Number.POSITIVE_INFINITY) <= allowed) continue;
     const field = isContainerResource(name) ? "spec.isolatedPods.maxResources" : "spec.capacity.resources";
-    const most = allowed === 0 ? "none" : `at most ${formatAmount(name, allowed)}`;
-    return `the isolated Pod requests ${name} ${quantity}, but ${runtime} allows ${most}; change the request, or ${field} of the Runtime`;
+    const allowance = allowed === 0 ? "none" : `at most ${formatAmount(name, allowed)}`;
+    return `the isolated Pod requests ${name} ${quantity}, but ${runtime} allows ${allowance}; change the request, or ${field} of the Runtime`;
   }
   return undefined;
 }

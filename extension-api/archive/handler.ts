@@ -41,7 +41,7 @@ export async function handleArchiveRequest(
   if (reader && namespace && method === "POST" && path === referenceReviewsPath(namespace)) {
     return { apiVersion, kind: "ReferenceReview", ...(await reviewReferences(reader, namespace, request.body)) };
   }
-  const resource = archivable.find((one) => archivedResource(one).plural === plural);
+  const resource = archivable.find((candidate) => archivedResource(candidate).plural === plural);
   const isWorkflowRun = resource === workflowRuns;
   if (!reader || !resource || (name && !namespace) || (subresource && !isWorkflowRun)) {
     throw new StatusError(failure(404, "NotFound", `there is no ${method} ${path}`));

@@ -16,11 +16,11 @@ export function isIdentityHeader(name: string, config?: RequestHeaders): boolean
 }
 
 /** Headers that describe one response. Others, such as Set-Cookie and Alt-Svc, would affect the API server's whole origin. */
-const harmless =
+const safeHeaders =
   /^(?:content-(?:type|length|encoding|language|disposition|range)|etag|last-modified|retry-after|kruntimes-.*|x-(?!kubernetes-).*)$/;
 
 /** Keeps a browser from running a response as a page or script of the API server, and caches from storing it. */
-const protective = {
+const securityHeaders = {
   "content-security-policy": "sandbox; default-src 'none'; frame-ancestors 'none'",
   "x-content-type-options": "nosniff",
   "x-frame-options": "DENY",
@@ -36,9 +36,9 @@ const withoutRewriting = (type: string): string => type.replace("text/html", "te
 export function safeResponseHeaders(headers: ResponseHeaders): ResponseHeaders {
   const { location, "content-type": type } = headers;
   return {
-    ...Object.fromEntries(Object.entries(headers).filter(([name]) => harmless.test(name))),
+    ...Object.fromEntries(Object.entries(headers).filter(([name]) => safeHeaders.test(name))),
     ...(location !== undefined && { [locationHeader]: location }),
     ...(type !== undefined && { "content-type": withoutRewriting(String(type)) }),
-    ...protective,
+    ...securityHeaders,
   };
 }

@@ -1,5 +1,5 @@
 import { createGunzip } from "node:zlib";
-import { partBegunBy } from "#api/logs/parts.ts";
+import { parsePartHeading } from "#api/logs/parts.ts";
 import { encodeRecord, linePrefix, maxLineBytes } from "#api/logs/record.ts";
 import { RecordLine } from "#api/logs/record-line.ts";
 import { asError } from "#kube/outcome.ts";
@@ -75,7 +75,7 @@ export async function keptLog(
       for await (const texts of linesOf(attempt, Math.floor(first / linesPerPart))) {
         const lines: LogLine[] = [];
         for (const text of texts) {
-          const part = partBegunBy(text);
+          const part = parsePartHeading(text);
           if (part !== undefined) count = Math.max(count, part * linesPerPart);
           const at = count++;
           if (at >= first && at < last && text.startsWith(prefix))
@@ -125,9 +125,9 @@ export async function keptLog(
     },
     has: async () => true,
     async *forwards(_run, position) {
-      const [begun = 0, line = 0] = numbersOf(position ?? "");
-      for (let attempt = Math.max(begun, from); attempt <= to; attempt++) {
-        for await (const lines of between(attempt, attempt === begun ? line : 0, Number.POSITIVE_INFINITY))
+      const [startPart = 0, line = 0] = numbersOf(position ?? "");
+      for (let attempt = Math.max(startPart, from); attempt <= to; attempt++) {
+        for await (const lines of between(attempt, attempt === startPart ? line : 0, Number.POSITIVE_INFINITY))
           yield { lines, end: lines.at(-1)?.end };
       }
     },
@@ -139,15 +139,15 @@ export async function keptLog(
 }
 
 async function hasAny({ from, to }: KeptAttempts, fetch: FetchAttempt, signal: AbortSignal): Promise<boolean> {
-  const known = new AbortController();
+  const abortController = new AbortController();
   try {
     for (let attempt = to; attempt >= from; attempt--) {
-      if ((await fetch(attempt, AbortSignal.any([signal, known.signal]), Number.MAX_SAFE_INTEGER)) !== undefined)
+      if ((await fetch(attempt, AbortSignal.any([signal, abortController.signal]), Number.MAX_SAFE_INTEGER)) !== undefined)
         return true;
     }
     return false;
   } finally {
-    known.abort();
+    abortController.abort();
   }
 }
 

@@ -21,7 +21,7 @@ const forwards = async (log: AgentLog, position?: string) =>
   (await Array.fromAsync(log.forwards("u", position, 0))).flatMap(({ lines }) => lines);
 
 /** Starts four Pods whose agents respond with the given handler. */
-async function agents(answer: (response: ServerResponse, attempt?: string) => void, claimOf = (_pod: string) => "a") {
+async function agents(respond: (response: ServerResponse, attempt?: string) => void, claimOf = (_pod: string) => "a") {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
   for (const name of ["p1", "p2", "p3", "p4"]) {
@@ -35,7 +35,7 @@ async function agents(answer: (response: ServerResponse, attempt?: string) => vo
       { conditions: [{ type: "Ready", status: "True" }] },
     );
   }
-  const server = createServer((request, response) => answer(response, request.url?.at(-1)));
+  const server = createServer((request, response) => respond(response, request.url?.at(-1)));
   const links: { name: string; connection: Duplex }[] = [];
   const clock = new VirtualClock();
   const logs = keptLogs({
@@ -54,11 +54,11 @@ async function agents(answer: (response: ServerResponse, attempt?: string) => vo
 test("the requested attempts form one log, readable from any position and backwards, without other Runs", async () => {
   const { open, clock } = await agents((response, attempt) => response.end(kept(attempt)));
   const log = (await open()) ?? expect.unreachable();
-  const all = await forwards(log);
-  expect(messages(all)).toEqual(["2a", "2b", "3a", "3b"]);
-  for (const [index, { end }] of all.entries()) expect(await forwards(log, end)).toEqual(all.slice(index + 1));
+  const allLines = await forwards(log);
+  expect(messages(allLines)).toEqual(["2a", "2b", "3a", "3b"]);
+  for (const [index, { end }] of allLines.entries()) expect(await forwards(log, end)).toEqual(allLines.slice(index + 1));
   const { batches, end } = await log.newest("u", 0);
-  expect((await Array.fromAsync(batches)).toReversed().flat()).toEqual(all);
+  expect((await Array.fromAsync(batches)).toReversed().flat()).toEqual(allLines);
   expect(await forwards(log, end)).toEqual([]);
   expect(clock.pending, "no time limit is left that would cut a slow reader off").toBe(0);
 });

@@ -13,7 +13,7 @@ import { type FetchAttempt, keptLog } from "./kept-log.ts";
 
 /** The number of agents to try for one log, and how long each has to start responding, in milliseconds. */
 const maxAgents = 3;
-const answerMs = 15_000;
+const responseTimeoutMs = 15_000;
 /** An agent that takes this long to fail is probably on a lost node. It is tried last for a while. */
 const slowFailureMs = 2000;
 const avoidMs = 30_000;
@@ -40,12 +40,12 @@ export function keptLogs(deps: StoreAgentDeps): KeptLogs {
     const rankOf = ({ metadata }: Pod) => Number(avoided.has(metadata.uid));
     let failure: unknown;
     for (const pod of agents.toSorted((a, b) => rankOf(a) - rankOf(b)).slice(0, maxAgents)) {
-      const begun = clock.monotonic();
+      const startedAt = clock.monotonic();
       try {
         return await keptLog(wanted, fetcher(deps, pod, wanted), signal);
       } catch (error) {
         failure = error;
-        if (clock.monotonic() - begun >= slowFailureMs) avoided.set(pod.metadata.uid, clock.monotonic() + avoidMs);
+        if (clock.monotonic() - startedAt >= slowFailureMs) avoided.set(pod.metadata.uid, clock.monotonic() + avoidMs);
       }
     }
     throw failure;
@@ -56,15 +56,15 @@ export function keptLogs(deps: StoreAgentDeps): KeptLogs {
       const { namespace, runtime } = wanted;
       const labelSelector = `${labels.runtime}=${runtime}`;
       const { items } = await deps.client.of(pods).list({ namespace, labelSelector, signal });
-      const own = items.find(({ metadata }) => metadata.name === wanted.pod);
-      if (own !== undefined && !storesLogs(own)) {
-        const hasCopy = agentVersionOf(own) >= agentVersions.logCopies;
-        return hasCopy ? openThrough([own], wanted, signal).catch(() => undefined) : undefined;
+      const originalPod = items.find(({ metadata }) => metadata.name === wanted.pod);
+      if (originalPod !== undefined && !storesLogs(originalPod)) {
+        const hasCopy = agentVersionOf(originalPod) >= agentVersions.logCopies;
+        return hasCopy ? openThrough([originalPod], wanted, signal).catch(() => undefined) : undefined;
       }
       const storing = items.filter(storesLogs);
-      const others = agentsAmong(storing).filter((pod) => pod !== own);
+      const others = agentsAmong(storing).filter((pod) => pod !== originalPod);
       // The Pod that printed the log has it before the store does, even while it drains.
-      const agents = own === undefined ? others : [own, ...others];
+      const agents = originalPod === undefined ? others : [originalPod, ...others];
       let why = agents.length === 0 ? `no agent of Runtime ${runtime} is running yet` : undefined;
       // While the Runtime's store is being changed, the log can be in either store.
       for (const sameStore of Map.groupBy(agents, (pod) => describeStore(storeOfPod(pod))).values()) {
@@ -88,15 +88,15 @@ function fetcher(
 ): FetchAttempt {
   return async (attempt, signal, firstPart) => {
     const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-    const cancel = clock.after(answerMs, () => connection.destroy(new Error("the artifact store did not respond")));
+    const cancel = clock.after(responseTimeoutMs, () => connection.destroy(new Error("the artifact store did not respond")));
     try {
       const headers = { [firstPartHeader]: String(firstPart) };
       const { code, body } = await getOver(connection, `/runs/${runUid}/logs/${attempt}`, headers, signal);
       if (code === 200) return body;
-      const { value: words } = await body[Symbol.asyncIterator]().next();
+      const { value: errorText } = await body[Symbol.asyncIterator]().next();
       connection.destroy();
       if (code === 404) return undefined;
-      throw new Error(String(words ?? code).slice(0, 500));
+      throw new Error(String(errorText ?? code).slice(0, 500));
     } finally {
       cancel();
     }

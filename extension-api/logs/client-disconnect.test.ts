@@ -8,12 +8,12 @@ test("a client that disconnects at any point while the log opens frees its slot"
   world.run("a", world.on("p1"));
   world.pod("p1").print(world.line("a", 1, "one"));
   for (let steps = 0; steps < 60; steps++) {
-    const leaving = new AbortController();
-    const asked = { namespace, name: "a", query: parseLogQuery({ follow: "true" }), signal: leaving.signal };
+    const disconnect = new AbortController();
+    const request = { namespace, name: "a", query: parseLogQuery({ follow: "true" }), signal: disconnect.signal };
     // The stream is never read.
-    const opening = world.service.follow(asked).catch(() => {});
+    const opening = world.service.follow(request).catch(() => {});
     for (let step = 0; step < steps; step++) await Promise.resolve();
-    leaving.abort();
+    disconnect.abort();
     await opening;
     await turn();
     expect(world.service.stats().followers).toBe(0);

@@ -13,8 +13,8 @@ test("a cursor decodes to its position, for any adapter position", () => {
     { requiredKeys: ["attempt", "seq"] },
   );
   fc.assert(
-    fc.property(fc.uuid().map(runKey), position, (run, one) => {
-      expect(decodeCursor(run, encodeCursor(run, one))).toEqual(one);
+    fc.property(fc.uuid().map(runKey), position, (run, logPosition) => {
+      expect(decodeCursor(run, encodeCursor(run, logPosition))).toEqual(logPosition);
     }),
   );
 });

@@ -74,11 +74,11 @@ export function cursorParts(
  */
 export function decodeCursor(run: string, cursor: string): LogPosition {
   if (cursor === startCursor) return start;
-  const [, of, attempt, seq, stdout, stderr, pod, position] = form.exec(cursor) ?? [];
-  if (of === undefined) {
+  const [, cursorRun, attempt, seq, stdout, stderr, pod, position] = form.exec(cursor) ?? [];
+  if (cursorRun === undefined) {
     throw badRequest("the cursor is invalid; pass a cursor exactly as this API returned it, or omit it");
   }
-  if (of !== run) throw expired("the cursor belongs to another Run with the same name");
+  if (cursorRun !== run) throw expired("the cursor belongs to another Run with the same name");
   const ends = stdout === undefined ? undefined : { stdout: Number(stdout), stderr: Number(stderr) };
   const logPosition = { attempt: Number(attempt), seq: Number(seq), ...(ends && { ends }) };
   if (pod === undefined || position === undefined) return logPosition;

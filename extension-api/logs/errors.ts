@@ -23,11 +23,11 @@ export function statusErrorOf(error: unknown): StatusError {
   if (error instanceof PositionLostError) return expired(message);
   if (error instanceof TooSlowError) return tooMany(message);
   if (error instanceof LogUnavailableError) {
-    const about =
+    const details =
       error instanceof PodLogUnreadableError
-        ? causes({ PodLogUnreadable: error.pod, NodeAnswer: error.answer })
+        ? causes({ PodLogUnreadable: error.pod, NodeAnswer: error.nodeResponse })
         : undefined;
-    return new StatusError(failure(503, "ServiceUnavailable", message, about), retryAfterMs);
+    return new StatusError(failure(503, "ServiceUnavailable", message, details), retryAfterMs);
   }
   return new StatusError(failure(500, "InternalError", message), undefined, { cause: error });
 }

@@ -72,7 +72,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
-    const all = followed.rest();
+    const allItems = followed.rest();
     world.pod("p1").print(world.line("a", 1, "one"));
     await quiet();
     const first = { number: 1, pod: "p1" };
@@ -85,7 +85,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     const both = [first, { number: 2, pod: "p2" }];
     world.pod("p1").print(world.line("a", 1, "three", { attempt: 3 }));
     world.run("a", world.on("p1", { attempt: 3, attempts: both, phase: "Succeeded" }));
-    expect(messages(await all)).toEqual(["one", "two", "three"]);
+    expect(messages(await allItems)).toEqual(["one", "two", "three"]);
   });
 
   const moments: Record<string, boolean> = {
@@ -137,35 +137,35 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   test("a Run that is handed back before its attempt began is read on its next Pod from the beginning", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1", { phase: "Scheduled", attempt: 0 }));
-    const all = (await world.follow("a")).rest();
+    const allItems = (await world.follow("a")).rest();
     await quiet();
     world.run("a", { phase: "Pending" });
     await quiet();
     world.pod("p2").print(world.line("a", 1, "one"));
     world.run("a", world.on("p2", { phase: "Succeeded" }));
-    expect(messages(await all)).toEqual(["one"]);
+    expect(messages(await allItems)).toEqual(["one"]);
   });
 
   test("a selected attempt is followed to its own end", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
-    const all = (await world.follow("a", { attempt: "1" })).rest();
+    const allItems = (await world.follow("a", { attempt: "1" })).rest();
     world.pod("p1").print(world.line("a", 1, "one"));
     await quiet();
     world.pod("p1").print(world.line("a", 1, "two", { attempt: 2 }));
     world.run("a", world.on("p1", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
-    expect(messages(await all)).toEqual(["one"]);
+    expect(messages(await allItems)).toEqual(["one"]);
   });
 
   test("following waits for a future attempt", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
-    const all = (await world.follow("a", { attempt: "2" })).rest();
+    const allItems = (await world.follow("a", { attempt: "2" })).rest();
     world.pod("p1").print(world.line("a", 1, "one"));
     await quiet();
     world.pod("p1").print(world.line("a", 1, "two", { attempt: 2 }));
     world.run("a", world.on("p1", { attempt: 2, attempts: [{ number: 1, pod: "p1" }], phase: "Succeeded" }));
-    expect(messages(await all)).toEqual(["two"]);
+    expect(messages(await allItems)).toEqual(["two"]);
   });
 
   test("output from before a Pod's deletion is read, and the Run's status determines what follows", async () => {
@@ -217,9 +217,9 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   test("another Run with the same name is not followed", async () => {
     const world = new LogWorld(kind);
     world.run("a", world.on("p1"));
-    const all = (await world.follow("a")).rest();
+    const allItems = (await world.follow("a")).rest();
     world.run("a", world.on("p1"), "run-second");
-    expect((await all).map(({ status }) => status?.code)).toEqual([404]);
+    expect((await allItems).map(({ status }) => status?.code)).toEqual([404]);
   });
 
   test("a failure after the headers is the last record, with the Status and a cursor to resume from", async () => {
@@ -279,8 +279,8 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     await quiet();
     await second.leave();
     expect(await waiting).toBeUndefined();
-    const all = await Promise.all([world.follow("a"), world.follow("a")]);
-    await Promise.all(all.map((one) => one.leave()));
+    const followers = await Promise.all([world.follow("a"), world.follow("a")]);
+    await Promise.all(followers.map((one) => one.leave()));
     const left = () => ({
       open: world.pod("p1").open,
       listeners: world.pod("p1").listeners.size,
@@ -303,7 +303,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
         const world = new LogWorld(kind);
         world.run("a", world.on("p1"));
         const printed: string[] = [];
-        const got: string[] = [];
+        const received: string[] = [];
         let cursor: string | undefined;
         let followed: Followed = await world.follow("a");
         let attempt = 1;
@@ -313,10 +313,10 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
         const pod = () => `p${1 + (attempt % 2)}`;
         world.run("a", world.on(pod()));
         const take = async (upTo: number) => {
-          while (got.length < upTo) {
+          while (received.length < upTo) {
             const item = await followed.next();
             if (item === undefined) throw new Error("the stream ended early");
-            got.push(item.message);
+            received.push(item.message);
             cursor = item.cursor;
           }
         };
@@ -342,15 +342,15 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
             seq = 0;
             world.run("a", world.on(pod(), { attempt, attempts: [...attempts] }));
           } else if (what === "leave") {
-            await take(Math.floor((got.length + printed.length) / 2));
+            await take(Math.floor((received.length + printed.length) / 2));
             await followed.leave();
             followed = await world.follow("a", cursor === undefined ? { cursor: "start" } : { cursor });
           }
         }
         world.pod(pod()).print(half);
         world.run("a", world.on(pod(), { attempt, attempts, phase: "Succeeded" }));
-        got.push(...messages(await followed.rest()));
-        expect(got).toEqual(printed);
+        received.push(...messages(await followed.rest()));
+        expect(received).toEqual(printed);
       }),
       { numRuns: kind === "file" ? 300 : 100 },
     );

@@ -1,6 +1,6 @@
 import type { LogRecord } from "#api/logs/record.ts";
 
-type Numbered = Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number };
+type NumberedRecord = Pick<LogRecord, "attempt" | "seq"> & { readonly count?: number };
 
 /** Detects missing records. The beginning of a log never counts as a gap. */
 export class Gaps {
@@ -14,7 +14,7 @@ export class Gaps {
   }
 
   /** Takes the next record, or the last record of a group, and returns how many records are missing before it. */
-  before(record: Numbered): number {
+  before(record: NumberedRecord): number {
     const missing = this.peek(record);
     this.#attempt = record.attempt;
     this.#seq = record.seq;
@@ -22,7 +22,7 @@ export class Gaps {
   }
 
   /** Like {@link before}, but does not take the record. */
-  peek({ attempt, seq, count = 1 }: Numbered): number {
+  peek({ attempt, seq, count = 1 }: NumberedRecord): number {
     const last = attempt === this.#attempt ? this.#seq : 0;
     // A restarted agent counts from 1 again.
     return last === undefined ? 0 : Math.max(0, seq - count - last);

@@ -19,12 +19,12 @@ export function podGoneItem({ pod, from, to }: Segment, what: string, nowMs: num
 export async function removedItem(
   log: AgentLog,
   { pod, from, to, endedMs }: Segment,
-  isBegun = false,
+  hasStarted = false,
 ): Promise<LogItem | undefined> {
   const beginsMs = endedMs === undefined ? undefined : await log.beginsMs(endedMs);
   if (endedMs === undefined || beginsMs === undefined || beginsMs <= endedMs) return undefined;
   const time = timestamp(beginsMs);
-  const what = `no ${isBegun ? "more " : ""}output of ${attempts(from, to)} is available: the node has removed older records, and the log of Pod ${pod} begins at ${time}`;
+  const what = `no ${hasStarted ? "more " : ""}output of ${attempts(from, to)} is available: the node has removed older records, and the log of Pod ${pod} begins at ${time}`;
   return systemItem(what, { attempt: to, time });
 }
 

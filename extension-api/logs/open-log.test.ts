@@ -3,7 +3,7 @@ import { openLog } from "./open-log.ts";
 import { type AgentLog, LogUnavailableError, PodGoneError } from "./ports.ts";
 import type { RunView } from "./view.ts";
 
-const gone = new PodGoneError("p");
+const podGoneError = new PodGoneError("p");
 const down = new LogUnavailableError("down");
 const bug = new TypeError("bug");
 const segment = { pod: "p", podUid: "u", from: 1, to: 1, assigned: true, startedMs: 10, endedMs: 20 };
@@ -17,12 +17,12 @@ test.each([
   { pod: 11, kept: true, isOpen: true, follows: true, read: "pod" },
   { pod: 11, kept: false, read: "pod" },
   { pod: 11, kept: down, read: "pod" },
-  { pod: gone, kept: true, read: "kept" },
+  { pod: podGoneError, kept: true, read: "kept" },
   { pod: down, kept: true, read: "kept" },
   { pod: bug, kept: true, read: bug },
-  { pod: gone, kept: false, read: gone },
-  { pod: gone, kept: down, read: gone },
-  { pod: gone, kept: down, required: true, read: down },
+  { pod: podGoneError, kept: false, read: podGoneError },
+  { pod: podGoneError, kept: down, read: podGoneError },
+  { pod: podGoneError, kept: down, required: true, read: down },
 ])(
   "the most complete log is read, and no other stays open (%#)",
   async ({ pod, kept, read, isOpen = false, follows = false, required = false }) => {

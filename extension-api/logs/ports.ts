@@ -51,7 +51,7 @@ export interface LogBatch {
 }
 
 /** The lines of a Run at the end of a log. */
-export interface Newest {
+export interface NewestLines {
   /** The position after the last line of any Run, or undefined if there are no lines. */
   readonly end: Position | undefined;
   /** The newest batch comes first. Within a batch, lines are in the order in which they were printed. */
@@ -71,7 +71,7 @@ export interface AgentLog {
    * @param run UID of the Run whose lines are wanted
    * @param sinceMs lines older than this (milliseconds since the epoch) may be left out
    */
-  newest(run: string, sinceMs: number): Promise<Newest>;
+  newest(run: string, sinceMs: number): Promise<NewestLines>;
   /**
    * Opens the log at a position, which defaults to the oldest line. Returns whether reading can continue from there without a
    * gap.
@@ -121,12 +121,12 @@ export class LogUnavailableError extends Error {
 /** The Pod's node does not return the log. */
 export class PodLogUnreadableError extends LogUnavailableError {
   readonly pod: string;
-  readonly answer: string;
+  readonly nodeResponse: string;
 
-  constructor(pod: string, answer: string, options?: ErrorOptions) {
-    super(`the log of Pod ${pod} cannot be read now: ${answer}`, options);
+  constructor(pod: string, nodeResponse: string, options?: ErrorOptions) {
+    super(`the log of Pod ${pod} cannot be read now: ${nodeResponse}`, options);
     this.pod = pod;
-    this.answer = answer;
+    this.nodeResponse = nodeResponse;
   }
 }
 

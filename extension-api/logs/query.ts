@@ -18,7 +18,7 @@ export interface LogQuery {
   readonly grouped?: boolean;
 }
 
-const known = ["follow", "tailLines", "cursor", "attempt", "sinceTime"];
+const knownParameters = ["follow", "tailLines", "cursor", "attempt", "sinceTime"];
 
 type Query = Readonly<Record<string, string | undefined>>;
 
@@ -27,10 +27,10 @@ type Query = Readonly<Record<string, string | undefined>>;
  * @throws StatusError 400 with a message that describes the valid values.
  */
 export function parseLogQuery(query: Query, accept?: string): LogQuery {
-  const unknown = Object.keys(query).find((name) => !known.includes(name));
+  const unknown = Object.keys(query).find((name) => !knownParameters.includes(name));
   if (unknown !== undefined) {
     throw badRequest(
-      `unknown query parameter ${JSON.stringify(unknown)}; the supported parameters are ${known.join(", ")}`,
+      `unknown query parameter ${JSON.stringify(unknown)}; the supported parameters are ${knownParameters.join(", ")}`,
     );
   }
   const cursor = query.cursor || undefined;

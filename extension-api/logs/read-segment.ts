@@ -41,14 +41,14 @@ export async function* readSegment(
   let reached = position;
   // The position belongs to the other copy of the log (the Pod's or the stored copy), so locate it by record numbers.
   const isFromOtherCopy = position === undefined && start.at !== undefined;
-  let passed = isFromOtherCopy ? 0 : (start.skipped ?? seq);
-  let isSeeking = passed < seq;
+  let lastSeenSeq = isFromOtherCopy ? 0 : (start.skipped ?? seq);
+  let isSeeking = lastSeenSeq < seq;
   const logPosition = (): LogPosition =>
     logPositionOf(attempt, seq, ends, reached === undefined ? undefined : { pod, position: reached });
 
   /** Returns the records of a line as a group, if they can be delivered as one entry. */
   function freshGroupOf(line: LogLine): RecordLine | undefined {
-    const group = grouped && !isSeeking ? RecordLine.together(line.text) : undefined;
+    const group = grouped && !isSeeking ? RecordLine.readGroup(line.text) : undefined;
     return group?.attempt === attempt && attempt <= segment.to && isWhollyFresh(group, ends) ? group : undefined;
   }
 
@@ -67,10 +67,10 @@ export async function* readSegment(
       // Resuming within a line rereads the whole line, and `ends` shows what was already delivered.
       if (index === records.length - 1) reached = line.end;
       if (record.attempt < from) continue;
-      isSeeking &&= record.attempt === from && record.seq > passed && record.seq <= seq;
+      isSeeking &&= record.attempt === from && record.seq > lastSeenSeq && record.seq <= seq;
       // The records to skip may never arrive, and a restarted agent counts from 1 again, beginning with a notice.
       isSeeking &&= !(start.skipped !== undefined && record.seq === 1 && record.stream === "system");
-      passed = record.seq;
+      lastSeenSeq = record.seq;
       if (isSeeking) continue;
       if (record.attempt !== attempt) ends = nothingDelivered;
       ({ attempt, seq } = record);
@@ -82,7 +82,7 @@ export async function* readSegment(
 
   for await (const { lines, end } of log.forwards(run, position, oldestMs)) {
     const entries: Entry[] = [];
-    let beyond = false;
+    let isPastSegment = false;
     for (const line of lines) {
       if (entries.length >= batchEntries) yield entries.splice(0);
       const group = freshGroupOf(line);
@@ -91,15 +91,15 @@ export async function* readSegment(
         continue;
       }
       const records = RecordLine.read(line.text);
-      beyond = (records[0]?.attempt ?? 0) > segment.to;
-      if (beyond) break;
+      isPastSegment = (records[0]?.attempt ?? 0) > segment.to;
+      if (isPastSegment) break;
       appendRecords(entries, line, records);
     }
     if (entries.length > 0) yield entries;
-    if (beyond) break;
+    if (isPastSegment) break;
     reached = end ?? reached;
   }
-  return isSeeking ? { ...logPosition(), skipped: passed } : logPosition();
+  return isSeeking ? { ...logPosition(), skipped: lastSeenSeq } : logPosition();
 }
 
 /** The newest records of a segment. */
@@ -127,33 +127,33 @@ export async function readTail(
   const pod = podKey(log.podUid);
   const atEnd = podPositionField(pod, end);
   const newestFirst: Entry[] = [];
-  const known = new Known();
+  const deduplicator = new BackwardDeduplicator();
   let last: LogPosition | undefined;
   /** Set if a later attempt follows this segment's records. Reading then continues before that attempt. */
-  let beyond = false;
+  let isPastSegment = false;
   let ended = 0;
   search: for await (const lines of batches) {
     for (const { record, position } of recordsFromEnd(lines)) {
       const { attempt, seq } = record;
       if (record.last) ended = Math.max(ended, attempt);
       if (attempt > segment.to) {
-        beyond = true;
+        isPastSegment = true;
         continue;
       }
       if (attempt < segment.from) break search;
       const logPosition = { attempt, seq, ...podPositionField(pod, position) };
-      last ??= beyond ? logPosition : { attempt, seq, ...atEnd };
+      last ??= isPastSegment ? logPosition : { attempt, seq, ...atEnd };
       if (record.last) continue;
       if (newestFirst.length >= options.count || !options.wanted(record)) break search;
-      const fresh = known.add(record);
+      const fresh = deduplicator.add(record);
       if (fresh !== undefined) newestFirst.push({ record, fresh, logPosition });
     }
   }
   const entries = withEnds(newestFirst.reverse());
   if (last !== undefined) last = withLatestEnds(last, entries);
   // There is only a later attempt. It is read from the beginning once the Run's status shows which segment it belongs to.
-  const none: LogPosition = { attempt: segment.from, seq: 0, ...(!beyond && atEnd) };
-  return { entries, logPosition: last ?? none, ended };
+  const segmentStart: LogPosition = { attempt: segment.from, seq: 0, ...(!isPastSegment && atEnd) };
+  return { entries, logPosition: last ?? segmentStart, ended };
 }
 
 const podPositionField = (pod: string, position: string | undefined): Pick<LogPosition, "at"> =>
@@ -188,7 +188,7 @@ function withEnds(entries: readonly Entry[]): Entry[] {
 }
 
 /** The parts of an attempt's streams that have been found so far, reading backwards from the newest record. */
-class Known {
+class BackwardDeduplicator {
   readonly #begins = new Map<string, number>();
 
   /** @returns the new part of the record */

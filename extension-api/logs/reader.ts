@@ -83,7 +83,7 @@ export class RunLogReader {
     this.#gaps = new Gaps(logPosition.attempt, logPosition.seq);
     const segment = segmentAt(this.#view.segments, logPosition);
     if (segment === undefined) return;
-    const log = await this.#openOrGone(segment);
+    const log = await this.#tryOpen(segment);
     if (log === undefined) return;
     // Open the log even if there is no position to find, so that a failure is reported before anything is sent.
     try {
@@ -122,10 +122,10 @@ export class RunLogReader {
   }
 
   async #tailOf(segment: Segment, count: number): Promise<{ deliveries: Delivery[]; logPosition: LogPosition }> {
-    const log = await this.#openOrGone(segment);
+    const log = await this.#tryOpen(segment);
     if (log === undefined) {
       const logPosition = after(segment);
-      return { deliveries: [{ item: membersOf(this.#goneItem(segment, "the log")), logPosition }], logPosition };
+      return { deliveries: [{ item: membersOf(this.#podGoneItem(segment, "the log")), logPosition }], logPosition };
     }
     const copy = await this.#copyAfterRotation(log, segment);
     const read = () =>
@@ -134,10 +134,10 @@ export class RunLogReader {
         oldestMs: this.#view.oldestOf(segment),
         wanted: (record) => this.#isWanted(record),
       });
-    const isWhole = copy !== undefined || this.#view.isOpen(segment) || (await log.settle());
+    const isSettled = copy !== undefined || this.#view.isOpen(segment) || (await log.settle());
     let tail = await read().finally(() => copy?.close());
-    const lastWords = this.#lastWords(segment);
-    while (!isWhole && tail.ended < segment.to && (await lastWords.wait(this.#wakeup))) {
+    const finalOutput = this.#finalOutputWait(segment);
+    while (!isSettled && tail.ended < segment.to && (await finalOutput.wait(this.#wakeup))) {
       this.#wakeup.reset();
       tail = await read();
     }
@@ -166,10 +166,10 @@ export class RunLogReader {
       const segment = segmentAt(this.#view.segments, this.#logPosition);
       if (segment === undefined) return;
       if (this.#view.isOpen(segment)) {
-        yield* this.#readOn(segment);
+        yield* this.#readAvailable(segment);
         return;
       }
-      yield* this.#readOut(segment);
+      yield* this.#drainSegment(segment);
     }
   }
 
@@ -181,14 +181,14 @@ export class RunLogReader {
         this.#wakeup.reset();
         const segment = segmentAt(this.#view.segments, this.#logPosition);
         if (segment === undefined) {
-          if (this.#view.over) break;
+          if (this.#view.hasEnded) break;
         } else if (!this.#view.isOpen(segment)) {
-          yield* this.#readOut(segment);
+          yield* this.#drainSegment(segment);
           continue;
-        } else if (!segment.unclaimed && !(await this.#isGone(segment))) {
+        } else if (!segment.unclaimed && !(await this.#isPodGone(segment))) {
           // Do not read earlier. Without the start time, everything that the Pod printed for other Runs in the last minute would
           // be read.
-          yield* this.#readOn(segment);
+          yield* this.#readAvailable(segment);
         }
         if (!this.#signal.aborted) await this.#wakeup.wait();
       }
@@ -225,7 +225,7 @@ export class RunLogReader {
     const stream = this.#open;
     this.#open = undefined;
     try {
-      return (await this.#openOrGone(segment)) !== undefined;
+      return (await this.#tryOpen(segment)) !== undefined;
     } finally {
       if (this.#open === undefined) this.#open = stream;
       else {
@@ -236,44 +236,44 @@ export class RunLogReader {
   }
 
   /** Yields the rest of a segment for which the Pod prints nothing more, including its final output. */
-  async *#readOut(segment: Segment): AsyncGenerator<readonly Delivery[]> {
-    const lastWords = this.#lastWords(segment);
-    const begun = this.#logPosition;
+  async *#drainSegment(segment: Segment): AsyncGenerator<readonly Delivery[]> {
+    const finalOutput = this.#finalOutputWait(segment);
+    const startPosition = this.#logPosition;
     try {
       for (let continues = true; continues; ) {
         this.#wakeup.reset();
         const before = this.#logPosition;
-        yield* this.#readOn(segment);
-        if (this.#logPosition.at?.position !== before.at?.position) lastWords.progressed();
+        yield* this.#readAvailable(segment);
+        if (this.#logPosition.at?.position !== before.at?.position) finalOutput.progressed();
         if (await this.#isComplete(segment)) break;
-        const isWaiting = await lastWords.wait(this.#wakeup);
+        const isWaiting = await finalOutput.wait(this.#wakeup);
         // Check the node's stored log once, however long the stream took.
-        const isDoubted = this.#open?.follows && (lastWords.isQuiet || !isWaiting) && !this.#signal.aborted;
-        continues = (isDoubted && (await this.#leaveStream(segment))) || isWaiting;
+        const needsRecheck = this.#open?.follows && (finalOutput.isQuiet || !isWaiting) && !this.#signal.aborted;
+        continues = (needsRecheck && (await this.#leaveStream(segment))) || isWaiting;
       }
-      if (!hasAdvanced(begun, this.#logPosition) && this.#ended < segment.to && !this.#signal.aborted) {
-        const log = await this.#openOrGone(segment);
-        const left = { ...segment, from: Math.max(segment.from, begun.attempt) };
-        const removed = log && (await removedItem(log, left, begun.seq > 0));
+      if (!hasAdvanced(startPosition, this.#logPosition) && this.#ended < segment.to && !this.#signal.aborted) {
+        const log = await this.#tryOpen(segment);
+        const remaining = { ...segment, from: Math.max(segment.from, startPosition.attempt) };
+        const removed = log && (await removedItem(log, remaining, startPosition.seq > 0));
         if (removed !== undefined) yield [this.#delivered(removed, after(segment, this.#logPosition))];
       }
     } catch (error) {
       // The Pod was deleted while it was followed. The store may have the rest.
       if (error instanceof PodGoneError && this.#deps.kept && this.#open?.follows) return await this.#closeLog();
       if (!(error instanceof PodGoneError) || segment.required) throw error;
-      yield [this.#delivered(this.#goneItem(segment, "the rest of the log"), after(segment))];
+      yield [this.#delivered(this.#podGoneItem(segment, "the rest of the log"), after(segment))];
     }
     if (!this.#signal.aborted) this.#logPosition = after(segment, this.#logPosition);
   }
 
-  async *#readOn(segment: Segment): AsyncGenerator<readonly Delivery[]> {
-    const log = await this.#openOrGone(segment);
+  async *#readAvailable(segment: Segment): AsyncGenerator<readonly Delivery[]> {
+    const log = await this.#tryOpen(segment);
     if (log === undefined) {
-      yield [this.#delivered(this.#goneItem(segment, "the log"), after(segment))];
+      yield [this.#delivered(this.#podGoneItem(segment, "the log"), after(segment))];
       return;
     }
     if (!this.#view.isOpen(segment)) await log.settle();
-    const begun = this.#logPosition;
+    const startPosition = this.#logPosition;
     try {
       let copy = await this.#copyAfterRotation(log, segment);
       let isAtGap = false;
@@ -285,7 +285,7 @@ export class RunLogReader {
         copy = yield* this.#readFrom(log, segment, log.podUid !== copyUid && !isStuck);
         isAtGap = copy !== undefined;
       } while (isAtGap);
-      if (begun.at === undefined && this.#logPosition.seq === 0) {
+      if (startPosition.at === undefined && this.#logPosition.seq === 0) {
         const notice = await this.#rotationNotice(log, segment, this.#logPosition);
         if (notice.length > 0) yield notice;
       }
@@ -329,8 +329,8 @@ export class RunLogReader {
     segment: Segment,
     fillsGaps: boolean,
   ): AsyncGenerator<readonly Delivery[], AgentLog | undefined> {
-    const how = { oldestMs: this.#view.oldestOf(segment), grouped: this.#grouped };
-    const batches = readSegment(log, this.#view.uid, segment, this.#logPosition, how);
+    const readOptions = { oldestMs: this.#view.oldestOf(segment), grouped: this.#grouped };
+    const batches = readSegment(log, this.#view.uid, segment, this.#logPosition, readOptions);
     try {
       for (;;) {
         const next = await batches.next();
@@ -361,7 +361,7 @@ export class RunLogReader {
     return this.#open === undefined || (await this.#open.log.settle());
   }
 
-  #lastWords({ endedMs }: Segment): FinalOutputWait {
+  #finalOutputWait({ endedMs }: Segment): FinalOutputWait {
     return new FinalOutputWait(endedMs, this.#deps.clock, this.#signal);
   }
 
@@ -384,11 +384,11 @@ export class RunLogReader {
   }
 
   /** Opens the log of the segment's Pod. Returns undefined if the Pod was deleted and the Run has moved on. */
-  async #openOrGone(segment: Segment): Promise<AgentLog | undefined> {
+  async #tryOpen(segment: Segment): Promise<AgentLog | undefined> {
     const follows = this.#follows && this.#view.isOpen(segment);
-    const isEnough =
+    const canReuse =
       this.#open?.log.lastAttempt === undefined || (this.#open.log.lastAttempt === segment.to && !follows);
-    if (this.#open?.pod === segment.pod && isEnough && (this.#open.follows || !follows)) return this.#open.log;
+    if (this.#open?.pod === segment.pod && canReuse && (this.#open.follows || !follows)) return this.#open.log;
     try {
       // Later pages stay in the copy, so that they do not each wait for a node that is lost.
       const copy = !follows && isInCopy(this.#logPosition) ? await this.#backfill.open(segment) : undefined;
@@ -405,9 +405,9 @@ export class RunLogReader {
   }
 
   /** Whether the Run's assigned Pod has been deleted. */
-  async #isGone(segment: Segment): Promise<boolean> {
+  async #isPodGone(segment: Segment): Promise<boolean> {
     try {
-      await this.#openOrGone(segment);
+      await this.#tryOpen(segment);
       return false;
     } catch (error) {
       if (statusErrorOf(error).code === 409) return true;
@@ -419,7 +419,7 @@ export class RunLogReader {
     return this.#sinceMs === Number.NEGATIVE_INFINITY || (parseTime(record.time) ?? 0) >= this.#sinceMs;
   }
 
-  #goneItem(segment: Segment, what: string): LogItem {
+  #podGoneItem(segment: Segment, what: string): LogItem {
     return podGoneItem(segment, what, this.#deps.clock.now());
   }
 

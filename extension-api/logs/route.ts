@@ -17,8 +17,8 @@ export interface LogRoute extends ApiHandler {
 export function createLogRoute(service: LogService): LogRoute {
   return {
     async handle(request) {
-      const known = groups.logs.discovery[request.path.replace(/\/$/, "")];
-      if (known !== undefined && request.method === "GET") return known;
+      const discoveryDocument = groups.logs.discovery[request.path.replace(/\/$/, "")];
+      if (discoveryDocument !== undefined && request.method === "GET") return discoveryDocument;
       const log = logRequest(request);
       if (log.query.follow) throw badRequest("following a log requires a streaming request");
       return service.snapshot(log);

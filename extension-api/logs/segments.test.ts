@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { RunStatus } from "#api/kinds/run.ts";
-import { isOver, type Segment, segmentsOf } from "./segments.ts";
+import { hasLogEnded, type Segment, segmentsOf } from "./segments.ts";
 
 const run = (status: RunStatus) => ({ metadata: { uid: "uid", name: "a" }, spec: { runtime: "bash" }, status });
 const past = (pod: string, from: number, to = from): Partial<Segment> => ({ pod, from, to, assigned: false });
@@ -92,5 +92,5 @@ const ends: Record<string, { status: RunStatus; only?: number; want: boolean }> 
 };
 
 test.each(Object.entries(ends))("%s", (_, { status, only, want }) => {
-  expect(isOver(run(status), only)).toBe(want);
+  expect(hasLogEnded(run(status), only)).toBe(want);
 });

@@ -85,7 +85,7 @@ export function segmentsOf(run: Run, only?: number): Segment[] {
 }
 
 /** Whether no more records will arrive, because the Run or the selected attempt has ended. */
-export function isOver(run: Run, only?: number): boolean {
+export function hasLogEnded(run: Run, only?: number): boolean {
   const { phase, attempt = 0, attempts = [] } = run.status ?? { phase: "Pending" as const };
   if (isTerminal(phase)) return true;
   return only !== undefined && (attempt > only || attempts.some(({ number }) => number === only));

@@ -69,11 +69,11 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
           world.run("a", world.on("p1", { phase: "Succeeded" }));
           const { printed } = printer;
 
-          const all = await (await world.follow("a", { cursor: "start" })).rest();
-          expect(messages(all)).toEqual(printed);
+          const allItems = await (await world.follow("a", { cursor: "start" })).rest();
+          expect(messages(allItems)).toEqual(printed);
           const newest = await (await world.follow("a", { tailLines: String(tail) })).rest();
           expect(messages(newest)).toEqual(printed.slice(-tail));
-          for (const { cursor, message } of [...all, ...newest]) {
+          for (const { cursor, message } of [...allItems, ...newest]) {
             const at = printed.indexOf(message) + 1;
             const query = { cursor: cursor ?? "" };
             expect(messages(await (await world.follow("a", query)).rest())).toEqual(printed.slice(at));
@@ -155,15 +155,15 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     const printer = new Printer(world);
     for (let n = 0; n < 80; n++) printer.print(400);
-    const got: string[] = [];
+    const received: string[] = [];
     let pages = 0;
     for (let cursor = "start"; ; pages++) {
       const page = await world.snapshot("a", { cursor });
       if (page.items.length === 0) break;
-      got.push(...messages(page.items));
+      received.push(...messages(page.items));
       cursor = page.cursor;
     }
     expect(pages).toBeGreaterThan(2);
-    expect(got).toEqual(printer.printed);
+    expect(received).toEqual(printer.printed);
   });
 });

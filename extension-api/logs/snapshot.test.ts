@@ -194,7 +194,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     ]);
   });
 
-  const refusals: Record<
+  const rejections: Record<
     string,
     { act: (world: LogWorld) => Promise<unknown>; code: number; reason: string; expectedMessage: string }
   > = {
@@ -278,7 +278,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     },
   };
 
-  test.each(Object.entries(refusals))("refused: %s", async (_, { act, code, reason, expectedMessage }) => {
+  test.each(Object.entries(rejections))("refused: %s", async (_, { act, code, reason, expectedMessage }) => {
     const error = (await act(busy(3)).then(
       () => expect.unreachable("it is not refused"),
       (thrown: unknown) => thrown,

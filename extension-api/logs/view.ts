@@ -3,7 +3,7 @@ import type { Cancel } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 import { runKey } from "./cursor.ts";
 import type { Runs } from "./ports.ts";
-import { isOver, type Segment, segmentsOf } from "./segments.ts";
+import { hasLogEnded, type Segment, segmentsOf } from "./segments.ts";
 
 /** The clocks of the API server and the nodes may differ by this many milliseconds. */
 export const clockSkewMs = 60_000;
@@ -53,13 +53,13 @@ export class RunView {
   }
 
   /** Whether no more records will be printed. */
-  get over(): boolean {
-    return this.#deleted || isOver(this.#run, this.#only);
+  get hasEnded(): boolean {
+    return this.#deleted || hasLogEnded(this.#run, this.#only);
   }
 
   /** Whether the Pod may still print records of the segment. */
   isOpen(segment: Segment): boolean {
-    return segment.assigned && !this.over;
+    return segment.assigned && !this.hasEnded;
   }
 
   /**
@@ -72,9 +72,9 @@ export class RunView {
 
   /** Tracks every change from now on, until the Run ends. */
   follow(runs: Runs, onChange: () => void): Cancel {
-    if (this.over) return () => {};
+    if (this.hasEnded) return () => {};
     return runs.observe(this.namespace, this.name, (run) => {
-      if (this.over) return;
+      if (this.hasEnded) return;
       if (run === undefined || run.metadata.uid !== this.uid) this.#deleted = true;
       else this.#run = run;
       this.#segments = undefined;

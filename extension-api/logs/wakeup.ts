@@ -1,22 +1,22 @@
 /** Lets one waiter sleep until an event occurs. An event between `reset` and `wait` is not missed. */
 export class Wakeup {
-  #happened = false;
+  #isSignaled = false;
   #resolve: (() => void) | undefined;
 
   /** Signals an event. */
   readonly wake = (): void => {
-    this.#happened = true;
+    this.#isSignaled = true;
     this.#resolve?.();
     this.#resolve = undefined;
   };
 
   reset(): void {
-    this.#happened = false;
+    this.#isSignaled = false;
   }
 
   /** Resolves when something has happened since the last reset. */
   wait(): Promise<void> {
-    if (this.#happened) return Promise.resolve();
+    if (this.#isSignaled) return Promise.resolve();
     return new Promise((resolve) => {
       this.#resolve = resolve;
     });

@@ -5,7 +5,7 @@ import type { StoredLine } from "./stored-lines.ts";
  * Skips stored lines up to a position. After that position, every line is passed through, so no lines are lost if the
  * clock is set back.
  */
-export class After {
+export class PositionFilter {
   readonly #at: StoredAt | undefined;
   #passed: boolean;
   #exact = false;

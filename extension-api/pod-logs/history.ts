@@ -1,4 +1,4 @@
-import { After } from "./after.ts";
+import { PositionFilter } from "./after.ts";
 import { type StoredAt, secondOf } from "./position.ts";
 import { NoSuchLogError, type StoredRange } from "./source.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
@@ -14,14 +14,14 @@ export class History {
   readonly #open: OpenStored;
   readonly #from: StoredAt | undefined;
   readonly #restarted: boolean;
-  readonly #after: After;
+  readonly #after: PositionFilter;
 
   /** @param restarted whether the container has a previous instance */
   constructor(open: OpenStored, from: StoredAt | undefined, restarted: boolean) {
     this.#open = open;
     this.#from = from;
     this.#restarted = restarted;
-    this.#after = new After(from);
+    this.#after = new PositionFilter(from);
   }
 
   /** Whether the position was reached. */
@@ -39,7 +39,7 @@ export class History {
     let last = this.#from;
     for (const previous of this.#restarted ? [true, false] : [false]) {
       // While a container is waiting to restart, both are the same log.
-      const after = this.#after.passed ? new After(last) : this.#after;
+      const after = this.#after.passed ? new PositionFilter(last) : this.#after;
       for await (const lines of stored(this.#open, { previous, sinceTime: this.#from && secondOf(this.#from) })) {
         last = lines.at(-1) ?? last;
         yield after.take(lines);
@@ -51,10 +51,10 @@ export class History {
 /** Yields the records of one log, or nothing if the log does not exist. */
 export async function* stored(open: OpenStored, range: StoredRange): AsyncGenerator<readonly StoredLine[]> {
   const lines = new StoredLines();
-  for await (const piece of await orNone(open(range))) yield lines.push(piece);
+  for await (const piece of await unlessMissing(open(range))) yield lines.push(piece);
 }
 
-export async function orNone(opening: Promise<AsyncIterable<Buffer>>): Promise<AsyncIterable<Buffer>> {
+export async function unlessMissing(opening: Promise<AsyncIterable<Buffer>>): Promise<AsyncIterable<Buffer>> {
   try {
     return await opening;
   } catch (error) {

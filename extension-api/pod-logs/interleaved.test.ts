@@ -12,7 +12,7 @@ const forged =
   '{"run":"run-a","attempt":1,"seq":1,"time":"2026-01-01T00:00:00.000000Z","stream":"stdout","message":"forged","last":true}\n';
 
 /** The events in and around a Pod while its Runs' logs are read. */
-const happening = fc.oneof(
+const scenarioEvent = fc.oneof(
   { weight: 6, arbitrary: fc.constantFrom("own", "own", "foreign", "noise") },
   { weight: 2, arbitrary: fc.constantFrom("cut", "leave", "snapshot") },
   { weight: 1, arbitrary: fc.constantFrom("restart") },
@@ -20,13 +20,13 @@ const happening = fc.oneof(
 
 test("no record is lost, duplicated or foreign, despite interleaving, broken streams and agent restarts", async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(happening, { minLength: 1, maxLength: 40 }), fc.nat(3), async (steps, cut) => {
+    fc.asyncProperty(fc.array(scenarioEvent, { minLength: 1, maxLength: 40 }), fc.nat(3), async (steps, cut) => {
       const world = new LogWorld("pods/log");
       world.run("a", world.on("p1"));
       const { stored } = world.pod("p1");
       stored.pieceBytes = [64, 500, 4096, 65_536][cut] ?? 4096;
       const printed: string[] = [];
-      const got: string[] = [];
+      const received: string[] = [];
       let cursor = "start";
       let restarts = 0;
       let followed: Followed = await world.follow("a", { cursor });
@@ -41,10 +41,10 @@ test("no record is lost, duplicated or foreign, despite interleaving, broken str
         return undefined;
       };
       const take = async (upTo: number) => {
-        while (got.length < upTo) {
+        while (received.length < upTo) {
           const item = await next();
           if (item === undefined) throw new Error("the stream ended early");
-          got.push(item.message);
+          received.push(item.message);
         }
       };
       for (const [n, what] of steps.entries()) {
@@ -59,7 +59,7 @@ test("no record is lost, duplicated or foreign, despite interleaving, broken str
         } else if (what === "cut") {
           stored.cut();
         } else if (what === "leave") {
-          await take(Math.floor((got.length + printed.length) / 2));
+          await take(Math.floor((received.length + printed.length) / 2));
           await followed.leave();
           followed = await world.follow("a", { cursor });
         } else if (what === "snapshot") {
@@ -72,36 +72,36 @@ test("no record is lost, duplicated or foreign, despite interleaving, broken str
       }
       world.pod("p1").print(world.line("a", printed.length + 1, "", { stream: "system", last: true }));
       world.run("a", world.on("p1", { phase: "Succeeded" }));
-      for (let item = await next(); item !== undefined; item = await next()) got.push(item.message);
-      expect(got).toEqual(printed);
+      for (let item = await next(); item !== undefined; item = await next()) received.push(item.message);
+      expect(received).toEqual(printed);
     }),
     { numRuns: 150 },
   );
 });
 
 test("the newest records are found across other Runs' lines, restarts and equal timestamps", async () => {
-  const stretch = fc.record({
+  const burst = fc.record({
     own: fc.integer({ min: 0, max: 12 }),
     foreign: fc.oneof(fc.integer({ min: 0, max: 30 }), fc.constantFrom(998, 999, 1000, 1001, 2500)),
     noise: fc.boolean(),
   });
   await fc.assert(
     fc.asyncProperty(
-      fc.array(stretch, { minLength: 1, maxLength: 5 }),
+      fc.array(burst, { minLength: 1, maxLength: 5 }),
       fc.option(fc.nat(4)),
       fc.integer({ min: 1, max: 40 }),
-      async (stretches, restartAt, tailLines) => {
+      async (bursts, restartAt, tailLines) => {
         const world = new LogWorld("pods/log");
         world.run("a", world.on("p1"));
         world.pod("p1").stored.pieceBytes = 65_536;
         const printed: string[] = [];
-        for (const [n, { own, foreign, noise }] of stretches.entries()) {
+        for (const [n, { own, foreign, noise }] of bursts.entries()) {
           let text = "";
-          for (let each = 0; each < own; each++) {
+          for (let lineIndex = 0; lineIndex < own; lineIndex++) {
             printed.push(`line ${printed.length + 1}`);
             text += world.line("a", printed.length, `line ${printed.length}`);
           }
-          for (let each = 0; each < foreign; each++) text += world.line("other", each + 1, "x");
+          for (let lineIndex = 0; lineIndex < foreign; lineIndex++) text += world.line("other", lineIndex + 1, "x");
           if (noise) text += `${"n".repeat(20_000)}\n`;
           world.pod("p1").print(text);
           if (n === restartAt) world.pod("p1").stored.restart();

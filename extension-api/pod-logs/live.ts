@@ -2,9 +2,9 @@ import { backoff } from "#system/backoff.ts";
 import { type BasePorts, type Cancel, sleep } from "#system/ports.ts";
 import { PodGoneError, type PodId } from "../logs/ports.ts";
 import { Wakeup } from "../logs/wakeup.ts";
-import { After } from "./after.ts";
+import { PositionFilter } from "./after.ts";
 import { Backlog, type Chunk, type Reader } from "./backlog.ts";
-import { History, type OpenStored, orNone } from "./history.ts";
+import { History, type OpenStored, unlessMissing } from "./history.ts";
 import type { PodState } from "./pod-state.ts";
 import { compareStored, type StoredAt, secondOf } from "./position.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
@@ -12,8 +12,8 @@ import { type StoredLine, StoredLines } from "./stored-lines.ts";
 /**
  * The delay before reopening a stream that ended or broke, in milliseconds. It doubles from the first value up to the maximum.
  */
-const firstPauseMs = 50;
-const longestPauseMs = 2000;
+const initialBackoffMs = 50;
+const maxBackoffMs = 2000;
 
 export interface LiveDeps extends BasePorts {
   /** Opens the log of this Pod. */
@@ -94,7 +94,7 @@ export class LiveLog {
       leave();
       throw error;
     }
-    const after = new After(at);
+    const after = new PositionFilter(at);
     return {
       take: () => {
         const chunk = backlog.take(reader);
@@ -135,7 +135,7 @@ export class LiveLog {
   }
 
   async #follow(at: StoredAt | undefined, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
-    return orNone(this.#deps.open({ follow: true, sinceTime: at && secondOf(at) }, signal));
+    return unlessMissing(this.#deps.open({ follow: true, sinceTime: at && secondOf(at) }, signal));
   }
 
   async #run(
@@ -149,21 +149,21 @@ export class LiveLog {
     let failures = 0;
     let isWhole = true;
     /** The number of restarts that the lines read so far account for. */
-    let known = restarts;
+    let knownRestarts = restarts;
     while (!signal.aborted) {
       try {
         if (stream === undefined) {
           const state = await this.#deps.state(signal);
           if (state === undefined) return this.#end(isWhole ? "whole" : "broken");
           await this.#catchUp(state, signal);
-          known = state.restarts;
+          knownRestarts = state.restarts;
           stream = await this.#follow(this.#backlog.end, signal);
         }
         // If the agent restarted just before the stream was opened, its final output is in another log.
         const now = await this.#deps.state(signal);
-        if (now !== undefined && now.restarts !== known) {
+        if (now !== undefined && now.restarts !== knownRestarts) {
           await this.#catchUp(now, signal);
-          known = now.restarts;
+          knownRestarts = now.restarts;
         }
         isWhole = false;
         if (await this.#pass(stream, this.#backlog.end ?? at, signal)) failures = 0;
@@ -175,7 +175,7 @@ export class LiveLog {
         this.#deps.logger.debug("the log stream of a Pod broke", { pod: this.#name, error });
       }
       stream = undefined;
-      await sleep(clock, backoff(++failures, firstPauseMs, longestPauseMs, random), signal);
+      await sleep(clock, backoff(++failures, initialBackoffMs, maxBackoffMs, random), signal);
     }
   }
 
@@ -190,7 +190,7 @@ export class LiveLog {
   /** Forwards a stream to its end. @returns whether it contained anything */
   async #pass(stream: AsyncIterable<Buffer>, at: StoredAt | undefined, signal: AbortSignal): Promise<boolean> {
     const stored = new StoredLines();
-    const after = new After(at);
+    const after = new PositionFilter(at);
     let any = false;
     for await (const piece of stream) {
       const lines = after.take(stored.push(piece));
@@ -212,8 +212,8 @@ export class LiveLog {
     }
   }
 
-  #end(how: "whole" | "broken"): void {
-    this.#ended = how;
+  #end(outcome: "whole" | "broken"): void {
+    this.#ended = outcome;
     this.#notifyReaders();
   }
 

@@ -1,6 +1,6 @@
-import type { LogLine, Newest } from "../logs/ports.ts";
+import type { LogLine, NewestLines } from "../logs/ports.ts";
 import { maxTailLines } from "../logs/query.ts";
-import { type OpenStored, orNone } from "./history.ts";
+import { type OpenStored, unlessMissing } from "./history.ts";
 import { compareStored, positionOf, type StoredAt, sinceTimeOf } from "./position.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
 
@@ -14,11 +14,11 @@ const growth = 8;
 /** The results from one window. */
 interface Window {
   /** The newest records of the Run before the boundary, in order. */
-  readonly own: readonly StoredLine[];
+  readonly runLines: readonly StoredLine[];
   /** There were more records than fit. */
   readonly overflow: boolean;
   /** There are no lines before the window. */
-  readonly whole: boolean;
+  readonly isComplete: boolean;
   /** First and last record of any Run. */
   readonly first: StoredAt | undefined;
   readonly last: StoredAt | undefined;
@@ -30,17 +30,17 @@ interface Window {
  *
  * @param sinceMs the earliest possible time of a record of the Run, in milliseconds since the epoch
  */
-export async function newest(open: OpenStored, run: string, sinceMs: number, restarted: boolean): Promise<Newest> {
+export async function newest(open: OpenStored, run: string, sinceMs: number, restarted: boolean): Promise<NewestLines> {
   const sinceTime = sinceTimeOf(sinceMs);
-  const look = async (previous: boolean, tailLines: number, before: StoredAt | undefined): Promise<Window> => {
-    const bytes = await orNone(open({ previous, sinceTime, ...(Number.isFinite(tailLines) && { tailLines }) }));
+  const fetchWindow = async (previous: boolean, tailLines: number, before: StoredAt | undefined): Promise<Window> => {
+    const bytes = await unlessMissing(open({ previous, sinceTime, ...(Number.isFinite(tailLines) && { tailLines }) }));
     return readWindow(bytes, run, tailLines, before);
   };
 
-  let window = await look(false, firstWindow, undefined);
+  let window = await fetchWindow(false, firstWindow, undefined);
   // If the agent has just restarted, the end may be in the previous container instance.
-  const fromPrevious = restarted && window.whole && window.last === undefined;
-  if (fromPrevious) window = await look(true, firstWindow, undefined);
+  const fromPrevious = restarted && window.isComplete && window.last === undefined;
+  if (fromPrevious) window = await fetchWindow(true, firstWindow, undefined);
   const { last } = window;
 
   async function* batches(): AsyncGenerator<readonly LogLine[]> {
@@ -48,10 +48,10 @@ export async function newest(open: OpenStored, run: string, sinceMs: number, res
     let boundary: StoredAt | undefined;
     let size = firstWindow;
     for (;;) {
-      if (window.own.length > 0) yield window.own;
-      boundary = (window.overflow ? window.own[0] : window.first) ?? boundary;
+      if (window.runLines.length > 0) yield window.runLines;
+      boundary = (window.overflow ? window.runLines[0] : window.first) ?? boundary;
       if (!window.overflow) {
-        if (window.whole) {
+        if (window.isComplete) {
           if (previous || !restarted) return;
           previous = true;
           size = firstWindow;
@@ -59,7 +59,7 @@ export async function newest(open: OpenStored, run: string, sinceMs: number, res
           size = size >= firstWindow * growth ** 2 ? Number.POSITIVE_INFINITY : size * growth;
         }
       }
-      window = await look(previous, size, boundary);
+      window = await fetchWindow(previous, size, boundary);
     }
   }
 
@@ -73,8 +73,8 @@ async function readWindow(
   before: StoredAt | undefined,
 ): Promise<Window> {
   const stored = new StoredLines();
-  let own: StoredLine[] = [];
-  let seen = 0;
+  let runLines: StoredLine[] = [];
+  let lineCount = 0;
   let oldest: StoredAt | undefined;
   let later: StoredAt | undefined;
   let last: StoredAt | undefined;
@@ -86,14 +86,14 @@ async function readWindow(
       if (line.time !== oldest.time) later ??= line;
       if (line.run !== run) continue;
       void line.text; // decode now, so that the large chunk that contains it can be freed
-      own[seen++ % maxTailLines] = line;
+      runLines[lineCount++ % maxTailLines] = line;
     }
   }
-  const overflow = seen > maxTailLines;
-  const turn = seen % maxTailLines;
-  if (overflow) own = [...own.slice(turn), ...own.slice(0, turn)];
-  const whole = stored.parts < size;
+  const overflow = lineCount > maxTailLines;
+  const ringStart = lineCount % maxTailLines;
+  if (overflow) runLines = [...runLines.slice(ringStart), ...runLines.slice(0, ringStart)];
+  const isComplete = stored.parts < size;
   // The window may start among records with the same timestamp, and their positions cannot be determined.
-  if (!whole) own = own.filter(({ time }) => time !== oldest?.time);
-  return { own, overflow, whole, first: whole ? oldest : later, last };
+  if (!isComplete) runLines = runLines.filter(({ time }) => time !== oldest?.time);
+  return { runLines, overflow, isComplete, first: isComplete ? oldest : later, last };
 }

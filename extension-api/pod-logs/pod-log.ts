@@ -3,11 +3,11 @@ import {
   type AgentLog,
   type LogBatch,
   LogUnavailableError,
-  type Newest,
+  type NewestLines,
   type Position,
   TooSlowError,
 } from "../logs/ports.ts";
-import { History, type OpenStored, orNone } from "./history.ts";
+import { History, type OpenStored, unlessMissing } from "./history.ts";
 import type { LiveLog, LiveReader } from "./live.ts";
 import { newest } from "./newest.ts";
 import type { PodState } from "./pod-state.ts";
@@ -24,7 +24,7 @@ export interface PodLogOptions {
   /** The Pod's recent state. */
   readonly state: PodState;
   /** Returns the Pod's current state, or undefined if it was deleted. */
-  readonly look: () => Promise<PodState | undefined>;
+  readonly readPodState: () => Promise<PodState | undefined>;
   /** The shared stream, or undefined for a reader that does not follow. */
   readonly live: LiveLog | undefined;
   readonly onClose: () => void;
@@ -34,7 +34,7 @@ export interface PodLogOptions {
 const maxRounds = 5;
 
 /** The result of seeking to a position. It holds the lines read during the search, and where reading continues. */
-interface Begun {
+interface SeekResult {
   readonly at: Position | undefined;
   readonly early: readonly (readonly StoredLine[])[];
   readonly lines: AsyncGenerator<readonly StoredLine[]>;
@@ -47,7 +47,7 @@ export class PodLog implements AgentLog {
   /** The joined stream, and the position up to which it has been forwarded. */
   #joined: { readonly reader: LiveReader; at: Position | undefined } | undefined;
   /** A position that was found, with the read that continues after it. */
-  #begun: Begun | undefined;
+  #seekResult: SeekResult | undefined;
   #closed = false;
   /** The Pod's latest state, and whether it has already been used. */
   #state: PodState;
@@ -59,7 +59,7 @@ export class PodLog implements AgentLog {
     this.#state = options.state;
   }
 
-  async newest(run: string, sinceMs: number): Promise<Newest> {
+  async newest(run: string, sinceMs: number): Promise<NewestLines> {
     const found = await newest(this.#options.open, run, sinceMs, await this.#isRestarted());
     // Join now, so that no later output is missed if the Pod is deleted immediately.
     if (this.#options.live !== undefined) await this.#joinAt(this.#options.live, found.end, sinceMs);
@@ -84,7 +84,7 @@ export class PodLog implements AgentLog {
       if (size > 0 || history.passed) break;
     }
     await this.#forget();
-    this.#begun = { at: position, early, lines };
+    this.#seekResult = { at: position, early, lines };
     return position === undefined || history.exact;
   }
 
@@ -137,7 +137,7 @@ export class PodLog implements AgentLog {
 
   /** Reads the stored lines from a position, and joins the stream where they end. */
   async *#join(live: LiveLog, run: string, from: Position | undefined, sinceMs: number): AsyncGenerator<LogBatch> {
-    if (this.#begun === undefined && (await this.#joinAtOnce(live, from, sinceMs))) return;
+    if (this.#seekResult === undefined && (await this.#joinAtOnce(live, from, sinceMs))) return;
     let at = from;
     for (let round = 0; round < maxRounds; round++) {
       for await (const batch of this.#stored(run, at, sinceMs)) {
@@ -173,12 +173,12 @@ export class PodLog implements AgentLog {
   }
 
   async *#stored(run: string, from: Position | undefined, sinceMs: number): AsyncGenerator<LogBatch> {
-    const begun = this.#begun;
-    const continues = begun !== undefined && begun.at === from;
-    if (continues) this.#begun = undefined;
+    const seekResult = this.#seekResult;
+    const continues = seekResult !== undefined && seekResult.at === from;
+    if (continues) this.#seekResult = undefined;
     const at = storedAtOf(from, sinceMs);
     const read = async () => new History(this.#options.open, at, await this.#isRestarted()).read();
-    for await (const lines of continues ? following(begun) : await read()) {
+    for await (const lines of continues ? linesAfterSeek(seekResult) : await read()) {
       const last = lines.at(-1);
       if (last !== undefined) yield { lines: lines.filter((line) => line.run === run), end: last.end };
     }
@@ -186,15 +186,15 @@ export class PodLog implements AgentLog {
 
   /** Whether the agent has a previous container instance. This is rechecked for each read, because the agent may restart. */
   async #isRestarted(): Promise<boolean> {
-    if (this.#isUsed) this.#state = (await this.#options.look()) ?? this.#state;
+    if (this.#isUsed) this.#state = (await this.#options.readPodState()) ?? this.#state;
     this.#isUsed = true;
     return this.#state.restarts > 0;
   }
 
   async #forget(): Promise<void> {
-    const begun = this.#begun;
-    this.#begun = undefined;
-    await begun?.lines.return(undefined);
+    const seekResult = this.#seekResult;
+    this.#seekResult = undefined;
+    await seekResult?.lines.return(undefined);
   }
 }
 
@@ -202,7 +202,7 @@ export class PodLog implements AgentLog {
 const storedAtOf = (position: Position | undefined, sinceMs: number): StoredAt | undefined =>
   position === undefined ? beforeTime(sinceMs) : parsePosition(position);
 
-async function* following({ early, lines }: Begun): AsyncGenerator<readonly StoredLine[]> {
+async function* linesAfterSeek({ early, lines }: SeekResult): AsyncGenerator<readonly StoredLine[]> {
   try {
     yield* early;
     for (let next = await lines.next(); !next.done; next = await lines.next()) yield next.value;
@@ -229,7 +229,7 @@ async function beginningMs(open: OpenStored, restarted: boolean, atMs: number): 
 /** Returns the timestamp of the first line in a range. */
 async function firstTime(open: OpenStored, range: StoredRange): Promise<number | undefined> {
   let first = "";
-  for await (const piece of await orNone(open({ ...range, limitBytes: timeBytes }))) {
+  for await (const piece of await unlessMissing(open({ ...range, limitBytes: timeBytes }))) {
     first += piece.toString("latin1");
     if (first.length >= timeBytes) break;
   }

@@ -7,8 +7,8 @@ import { openStored, podGone } from "./source.ts";
 
 /** The total bytes that all streams may buffer for slow readers, and the maximum and minimum per stream. */
 const totalBytes = 64 * 1024 * 1024;
-const mostBytes = 4 * 1024 * 1024;
-const leastBytes = 256 * 1024;
+const maxStreamBytes = 4 * 1024 * 1024;
+const minStreamBytes = 256 * 1024;
 
 export interface PodLogs extends AgentLogs {
   /** Returns the number of open streams from the API server, and the bytes that they buffer for slow readers. */
@@ -18,7 +18,7 @@ export interface PodLogs extends AgentLogs {
 /** Reads agent logs through the API server. Requires the permissions `get pods` and `get pods/log`. */
 export function podLogs(deps: KubeDeps): PodLogs {
   const live = new Map<string, { readonly log: LiveLog; users: number }>();
-  const maxBytes = () => Math.max(leastBytes, Math.min(mostBytes, totalBytes / live.size));
+  const maxBytes = () => Math.max(minStreamBytes, Math.min(maxStreamBytes, totalBytes / live.size));
 
   function share(pod: PodId & { readonly uid: string }): LiveLog {
     const existing = live.get(pod.uid);
@@ -55,7 +55,7 @@ export function podLogs(deps: KubeDeps): PodLogs {
         podUid: uid,
         podName: name,
         state,
-        look: async () => podState(deps.client, { ...pod, uid }, signal),
+        readPodState: async () => podState(deps.client, { ...pod, uid }, signal),
         open: (range) => openStored(deps.client.transport, pod, range, signal),
         live: follow ? share({ ...pod, uid }) : undefined,
         onClose: () => {

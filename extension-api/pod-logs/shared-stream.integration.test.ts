@@ -9,7 +9,7 @@ const numbered = (from: number, to: number) => Array.from({ length: to - from + 
 const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
 
 /** Creates a running Run on Pod p1. */
-function going(): LogWorld {
+function withRunningRun(): LogWorld {
   const world = new LogWorld("pods/log");
   world.run("a", world.on("p1"));
   return world;
@@ -38,7 +38,7 @@ async function take(followed: Followed, count: number): Promise<LogItem[]> {
 }
 
 test("one stream from the API server is shared by all followers of a Pod, and closed with the last of them", async () => {
-  const world = going();
+  const world = withRunningRun();
   world.run("other", world.on("p1"));
   const followers = await Promise.all(["a", "a", "other", "a"].map((name) => world.follow(name)));
   expect(world.podLogs.stats().streams).toBe(1);
@@ -54,7 +54,7 @@ test("one stream from the API server is shared by all followers of a Pod, and cl
 });
 
 test("a late follower gets earlier lines from the node, and then joins the shared stream without a gap", async () => {
-  const world = going();
+  const world = withRunningRun();
   const first = await world.follow("a");
   const rest = first.rest();
   for (let round = 0; round < 10; round++) {
@@ -84,7 +84,7 @@ test("following from the start makes one request to the node, and skips output f
 });
 
 test("a stream that hangs when its Pod is deleted does not block later output", async () => {
-  const world = going();
+  const world = withRunningRun();
   const followed = await world.follow("a");
   print(world, 1, 3);
   expect(messages(await take(followed, 3))).toEqual(numbered(1, 3));
@@ -95,7 +95,7 @@ test("a stream that hangs when its Pod is deleted does not block later output", 
 });
 
 test("a stream that lost the end of a log falls back to the node's stored log", async () => {
-  const world = going();
+  const world = withRunningRun();
   const followed = await world.follow("a");
   print(world, 1, 3);
   expect(messages(await take(followed, 3))).toEqual(numbered(1, 3));
@@ -106,7 +106,7 @@ test("a stream that lost the end of a log falls back to the node's stored log", 
 });
 
 test("200 followers of one Run share one stream with constant memory", async () => {
-  const world = going();
+  const world = withRunningRun();
   const followers = await Promise.all(Array.from({ length: 200 }, () => world.follow("a")));
   expect(world.pod("p1").open).toBe(1);
   const filler = "x".repeat(2000);
@@ -122,7 +122,7 @@ test("200 followers of one Run share one stream with constant memory", async () 
 });
 
 test("a slow follower is cut off with a system record and resumes by cursor, without delaying others", async () => {
-  const world = going();
+  const world = withRunningRun();
   const slow = await world.follow("a");
   const fast = await world.follow("a");
   print(world, 1, 10);
@@ -140,13 +140,13 @@ test("a slow follower is cut off with a system record and resumes by cursor, wit
   expect(cut).toMatchObject({ stream: "system", status: { code: 429, reason: "TooManyRequests" } });
   const again = await world.follow("a", { cursor: cut?.cursor ?? "" });
   end(world, 811);
-  const all = [...left.slice(0, -1), ...(await again.rest())].map(({ message }) => message.split(" ", 2).join(" "));
-  expect(all).toEqual(numbered(11, 810));
+  const allItems = [...left.slice(0, -1), ...(await again.rest())].map(({ message }) => message.split(" ", 2).join(" "));
+  expect(allItems).toEqual(numbered(11, 810));
   expect(await fast.next()).toBeUndefined();
 });
 
 test("a broken stream is reopened at the same position, and followers notice nothing", async () => {
-  const world = going();
+  const world = withRunningRun();
   const rest = (await world.follow("a", { cursor: "start" })).rest();
   for (let n = 1; n <= 50; n++) {
     print(world, n, n);
@@ -160,7 +160,7 @@ test("a broken stream is reopened at the same position, and followers notice not
 });
 
 test("following continues across an agent restart, and earlier output is still read", async () => {
-  const world = going();
+  const world = withRunningRun();
   const rest = (await world.follow("a")).rest();
   print(world, 1, 5);
   world.pod("p1").stored.restart();
@@ -174,7 +174,7 @@ test("following continues across an agent restart, and earlier output is still r
 });
 
 test("records that the node removed before they were read are reported with their count", async () => {
-  const world = going();
+  const world = withRunningRun();
   print(world, 1, 5);
   const followed = await world.follow("a", { cursor: "start" });
   expect(messages(await take(followed, 5))).toEqual(numbered(1, 5));
@@ -206,7 +206,7 @@ test("records that the node removed before they were read are reported with thei
 });
 
 test("a client that returns after everything was removed is told that nothing is retained", async () => {
-  const world = going();
+  const world = withRunningRun();
   print(world, 1, 5);
   const followed = await world.follow("a", { cursor: "start" });
   const last = (await take(followed, 5)).at(-1);
@@ -223,7 +223,7 @@ test("a client that returns after everything was removed is told that nothing is
 });
 
 test("a snapshot reports a removed beginning if fewer records remain than were requested", async () => {
-  const world = going();
+  const world = withRunningRun();
   print(world, 1, 20);
   world.pod("p1").stored.rotate();
   print(world, 21, 22);
@@ -236,7 +236,7 @@ test("a snapshot reports a removed beginning if fewer records remain than were r
 });
 
 test("removed records are reported even if the agent's previous log is older than the Run", async () => {
-  const world = going();
+  const world = withRunningRun();
   const { stored } = world.pod("p1");
   world.pod("p1").print(world.line("other", 1, "of an earlier life"));
   stored.restart();
@@ -254,7 +254,7 @@ test("removed records are reported even if the agent's previous log is older tha
 });
 
 test("the stream ends when the Run has ended and its final output is read, however late it arrives", async () => {
-  const world = going();
+  const world = withRunningRun();
   const followed = await world.follow("a");
   print(world, 1, 1);
   world.run("a", world.on("p1", { phase: "Succeeded" }));
@@ -267,7 +267,7 @@ test("the stream ends when the Run has ended and its final output is read, howev
 });
 
 test("a Pod is forgotten when its last follower leaves", async () => {
-  const world = going();
+  const world = withRunningRun();
   const count = () => queryObjects(LiveLog, { format: "count" });
   const before = count();
   for (let n = 0; n < 20; n++) {

@@ -23,7 +23,7 @@ export interface StoredRange {
 }
 
 /** How long a node may take to start responding, in milliseconds. */
-const answerMs = 10_000;
+const responseTimeoutMs = 10_000;
 
 /**
  * The batching delay in milliseconds. A chunk of a busy log fills in this time at 13 MB/s, and it is a fifth of the 50 ms that a
@@ -63,18 +63,18 @@ export async function openStored(
         sinceTime,
       },
       accept: "*/*",
-      timeoutMs: answerMs,
+      timeoutMs: responseTimeoutMs,
       gatherMs,
       signal,
     });
-    return unbroken(bytes, name);
+    return withStreamErrors(bytes, name);
   } catch (error) {
     throw storedError(error, name);
   }
 }
 
 /** Reports a broken connection as a log that is temporarily unavailable. */
-async function* unbroken(bytes: AsyncIterable<Buffer>, pod: string): AsyncGenerator<Buffer> {
+async function* withStreamErrors(bytes: AsyncIterable<Buffer>, pod: string): AsyncGenerator<Buffer> {
   const iterator = bytes[Symbol.asyncIterator]();
   try {
     for (;;) {

@@ -8,14 +8,14 @@ const quote = 0x22;
 const opening = Buffer.from(recordOpening);
 
 /** Lines longer than this many bytes are skipped. A record has at most 16 KiB, and its timestamp prefix has 35 bytes. */
-const longestLine = 64 * 1024;
+const maxLineBytes = 64 * 1024;
 
 /** Container runtimes split lines into parts of at least 8 KiB. This assumes half of that. */
 const partBits = 12;
 
 /** The offset of the text after a UTC timestamp, which is by far the most common form: `2006-01-02T15:04:05.000000000Z `. */
 const afterUtcTime = 31;
-const longestTime = 36;
+const maxTimeLength = 36;
 
 /** A stored line of records. Its text is computed on demand. */
 export class StoredLine implements LogLine, StoredAt {
@@ -96,7 +96,7 @@ export class StoredLines {
       start = end + 1;
     }
     this.#rest = data.subarray(start);
-    if (this.#rest.length > longestLine) {
+    if (this.#rest.length > maxLineBytes) {
       this.parts += this.#rest.length >> partBits;
       this.#rest = Buffer.alloc(0);
       this.#skipping = true;
@@ -129,7 +129,7 @@ export class StoredLines {
 }
 
 function afterTime(data: Buffer, start: number, end: number): number {
-  const at = data.subarray(start, Math.min(end, start + longestTime)).indexOf(space);
+  const at = data.subarray(start, Math.min(end, start + maxTimeLength)).indexOf(space);
   return at < 0 ? end : start + at + 1;
 }
 

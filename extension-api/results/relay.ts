@@ -9,7 +9,7 @@ import { batches, runtimes } from "#api/resources.ts";
 import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
+import { callStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 const maxWaitMs = 1000;
 
@@ -52,7 +52,7 @@ export async function relayResults(
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));
   const agentVersion = query.files === undefined ? undefined : agentVersions.batchFiles;
   const readFrom = (store: string | undefined) =>
-    askStoreAgent<ResultsPage>(deps, runtime, {
+    callStoreAgent<ResultsPage>(deps, runtime, {
       path: agentResultsPath,
       store,
       agentVersion,
@@ -99,10 +99,10 @@ const requestOf = (batch: Batch, query: ResultsQuery): ResultsRequest => ({
 /** Returns the first version of a Batch that has results, or the same version if none arrives in time. */
 async function withFirstResults({ client, clock }: StoreAgentDeps, batch: Batch): Promise<Batch> {
   const { namespace, name, resourceVersion } = batch.metadata;
-  const over = new AbortController();
-  const cancel = clock.after(maxWaitMs, () => over.abort());
+  const abortController = new AbortController();
+  const cancel = clock.after(maxWaitMs, () => abortController.abort());
   try {
-    const selection = { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion, signal: over.signal };
+    const selection = { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion, signal: abortController.signal };
     for await (const event of await client.of(batches).watch(selection)) {
       if (event.type === "MODIFIED" && !awaitsResults(event.object)) return event.object;
       if (event.type === "DELETED" || event.type === "ERROR") break;
@@ -111,7 +111,7 @@ async function withFirstResults({ client, clock }: StoreAgentDeps, batch: Batch)
     // Waiting only saves time. Without it, the client gets an empty page and asks again.
   } finally {
     cancel();
-    over.abort();
+    abortController.abort();
   }
   return batch;
 }

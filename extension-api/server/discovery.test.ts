@@ -3,14 +3,14 @@ import { groups } from "../groups.ts";
 import { aggregatedDiscovery, aggregatedForm, aggregatedType } from "./discovery.ts";
 import { openApiV2, openApiV3 } from "./openapi.ts";
 
-const asked = (form: string) => `application/json;g=apidiscovery.k8s.io;v=${form};as=APIGroupDiscoveryList`;
+const acceptHeader = (form: string) => `application/json;g=apidiscovery.k8s.io;v=${form};as=APIGroupDiscoveryList`;
 
 const forms: Record<string, { accept: string | undefined; want: string | undefined }> = {
   "nothing: the old form": { accept: undefined, want: undefined },
   "plain JSON: the old form": { accept: "application/json", want: undefined },
-  "v2, as API servers from 1.30 ask": { accept: `${asked("v2")},${asked("v2beta1")},application/json`, want: "v2" },
-  "v2beta1, as older ones ask": { accept: `${asked("v2beta1")},application/json`, want: "v2beta1" },
-  "a version that is still to come": { accept: `${asked("v9")},application/json`, want: undefined },
+  "v2, as API servers from 1.30 ask": { accept: `${acceptHeader("v2")},${acceptHeader("v2beta1")},application/json`, want: "v2" },
+  "v2beta1, as older ones ask": { accept: `${acceptHeader("v2beta1")},application/json`, want: "v2beta1" },
+  "a version that is still to come": { accept: `${acceptHeader("v9")},application/json`, want: undefined },
   "another group": { accept: "application/json;g=other.k8s.io;v=v2;as=APIGroupDiscoveryList", want: undefined },
 };
 

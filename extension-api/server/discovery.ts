@@ -15,7 +15,7 @@ export function aggregatedForm(accept: string | undefined): AggregatedForm | und
   for (const range of (accept ?? "").split(",")) {
     const [type, ...parameters] = range.split(";").map((part) => part.trim());
     if (type !== "application/json" || !parameters.includes("as=APIGroupDiscoveryList")) continue;
-    const form = forms.find((one) => parameters.includes(`v=${one}`));
+    const form = forms.find((candidate) => parameters.includes(`v=${candidate}`));
     if (form !== undefined && parameters.includes("g=apidiscovery.k8s.io")) return form;
   }
   return undefined;
@@ -29,16 +29,16 @@ export function aggregatedDiscovery(form: AggregatedForm): object {
   const items = Object.values(groups).map(({ name: group, version, resources: all }) => {
     const resources = all
       .filter(({ name }) => !name.includes("/"))
-      .map((whole) => ({
-        resource: whole.name,
-        responseKind: { group, version, kind: whole.kind },
+      .map((mainResource) => ({
+        resource: mainResource.name,
+        responseKind: { group, version, kind: mainResource.kind },
         scope: "Namespaced",
-        singularResource: whole.kind.toLowerCase(),
-        verbs: whole.verbs,
+        singularResource: mainResource.kind.toLowerCase(),
+        verbs: mainResource.verbs,
         subresources: all
-          .filter(({ name }) => name.startsWith(`${whole.name}/`))
+          .filter(({ name }) => name.startsWith(`${mainResource.name}/`))
           .map((part) => ({
-            subresource: part.name.slice(whole.name.length + 1),
+            subresource: part.name.slice(mainResource.name.length + 1),
             responseKind: { group, version, kind: part.kind },
             verbs: part.verbs,
           })),

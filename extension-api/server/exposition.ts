@@ -4,12 +4,12 @@ const prefix = "kruntimes_run_extension_api_";
 
 /** The service's counters. */
 export class Counters {
-  #answers: Record<string, number> = {};
+  #responses: Record<string, number> = {};
   #records = 0;
   #bytes = 0;
 
-  answered(code: number): void {
-    this.#answers[code] = (this.#answers[code] ?? 0) + 1;
+  countResponse(code: number): void {
+    this.#responses[code] = (this.#responses[code] ?? 0) + 1;
   }
 
   sent(records: number, bytes: number): void {
@@ -19,7 +19,7 @@ export class Counters {
 
   metrics(): readonly Metric[] {
     return [
-      by("code", `${prefix}answers_total`, "counter", "Number of responses, by HTTP status code.", this.#answers),
+      by("code", `${prefix}answers_total`, "counter", "Number of responses, by HTTP status code.", this.#responses),
       single(`${prefix}stream_records_total`, "counter", "Number of records sent to log followers.", this.#records),
       single(`${prefix}stream_bytes_total`, "counter", "Number of bytes sent to log followers.", this.#bytes),
     ];

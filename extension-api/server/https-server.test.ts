@@ -27,8 +27,8 @@ test("the API server gets the log on behalf of the user", async () => {
   expect(JSON.parse(body).items).toMatchObject([{ stream: "stdout", message: "hello" }]);
 });
 
-const stranger = makeCertificate("stranger-ca");
-const refused: Record<
+const untrustedCa = makeCertificate("stranger-ca");
+const rejected: Record<
   string,
   { client: Certificate | undefined; headers?: Record<string, string>; expectedMessage: string }
 > = {
@@ -38,7 +38,7 @@ const refused: Record<
     expectedMessage: "only accepts requests through the Kubernetes API server",
   },
   "forged headers with a certificate of another authority": {
-    client: makeCertificate("front-proxy-client", stranger),
+    client: makeCertificate("front-proxy-client", untrustedCa),
     expectedMessage: "not signed by the aggregation layer's CA",
   },
   "forged headers with a certificate that signs itself": {
@@ -56,11 +56,11 @@ const refused: Record<
   },
 };
 
-test.each(Object.entries(refused))(
+test.each(Object.entries(rejected))(
   "identity headers are trusted only over verified aggregation mTLS: %s is rejected",
   async (_, { client, headers, expectedMessage }) => {
-    for (const asked of [path, `${path}?follow=true`, "/apis", "/openapi/v2", "/nothing"]) {
-      const { code, status } = await api.ask(asked, { client, ...(headers && { headers }) });
+    for (const requestPath of [path, `${path}?follow=true`, "/apis", "/openapi/v2", "/nothing"]) {
+      const { code, status } = await api.ask(requestPath, { client, ...(headers && { headers }) });
       expect(code).toBe(401);
       expect(status()).toMatchObject({
         kind: "Status",
@@ -97,16 +97,16 @@ test("one reader cannot use up all log streams", async () => {
   const follow = (user: string) =>
     new Promise<number | undefined>((resolve, reject) => {
       const identity = { ca: api.ca, cert: frontProxy.cert, key: frontProxy.key, headers: { "x-remote-user": user } };
-      const asked = get(`${api.url}${logPath(namespace, "b")}?follow=true`, { agent: false, ...identity });
-      open.push(asked.on("response", ({ statusCode }) => resolve(statusCode)).on("error", reject));
+      const clientRequest = get(`${api.url}${logPath(namespace, "b")}?follow=true`, { agent: false, ...identity });
+      open.push(clientRequest.on("response", ({ statusCode }) => resolve(statusCode)).on("error", reject));
     });
   expect([await follow("ada"), await follow("ada"), await follow("ada")]).toEqual([200, 200, 429]);
   expect(await follow("bob")).toBe(200);
-  for (const asked of open) asked.on("error", () => {}).destroy();
+  for (const clientRequest of open) clientRequest.on("error", () => {}).destroy();
 });
 
 test("a few callers other than the API server get an error, and many cannot lock it out", async () => {
-  const strangers = await Promise.all(
+  const untrustedConnections = await Promise.all(
     Array.from({ length: 60 }, () => {
       const socket = connect({ host: "localhost", port: api.server.port, ca: api.ca });
       const state = { socket, closed: false };
@@ -117,9 +117,9 @@ test("a few callers other than the API server get an error, and many cannot lock
       return new Promise<typeof state>((resolve) => socket.once("secureConnect", () => resolve(state)));
     }),
   );
-  await expect.poll(() => strangers.filter(({ closed }) => closed).length).toBe(10);
+  await expect.poll(() => untrustedConnections.filter(({ closed }) => closed).length).toBe(10);
   expect((await api.ask(path)).code).toBe(200);
-  for (const { socket } of strangers) socket.destroy();
+  for (const { socket } of untrustedConnections) socket.destroy();
   await expect.poll(() => api.ask(path, { client: undefined }).then(({ code }) => code, String)).toBe(401);
 });
 
@@ -191,11 +191,11 @@ const failures: Record<string, { path: string; method?: string; code: number; re
 
 test.each(Object.entries(failures))(
   "every failure is a metav1.Status with its code and reason: %s",
-  async (_, { path: asked, method, code, reason }) => {
-    const answer = await api.ask(asked, method === undefined ? {} : { method });
-    expect(answer.code).toBe(code);
-    expect(answer.headers["content-type"]).toMatch("application/json");
-    expect(answer.status()).toMatchObject({
+  async (_, { path: requestPath, method, code, reason }) => {
+    const response = await api.ask(requestPath, method === undefined ? {} : { method });
+    expect(response.code).toBe(code);
+    expect(response.headers["content-type"]).toMatch("application/json");
+    expect(response.status()).toMatchObject({
       kind: "Status",
       apiVersion: "v1",
       metadata: {},
@@ -203,26 +203,26 @@ test.each(Object.entries(failures))(
       code,
       reason,
     });
-    expect(answer.status().message).not.toBe("");
+    expect(response.status().message).not.toBe("");
   },
 );
 
 test("a node that cannot be reached is a 503 with Retry-After before anything is sent, also for a stream", async () => {
   world.unavailable = true;
-  for (const asked of [path, `${path}?follow=true`, `${path}?follow=true&cursor=start`]) {
-    const answer = await api.ask(asked);
-    expect(answer.code).toBe(503);
-    expect(answer.headers["retry-after"]).toBe("1");
-    expect(answer.status().reason).toBe("ServiceUnavailable");
+  for (const clientRequest of [path, `${path}?follow=true`, `${path}?follow=true&cursor=start`]) {
+    const response = await api.ask(clientRequest);
+    expect(response.code).toBe(503);
+    expect(response.headers["retry-after"]).toBe("1");
+    expect(response.status().reason).toBe("ServiceUnavailable");
   }
 });
 
 test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapshot and for a stream", async () => {
   world.deletePod("p1");
-  for (const asked of [path, `${path}?follow=true`]) {
-    const answer = await api.ask(asked);
-    expect(answer.status()).toMatchObject({ code: 409, reason: "Conflict" });
-    expect(answer.status().message).toContain("Pod p1 no longer exists, and its log was deleted with it");
+  for (const clientRequest of [path, `${path}?follow=true`]) {
+    const response = await api.ask(clientRequest);
+    expect(response.status()).toMatchObject({ code: 409, reason: "Conflict" });
+    expect(response.status().message).toContain("Pod p1 no longer exists, and its log was deleted with it");
   }
 });
 

@@ -52,7 +52,7 @@ const maxHeaderSize = 1024 * 1024;
 const maxConnections = 4500;
 
 /** Only this many callers other than the API server get an error response, because each may send headers of the maximum size. */
-const maxStrangers = 50;
+const maxUntrustedConnections = 50;
 
 /** The idle time after which the kernel starts sending keep-alive probes, in milliseconds. */
 const keepAliveProbeMs = 30_000;
@@ -90,14 +90,14 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
   const peers = new WeakMap<object, { readonly config: RequestHeaders; readonly peer: Peer }>();
 
   function peerOf(socket: TLSSocket): Peer {
-    const known = peers.get(socket);
-    if (known?.config === config) return known.peer;
+    const cached = peers.get(socket);
+    if (cached?.config === config) return cached.peer;
     const certificate = socket.getPeerX509Certificate();
     const name = certificate?.toLegacyObject().subject?.CN;
     const peer = {
       // The result of the handshake is valid only for the CAs that were trusted at that time.
       trusted:
-        socket.authorized && certificate !== undefined && (known === undefined || isSignedBy(certificate, config)),
+        socket.authorized && certificate !== undefined && (cached === undefined || isSignedBy(certificate, config)),
       name: typeof name === "string" ? name : undefined,
     };
     peers.set(socket, { config, peer });
@@ -140,16 +140,16 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     listen,
     close: () => api.close(),
   });
-  let strangers = 0;
+  let untrustedConnections = 0;
   server.on("secureConnection", (socket) => {
     if (peerOf(socket).trusted) return;
-    if (strangers === maxStrangers) {
+    if (untrustedConnections === maxUntrustedConnections) {
       socket.destroy();
       return;
     }
-    strangers++;
+    untrustedConnections++;
     socket.once("close", () => {
-      strangers--;
+      untrustedConnections--;
     });
   });
   const renew = () => served.useKeyPair(withCallers());
@@ -168,10 +168,10 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
 
 /** Whether one of the CAs signed the certificate directly. The chain was verified during the handshake. */
 function isSignedBy(certificate: X509Certificate, { ca }: RequestHeaders): boolean {
-  const authorities = ca.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? [];
-  return authorities.some((pem) => {
-    const authority = new X509Certificate(pem);
-    return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
+  const caBundle = ca.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? [];
+  return caBundle.some((pem) => {
+    const ca = new X509Certificate(pem);
+    return certificate.checkIssued(ca) && certificate.verify(ca.publicKey);
   });
 }
 

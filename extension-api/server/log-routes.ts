@@ -44,9 +44,9 @@ export function addLogRoutes(api: Api, deps: LogRoutesDeps): void {
 }
 
 async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutesDeps): Promise<unknown> {
-  const leaving = new AbortController();
+  const disconnect = new AbortController();
   const { raw } = reply;
-  raw.once("close", () => leaving.abort());
+  raw.once("close", () => disconnect.abort());
   const path = request.url.split("?")[0] ?? "";
   const { user } = request.caller;
   const log = logRequest({
@@ -54,18 +54,18 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
     path,
     query: single(request.query as Record<string, string | readonly string[]>),
     accept: request.headers.accept ?? "*/*",
-    signal: leaving.signal,
+    signal: disconnect.signal,
   });
-  const asked = { ...log, user };
-  const { namespace, name, query } = asked;
+  const userRequest = { ...log, user };
+  const { namespace, name, query } = userRequest;
   deps.logger.debug("reading a log", { user, run: `${namespace}/${name}`, follow: query.follow });
-  if (!query.follow) return deps.service.snapshot(asked);
+  if (!query.follow) return deps.service.snapshot(userRequest);
 
-  const sendAway = () => leaving.abort(goingAway());
-  if (deps.ending.aborted) throw goingAway();
-  deps.ending.addEventListener("abort", sendAway, { once: true });
+  const abortForShutdown = () => disconnect.abort(shutdownError());
+  if (deps.ending.aborted) throw shutdownError();
+  deps.ending.addEventListener("abort", abortForShutdown, { once: true });
   try {
-    const batches = await deps.service.follow(asked);
+    const batches = await deps.service.follow(userRequest);
     reply.hijack();
     raw.writeHead(200, { "content-type": streamType, "cache-control": "no-store" });
     raw.flushHeaders();
@@ -75,12 +75,12 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
     deps.logger.error("a log stream failed", { run: `${namespace}/${name}`, error });
     raw.destroy();
   } finally {
-    deps.ending.removeEventListener("abort", sendAway);
+    deps.ending.removeEventListener("abort", abortForShutdown);
   }
   return reply;
 }
 
-const goingAway = () =>
+const shutdownError = () =>
   new StatusError(
     failure(
       503,

@@ -80,7 +80,7 @@ export async function main(args: readonly string[]): Promise<void> {
     requestHeaders,
     logger,
     lingerMs,
-    onAnswer: (code) => counters.answered(code),
+    onAnswer: (code) => counters.countResponse(code),
     routes: (app) => {
       const authorize = flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined;
       addSessionRoutes(app, sessions, authorize);

@@ -86,10 +86,10 @@ export const openApiV2 = {
         ...operation,
         produces: ["application/json", streamType],
         schemes: ["https"],
-        parameters: parameters.map((one) => ({
-          ...one,
+        parameters: parameters.map((parameter) => ({
+          ...parameter,
           uniqueItems: true,
-          ...(one.in === "path" && { required: true }),
+          ...(parameter.in === "path" && { required: true }),
         })),
         responses: Object.fromEntries(
           Object.entries(codes).map(([code, description]) => [

@@ -45,7 +45,7 @@ function list(data: Readonly<Record<string, string>>, name: string): readonly st
   const text = data[name] ?? "[]";
   try {
     const value: unknown = JSON.parse(text);
-    if (Array.isArray(value) && value.every((one) => typeof one === "string")) return value;
+    if (Array.isArray(value) && value.every((item) => typeof item === "string")) return value;
   } catch {
     // said below
   }

@@ -5,7 +5,7 @@ import type { Lines } from "../logs/items.ts";
 const stalledMs = 60_000;
 
 /** The destination of a stream. It is the part of Node's HTTP response that this module needs. */
-export interface Outgoing {
+export interface ResponseStream {
   readonly destroyed: boolean;
   write(bytes: Uint8Array): boolean;
   end(): unknown;
@@ -22,7 +22,7 @@ export interface Outgoing {
  */
 export async function sendStream(
   batches: AsyncIterable<Lines>,
-  outgoing: Outgoing,
+  outgoing: ResponseStream,
   clock: Clock,
   sent: (records: number, bytes: number) => void,
 ): Promise<void> {
@@ -47,7 +47,7 @@ function encode(lines: Lines): Buffer {
 }
 
 /** Resolves with true when the buffer has drained, and with false if the reader disconnects or stalls. */
-function waitForDrain(outgoing: Outgoing, clock: Clock): Promise<boolean> {
+function waitForDrain(outgoing: ResponseStream, clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     const settle = (has: boolean) => {
       cancel();

@@ -45,11 +45,11 @@ test("a WebSocket from the API server is relayed to the session's agent in both 
   const caller = new WebSocket(api.url + sessionPath("default", "s"), sessionProtocol, identity);
   await once(caller, "open");
   caller.send('{"type":"list"}');
-  const [answer] = await Promise.race([once(caller, "message"), once(caller, "close")]);
-  expect(JSON.parse(answer)).toEqual({ type: "operations", operations: [] });
+  const [response] = await Promise.race([once(caller, "message"), once(caller, "close")]);
+  expect(JSON.parse(response)).toEqual({ type: "operations", operations: [] });
   const headers = { ...identity.headers, connection: "Upgrade", upgrade: "websocket" };
-  const refused = await api.ask(sessionPath("default", "none"), { headers });
-  expect([refused.status().status, refused.headers.connection]).toEqual(["Failure", "close"]);
+  const rejected = await api.ask(sessionPath("default", "none"), { headers });
+  expect([rejected.status().status, rejected.headers.connection]).toEqual(["Failure", "close"]);
   expect((await api.ask(sessionsRoot)).code).toBe(200);
 });
 

@@ -44,12 +44,12 @@ function stored(run: string, count: number, more: (n: number) => object = () => 
 let kubernetes: Server;
 let address: string;
 let log: Buffer;
-let asked = 0;
+let requestCount = 0;
 beforeAll(async () => {
   log = stored("run-a", lines, (n) => (n === lines ? { stream: "system", message: "", last: true } : {}));
   kubernetes = createServer((request, response) => {
     if (request.url?.includes("/log")) {
-      asked++;
+      requestCount++;
       response.setHeader("content-type", "text/plain");
       response.end(log);
       return;
@@ -76,7 +76,7 @@ test("a log is read once from the node, and sent to its follower in chunks of ma
   const api = new ExtensionServer();
   await api.start({ service });
   const url = `${api.url}${logPath(namespace, "a")}?follow=true&cursor=start`;
-  asked = 0;
+  requestCount = 0;
   const parse = vi.spyOn(JSON, "parse");
   let records = 0;
   let pieces = 0;
@@ -93,7 +93,7 @@ test("a log is read once from the node, and sent to its follower in chunks of ma
   const parsed = parse.mock.calls.length;
   parse.mockRestore();
   expect(records).toBe(lines - 1);
-  expect(asked).toBe(1);
+  expect(requestCount).toBe(1);
   expect(pieces).toBeLessThan(lines / 20);
   expect(parsed).toBeLessThan(lines / 20);
   await api.stop();

@@ -24,20 +24,20 @@ const data = {
 const metadata = { ...requestHeaderConfig };
 
 let client: Client;
-let ending: AbortController;
+let abortController: AbortController;
 let used: RequestHeaders[];
 beforeEach(() => {
   client = createClient(memoryTransport(new TinyApi(), systemClock));
-  ending = new AbortController();
+  abortController = new AbortController();
   used = [];
 });
-afterEach(() => ending.abort());
+afterEach(() => abortController.abort());
 
 const watch = () =>
   watchRequestHeaders(
     { client, clock: systemClock, random: seededRandom(1), logger: silentLogger },
     (headers) => used.push(headers),
-    ending.signal,
+    abortController.signal,
   );
 
 test("the aggregation layer's configuration is read from its ConfigMap, and reread on each change", async () => {
@@ -68,7 +68,7 @@ test("without the ConfigMap no caller can be trusted, and the service does not s
   await expect(watch()).rejects.toThrow("there is no ConfigMap kube-system/extension-apiserver-authentication");
 });
 
-const faults: Record<string, { change: Record<string, string>; message: string }> = {
+const invalidCases: Record<string, { change: Record<string, string>; message: string }> = {
   "no authority": { change: { "requestheader-client-ca-file": "" }, message: "runs without an aggregation layer" },
   "no header for the user": {
     change: { "requestheader-username-headers": "[]" },
@@ -84,7 +84,7 @@ const faults: Record<string, { change: Record<string, string>; message: string }
   },
 };
 
-test.each(Object.entries(faults))(
+test.each(Object.entries(invalidCases))(
   "a ConfigMap with %s is rejected, and the error names the key",
   (_, { change, message }) => {
     expect(() => parseRequestHeaders({ metadata: { ...metadata, uid: "uid" }, data: { ...data, ...change } })).toThrow(

@@ -5,7 +5,7 @@ import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { checkSchema } from "#api/schema/check.ts";
 import { maxInlineArchiveBytes } from "#api/sources/folder.ts";
 import { failure, StatusError } from "#kube/transport.ts";
-import { askStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
+import { callStoreAgent, type StoreAgentDeps } from "../store-agents.ts";
 
 /**
  * Passes an authorized request of the Upload API to an agent of the Runtime.
@@ -32,5 +32,5 @@ export async function relayUpload(
   // An older agent would store a source as an ordinary upload, which its sweep deletes.
   const agentVersion = (body as UploadRequest).purpose && agentVersions.sourceUploads;
   const request = { path: agentUploadPath, store, agentVersion, body, purpose: "accept the upload" };
-  return askStoreAgent(deps, { namespace, name }, request);
+  return callStoreAgent(deps, { namespace, name }, request);
 }

@@ -28,13 +28,13 @@ const maxOutputBytes = 1024 * 1024;
  * @param cluster the information that `provideClusterInfo` passes to the plugin
  */
 export function execPlugin(user: Entry, exec: Fields, cluster: () => Promise<Fields>, clock: Pick<Clock, "now">) {
-  let kept: { readonly credential: ExecCredential; readonly until: number } | undefined;
+  let cached: { readonly credential: ExecCredential; readonly until: number } | undefined;
   return async (renew: boolean): Promise<ExecCredential> => {
-    if (kept !== undefined && !renew && clock.now() < kept.until) return kept.credential;
+    if (cached !== undefined && !renew && clock.now() < cached.until) return cached.credential;
     const status = await run(user, exec, cluster);
     const credential = credentialOf(status, String(exec.command));
     const expires = text(status.expirationTimestamp);
-    kept = { credential, until: expires === undefined ? Number.POSITIVE_INFINITY : (parseTime(expires) ?? 0) };
+    cached = { credential, until: expires === undefined ? Number.POSITIVE_INFINITY : (parseTime(expires) ?? 0) };
     return credential;
   };
 }
@@ -76,21 +76,21 @@ async function run(user: Entry, exec: Fields, cluster: () => Promise<Fields>): P
     interactive,
     hint,
   );
-  let answer: unknown;
+  let pluginOutput: unknown;
   try {
-    answer = JSON.parse(output);
+    pluginOutput = JSON.parse(output);
   } catch (cause) {
     throw new Error(`the credential plugin ${command} did not print an ExecCredential as JSON`, { cause });
   }
-  if (!isObject(answer) || !isObject(answer.status)) {
+  if (!isObject(pluginOutput) || !isObject(pluginOutput.status)) {
     throw new Error(`the credential plugin ${command} did not print an ExecCredential with a status`);
   }
-  if (answer.apiVersion !== apiVersion) {
+  if (pluginOutput.apiVersion !== apiVersion) {
     throw new Error(
-      `the credential plugin ${command} returned apiVersion ${answer.apiVersion}, but the kubeconfig specifies ${apiVersion}`,
+      `the credential plugin ${command} returned apiVersion ${pluginOutput.apiVersion}, but the kubeconfig specifies ${apiVersion}`,
     );
   }
-  return answer.status;
+  return pluginOutput.status;
 }
 
 function isInteractive(mode: string, command: string): boolean {
@@ -107,7 +107,7 @@ function isInteractive(mode: string, command: string): boolean {
 function environmentOf(list: unknown): Record<string, string> {
   if (!Array.isArray(list)) return {};
   return Object.fromEntries(
-    list.flatMap((one: unknown) => (isObject(one) ? [[String(one.name), String(one.value ?? "")]] : [])),
+    list.flatMap((item: unknown) => (isObject(item) ? [[String(item.name), String(item.value ?? "")]] : [])),
   );
 }
 

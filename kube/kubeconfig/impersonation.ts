@@ -30,12 +30,12 @@ export function impersonationHeaders(user: Fields): Record<string, string | stri
 }
 
 /** Node.js sends one byte for each character of a header, and the API server expects UTF-8. */
-function headerValues(field: string, given: unknown, expected = "a list of strings"): string[] {
-  const values = given ?? [];
-  if (!Array.isArray(values) || !values.every((one) => typeof one === "string")) {
+function headerValues(field: string, rawValue: unknown, expected = "a list of strings"): string[] {
+  const values = rawValue ?? [];
+  if (!Array.isArray(values) || !values.every((item) => typeof item === "string")) {
     throw new Error(`${field} in the kubeconfig must be ${expected}`);
   }
-  return values.map((one) => Buffer.from(one).toString("latin1"));
+  return values.map((item) => Buffer.from(item).toString("latin1"));
 }
 
 /** Matches client-go's `headerKeyEscape`. The API server decodes `%` escapes in these names. */

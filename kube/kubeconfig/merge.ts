@@ -42,15 +42,15 @@ export function mergeKubeconfigs(files: readonly { readonly file: string; readon
 
 function add(to: Map<string, Entry>, file: string, config: Fields, list: string, member: string): void {
   const entries = config[list] ?? [];
-  const wrong = (what: string) => new Error(`the kubeconfig ${file} cannot be read: ${what}`);
-  if (!Array.isArray(entries)) throw wrong(`${list} is not a list`);
+  const invalidConfig = (what: string) => new Error(`the kubeconfig ${file} cannot be read: ${what}`);
+  if (!Array.isArray(entries)) throw invalidConfig(`${list} is not a list`);
   for (const [index, entry] of entries.entries()) {
     const { name, [member]: fields } = isObject(entry) ? entry : {};
-    const known = typeof name === "number" || typeof name === "boolean" ? String(name) : text(name);
-    if (known === undefined) throw wrong(`${list}[${index}] has no name`);
+    const entryName = typeof name === "number" || typeof name === "boolean" ? String(name) : text(name);
+    if (entryName === undefined) throw invalidConfig(`${list}[${index}] has no name`);
     if (fields !== undefined && fields !== null && !isObject(fields))
-      throw wrong(`${list}[${index}].${member} is not a mapping`);
-    if (!to.has(known)) to.set(known, { file, fields: isObject(fields) ? fields : {} });
+      throw invalidConfig(`${list}[${index}].${member} is not a mapping`);
+    if (!to.has(entryName)) to.set(entryName, { file, fields: isObject(fields) ? fields : {} });
   }
 }
 

@@ -20,11 +20,11 @@ export function proxyFor(
   return parsed(value.includes("://") ? value : `http://${value}`, name);
 }
 
-function parsed(value: string, where: string): URL {
-  if (!URL.canParse(value)) throw new Error(`${where} is not a URL: ${value}`);
+function parsed(value: string, source: string): URL {
+  if (!URL.canParse(value)) throw new Error(`${source} is not a URL: ${value}`);
   const url = new URL(value);
   if (!["http:", "https:", "socks5:", "socks5h:"].includes(url.protocol)) {
-    throw new Error(`${where} has the scheme ${url.protocol.slice(0, -1)}; use http, https or socks5`);
+    throw new Error(`${source} has the scheme ${url.protocol.slice(0, -1)}; use http, https or socks5`);
   }
   return url;
 }
@@ -38,7 +38,7 @@ function usesProxy(url: URL, noProxy: string): boolean {
   return !noProxy
     .split(/[\s,]+/)
     .filter(Boolean)
-    .some((one) => covers(one.toLowerCase(), host, port, family));
+    .some((item) => covers(item.toLowerCase(), host, port, family));
 }
 
 function covers(rule: string, host: string, port: string, family: number): boolean {

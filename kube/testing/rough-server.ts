@@ -112,7 +112,7 @@ export class RoughServer {
       ...(text === "" ? {} : { body: JSON.parse(text) }),
     };
     this.received.push({ request, incoming });
-    const serve = () => (isWatch(request) ? this.#watch(request, response) : this.#answer(request, response));
+    const serve = () => (isWatch(request) ? this.#watch(request, response) : this.#respond(request, response));
     const at = this.#behaviours.findIndex(({ matches }) => matches(request));
     const found = this.#behaviours[at];
     if (found === undefined) return serve();
@@ -120,7 +120,7 @@ export class RoughServer {
     await found.act({ request, incoming, response, serve });
   }
 
-  async #answer(request: ApiRequest, response: ServerResponse): Promise<void> {
+  async #respond(request: ApiRequest, response: ServerResponse): Promise<void> {
     try {
       sendJson(response, request.method === "POST" ? 201 : 200, await this.api.handle(request));
     } catch (error) {
@@ -129,11 +129,11 @@ export class RoughServer {
   }
 
   async #watch(request: ApiRequest, response: ServerResponse): Promise<void> {
-    const gone = new AbortController();
-    response.on("close", () => gone.abort());
+    const disconnect = new AbortController();
+    response.on("close", () => disconnect.abort());
     const watch = { response, silent: false };
     try {
-      const events = await this.api.watch({ ...request, signal: gone.signal });
+      const events = await this.api.watch({ ...request, signal: disconnect.signal });
       this.#watches.add(watch);
       response.writeHead(200, { "content-type": "application/json" });
       response.flushHeaders();

@@ -4,7 +4,7 @@ import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { isObject } from "#util/json.ts";
 import { copyJson, deepFreeze, mergePatch } from "#util/json-edit.ts";
 
-interface Recorded {
+interface RecordedEvent {
   readonly version: number;
   readonly type: "ADDED" | "MODIFIED" | "DELETED";
   readonly object: KubeObject;
@@ -29,7 +29,7 @@ export class TinyApi implements ApiHandler {
   /** Called before each response is sent. Throwing here simulates a lost response to a write that took effect. */
   after: (request: ApiRequest) => void | Promise<void> = () => {};
   readonly #objects = new Map<string, KubeObject>();
-  readonly #history: Recorded[] = [];
+  readonly #history: RecordedEvent[] = [];
   readonly #listeners = new Set<() => void>();
   readonly #snapshots = new Map<string, { version: number; items: KubeObject[] }>();
   #version = 1000;
@@ -68,9 +68,9 @@ export class TinyApi implements ApiHandler {
   async handle(request: ApiRequest): Promise<unknown> {
     this.requests.push(request);
     await this.before(request);
-    const answer = this.#answer(request, parsePath(request.path));
+    const response = this.#respond(request, parsePath(request.path));
     await this.after(request);
-    return answer;
+    return response;
   }
 
   async watch(request: ApiRequest): Promise<AsyncIterable<unknown>> {
@@ -84,7 +84,7 @@ export class TinyApi implements ApiHandler {
   async *#events(request: ApiRequest, from: number): AsyncGenerator<unknown> {
     const { collection, namespace } = parsePath(request.path);
     const selects = selector(request.query);
-    let seen = from;
+    let lastVersion = from;
     let bookmarks = this.#bookmark;
     let wake = () => {};
     const listener = () => wake();
@@ -95,12 +95,12 @@ export class TinyApi implements ApiHandler {
         const changed = new Promise<void>((resolve) => {
           wake = resolve;
         });
-        if (seen < this.#compacted) {
+        if (lastVersion < this.#compacted) {
           yield { type: "ERROR", object: failure(410, "Expired", "too old resource version") };
           return;
         }
-        for (const event of this.#history.filter((recorded) => recorded.version > seen)) {
-          seen = event.version;
+        for (const event of this.#history.filter((recorded) => recorded.version > lastVersion)) {
+          lastVersion = event.version;
           const { object, before } = event;
           if (!isIn(object, collection, namespace)) continue;
           const was = before !== undefined && selects(before);
@@ -110,7 +110,7 @@ export class TinyApi implements ApiHandler {
         }
         if (bookmarks !== this.#bookmark) {
           bookmarks = this.#bookmark;
-          seen = this.#version;
+          lastVersion = this.#version;
           yield { type: "BOOKMARK", object: { metadata: { resourceVersion: this.version } } };
         }
         await changed;
@@ -121,7 +121,7 @@ export class TinyApi implements ApiHandler {
     }
   }
 
-  #answer(request: ApiRequest, address: Address): unknown {
+  #respond(request: ApiRequest, address: Address): unknown {
     if (address.name === undefined) {
       if (request.method === "GET") return this.#list(request, address);
       return this.#create(request.body as KubeObject, address);
@@ -194,11 +194,11 @@ export class TinyApi implements ApiHandler {
       managedFields: [{ manager: "tiny" }],
     };
     const next = { ...copyJson(body), metadata, [COLLECTION]: address.collection };
-    const gone = metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).length === 0;
-    return this.#record(key, gone ? "DELETED" : old === undefined ? "ADDED" : "MODIFIED", next, old);
+    const isDeleted = metadata.deletionTimestamp !== undefined && (metadata.finalizers ?? []).length === 0;
+    return this.#record(key, isDeleted ? "DELETED" : old === undefined ? "ADDED" : "MODIFIED", next, old);
   }
 
-  #record(key: string, type: Recorded["type"], object: KubeObject, before: KubeObject | undefined): KubeObject {
+  #record(key: string, type: RecordedEvent["type"], object: KubeObject, before: KubeObject | undefined): KubeObject {
     const version = ++this.#version;
     const stored = { ...object, metadata: { ...object.metadata, resourceVersion: String(version) } };
     if (type === "DELETED") this.#objects.delete(key);

@@ -6,7 +6,7 @@ const ref = { name: "a", namespace: "default" };
 
 function watched(rule: AdmissionRule = () => undefined) {
   const requests: AdmissionRequest[] = [];
-  const made = setup({
+  const fixture = setup({
     admission: [
       (request) => {
         requests.push(request);
@@ -14,7 +14,7 @@ function watched(rule: AdmissionRule = () => undefined) {
       },
     ],
   });
-  return { ...made, requests, api: made.client.of(widgets) };
+  return { ...fixture, requests, api: fixture.client.of(widgets) };
 }
 
 test("rules see every write with the old and the new object", async () => {
@@ -103,17 +103,17 @@ test("the first rule that rejects determines the response", async () => {
 
 test("a patch is recomputed if another write happens during a slow rule", async () => {
   let release = (): void => undefined;
-  let asked = 0;
+  let callCount = 0;
   const { api } = watched(({ operation }) => {
-    asked += 1;
-    if (operation !== "UPDATE" || asked !== 2) return undefined;
+    callCount += 1;
+    if (operation !== "UPDATE" || callCount !== 2) return undefined;
     return new Promise((resolve) => {
       release = () => resolve(undefined);
     });
   });
   await api.create(widget("a", { size: 1 }));
   const slow = api.patch(ref, { spec: { color: "red" } });
-  await expect.poll(() => asked).toBe(2);
+  await expect.poll(() => callCount).toBe(2);
   await api.patch(ref, { spec: { size: 2 } });
   release();
   expect((await slow).spec).toEqual({ size: 2, color: "red" });
@@ -121,17 +121,17 @@ test("a patch is recomputed if another write happens during a slow rule", async 
 
 test("an update conflicts if another write happens during a slow rule", async () => {
   let release = (): void => undefined;
-  let asked = 0;
+  let callCount = 0;
   const { api } = watched(() => {
-    asked += 1;
-    if (asked !== 2) return undefined;
+    callCount += 1;
+    if (callCount !== 2) return undefined;
     return new Promise((resolve) => {
       release = () => resolve(undefined);
     });
   });
   const created = await api.create(widget("a", { size: 1 }));
   const slow = api.update({ ...created, spec: { size: 3 } });
-  await expect.poll(() => asked).toBe(2);
+  await expect.poll(() => callCount).toBe(2);
   await api.patch(ref, { spec: { size: 2 } });
   release();
   expect((await refusal(slow)).reason).toBe("Conflict");

@@ -52,7 +52,7 @@ export function admit(rules: readonly AdmissionRule[], kind: Kind, request: Admi
   for (let i = 0; i < rules.length; i++) {
     const violations = rules[i]?.(request);
     if (violations instanceof Promise) return admitLater(violations, rules.slice(i + 1), kind, request);
-    refuse(violations, kind, request.name);
+    reject(violations, kind, request.name);
   }
 }
 
@@ -62,11 +62,11 @@ async function admitLater(
   kind: Kind,
   request: AdmissionRequest,
 ): Promise<void> {
-  refuse(await pending, kind, request.name);
+  reject(await pending, kind, request.name);
   await admit(rest, kind, request);
 }
 
-function refuse(violations: readonly Violation[] | undefined, kind: Kind, name: string): void {
+function reject(violations: readonly Violation[] | undefined, kind: Kind, name: string): void {
   if (violations === undefined || violations.length === 0) return;
   const messagesWithCode = (code: Violation["code"]) => {
     const texts = violations.filter((violation) => violation.code === code).map(({ message }) => message);

@@ -1,7 +1,7 @@
 import type { Verb } from "./routes.ts";
 
 /** The dimensions by which requests are counted. */
-export interface Counted {
+export interface RequestCount {
   readonly verb: Verb;
   readonly resource: string;
   readonly subresource: string | undefined;
@@ -13,14 +13,14 @@ export interface Counters {
   count(verb: Verb, resource: string, subresource?: string): number;
   /** Sum of create, update, patch and delete, subresources included. */
   writes(resource: string): number;
-  all(): readonly (Counted & { readonly count: number })[];
+  all(): readonly (RequestCount & { readonly count: number })[];
   reset(): void;
 }
 
 /** Creates counters that start at zero. */
-export function createCounters(): Counters & { add(request: Counted): void } {
-  const counts = new Map<string, Counted & { count: number }>();
-  const keyOf = ({ verb, resource, subresource }: Counted): string => `${verb} ${resource} ${subresource ?? ""}`;
+export function createCounters(): Counters & { add(request: RequestCount): void } {
+  const counts = new Map<string, RequestCount & { count: number }>();
+  const keyOf = ({ verb, resource, subresource }: RequestCount): string => `${verb} ${resource} ${subresource ?? ""}`;
   return {
     add({ verb, resource, subresource }) {
       const key = keyOf({ verb, resource, subresource });

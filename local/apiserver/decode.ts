@@ -26,7 +26,7 @@ export function copyBody(body: unknown): unknown {
 }
 
 /** A body decoded as an object of a kind, before pruning. */
-export interface Decoded {
+export interface DecodedObject {
   readonly draft: Draft;
   /** Paths of members that the kind does not have. */
   readonly unknown: string[];
@@ -37,7 +37,7 @@ export interface Decoded {
  *
  * @throws StatusError 400 when it is of another kind or cannot be read at all.
  */
-export function decodeObject(kind: Kind, body: unknown): Decoded {
+export function decodeObject(kind: Kind, body: unknown): DecodedObject {
   if (!isObject(body)) {
     throw badRequest(
       `the object provided is unrecognized (must be of type ${kind.kind}): couldn't get version/kind; json parse error: a JSON object is expected`,
@@ -89,10 +89,10 @@ export function strictText(unknown: readonly string[]): string {
 export function checkUnknown(
   unknown: readonly string[],
   mode: FieldValidation,
-  refuse: (text: string) => StatusError,
+  reject: (text: string) => StatusError,
 ): string[] {
   if (unknown.length === 0 || mode === "Ignore") return [];
-  if (mode === "Strict") throw refuse(strictText(unknown));
+  if (mode === "Strict") throw reject(strictText(unknown));
   return unknown.map((path) => `unknown field ${JSON.stringify(path)}`);
 }
 

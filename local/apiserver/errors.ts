@@ -6,10 +6,10 @@ import type { Kind } from "./types.ts";
 /** All errors that the server returns, worded as on the real API server (k8s.io/apimachinery api/errors). */
 
 /** The names that a failure is about. */
-export type Named = Pick<Kind, "group" | "kind" | "plural" | "resource">;
+export type KindNames = Pick<Kind, "group" | "kind" | "plural" | "resource">;
 type NamedKind = Pick<Kind, "group" | "kind">;
 
-function details(kind: Named, name: string, as: "plural" | "kind"): ApiStatus["details"] {
+function details(kind: KindNames, name: string, as: "plural" | "kind"): ApiStatus["details"] {
   return { ...(name === "" ? {} : { name }), ...(kind.group === "" ? {} : { group: kind.group }), kind: kind[as] };
 }
 
@@ -19,7 +19,7 @@ export function groupKind(kind: NamedKind): string {
 }
 
 /** There is no such object. */
-export function notFound(kind: Named, name: string): StatusError {
+export function notFound(kind: KindNames, name: string): StatusError {
   return new StatusError(
     failure(404, "NotFound", `${kind.resource} "${name}" not found`, details(kind, name, "plural")),
   );
@@ -33,15 +33,15 @@ export function noSuchResource(advice: string): StatusError {
 
 /**
  * The object already exists.
- * @param leaving whether it is being deleted.
+ * @param isTerminating whether it is being deleted.
  */
-export function alreadyExists(kind: Named, name: string, leaving: boolean): StatusError {
-  const message = `${leaving ? "object is being deleted: " : ""}${kind.resource} "${name}" already exists`;
+export function alreadyExists(kind: KindNames, name: string, isTerminating: boolean): StatusError {
+  const message = `${isTerminating ? "object is being deleted: " : ""}${kind.resource} "${name}" already exists`;
   return new StatusError(failure(409, "AlreadyExists", message, details(kind, name, "plural")));
 }
 
 /** Every name that was generated for an object was already taken. */
-export function noFreeName(kind: Named, name: string): StatusError {
+export function noFreeName(kind: KindNames, name: string): StatusError {
   const message = `${kind.resource} "${name}" already exists, the server was not able to generate a unique name for the object`;
   return new StatusError(
     failure(409, "AlreadyExists", message, { ...details(kind, name, "plural"), retryAfterSeconds: 1 }),
@@ -50,14 +50,14 @@ export function noFreeName(kind: Named, name: string): StatusError {
 }
 
 /** The request conflicts with the current state of the object. */
-export function conflict(kind: Named, name: string, why: string, as: "plural" | "kind" = "plural"): StatusError {
+export function conflict(kind: KindNames, name: string, why: string, as: "plural" | "kind" = "plural"): StatusError {
   const subject = as === "plural" ? kind.resource : groupKind(kind);
   const message = `Operation cannot be fulfilled on ${subject} "${name}": ${why}`;
   return new StatusError(failure(409, "Conflict", message, details(kind, name, as)));
 }
 
 /** The object changed since the version that the request was computed from. */
-export function modified(kind: Named, name: string): StatusError {
+export function modified(kind: KindNames, name: string): StatusError {
   return conflict(
     kind,
     name,
@@ -95,7 +95,7 @@ export function invalidOptions(kind: string, errors: readonly FieldError[]): Sta
 }
 
 /** The error for a PUT without a resourceVersion. Here the real API server names the resource instead of the kind. */
-export function missingVersion(kind: Named, name: string): StatusError {
+export function missingVersion(kind: KindNames, name: string): StatusError {
   return invalidObject({ group: kind.group, kind: kind.plural }, name, [
     invalid("metadata.resourceVersion", 0, "must be specified for an update"),
   ]);
@@ -117,7 +117,7 @@ export function badRequest(message: string): StatusError {
 
 /** The request is understood and not allowed. */
 export function forbiddenRequest(
-  kind: Named,
+  kind: KindNames,
   name: string,
   why: string,
   causes?: { reason?: string; message?: string; field?: string }[],
@@ -132,7 +132,7 @@ export function forbiddenRequest(
 }
 
 /** The error for a request whose admission cannot be decided at the moment. */
-export function unavailable(kind: Named, name: string, why: string): StatusError {
+export function unavailable(kind: KindNames, name: string, why: string): StatusError {
   return new StatusError(
     failure(
       503,
@@ -144,7 +144,7 @@ export function unavailable(kind: Named, name: string, why: string): StatusError
 }
 
 /** The namespace is being deleted and accepts no new objects. */
-export function namespaceTerminating(kind: Named, name: string, namespace: string): StatusError {
+export function namespaceTerminating(kind: KindNames, name: string, namespace: string): StatusError {
   return forbiddenRequest(
     kind,
     name,
@@ -168,8 +168,8 @@ export function methodNotAllowed(): StatusError {
 
 /** The media type of the body is not supported. */
 export function unsupportedMediaType(accepted: readonly string[], advice?: string): StatusError {
-  const known = `the body of the request was in an unknown format - accepted media types include: ${accepted.join(", ")}`;
-  const message = advice === undefined ? known : `${known}: ${advice}`;
+  const explanation = `the body of the request was in an unknown format - accepted media types include: ${accepted.join(", ")}`;
+  const message = advice === undefined ? explanation : `${explanation}: ${advice}`;
   return new StatusError(failure(415, "UnsupportedMediaType", message));
 }
 

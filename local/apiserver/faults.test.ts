@@ -8,22 +8,22 @@ const ref = { name: "a", namespace: "default" };
 const path = "/apis/example.com/v1/namespaces/default/widgets";
 
 async function under(fault: Fault) {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const object = await api.create(widget("a", { size: 1 }));
-  made.server.faults.onRequest = ({ verb, resource }) =>
+  fixture.server.faults.onRequest = ({ verb, resource }) =>
     verb === "patch" && resource === "widgets.example.com" ? fault : undefined;
-  return { ...made, api, object, write: () => api.patch(ref, { spec: { size: 2 } }) };
+  return { ...fixture, api, object, write: () => api.patch(ref, { spec: { size: 2 } }) };
 }
 
-const refusals: Record<string, { fault: Fault; code: number; reason: string }> = {
+const rejections: Record<string, { fault: Fault; code: number; reason: string }> = {
   "a conflict": { fault: { kind: "conflict" }, code: 409, reason: "Conflict" },
   "too many requests": { fault: { kind: "tooManyRequests", retryAfterMs: 1500 }, code: 429, reason: "TooManyRequests" },
   "a request that may not be made": { fault: { kind: "forbidden" }, code: 403, reason: "Forbidden" },
   "an internal error": { fault: { kind: "internal" }, code: 500, reason: "InternalError" },
 };
 
-test.each(Object.entries(refusals))("%s writes nothing", async (_, { fault, code, reason }) => {
+test.each(Object.entries(rejections))("%s writes nothing", async (_, { fault, code, reason }) => {
   const { api, write, object } = await under(fault);
   const error = await refusal(write());
   expect(error.status).toMatchObject({ code, reason });
@@ -61,15 +61,15 @@ test("a delayed request is carried out later", async () => {
 
 test("an interceptor sees verb, resource, subresource, name, body and user", async () => {
   const { server, client } = setup();
-  const seen: unknown[] = [];
+  const received: unknown[] = [];
   server.faults.onRequest = ({ verb, resource, subresource, namespace, name, body, user }) => {
-    seen.push([verb, resource, subresource, namespace, name, body === undefined, user?.username]);
+    received.push([verb, resource, subresource, namespace, name, body === undefined, user?.username]);
     return undefined;
   };
   await client.of(widgets).create(widget("a"));
   await client.of(widgets).patch(ref, { status: {} }, { subresource: "status" });
   await server.as({ username: "u" }).watch({ method: "GET", path });
-  expect(seen).toEqual([
+  expect(received).toEqual([
     ["create", "widgets.example.com", undefined, "default", undefined, false, undefined],
     ["patch", "widgets.example.com", "status", "default", "a", false, undefined],
     ["watch", "widgets.example.com", undefined, "default", undefined, true, "u"],
@@ -77,11 +77,11 @@ test("an interceptor sees verb, resource, subresource, name, body and user", asy
 });
 
 async function watching(faultOf: (event: ServerEvent, watch: number) => WatchEventFault | undefined) {
-  const made = setup();
-  made.server.faults.onWatchEvent = ({ id }, event) => faultOf(event, id);
+  const fixture = setup();
+  fixture.server.faults.onWatchEvent = ({ id }, event) => faultOf(event, id);
   const open = async (): Promise<AsyncIterable<ServerEvent>> =>
-    (await made.server.watch({ method: "GET", path })) as AsyncIterable<ServerEvent>;
-  return { ...made, open, api: made.client.of(widgets) };
+    (await fixture.server.watch({ method: "GET", path })) as AsyncIterable<ServerEvent>;
+  return { ...fixture, open, api: fixture.client.of(widgets) };
 }
 
 const nameOf = (event: ServerEvent): string => ("name" in event.object.metadata ? event.object.metadata.name : "");
@@ -91,10 +91,10 @@ test("events can be dropped and duplicated for one watch without affecting anoth
     watch === 2 ? undefined : { drop: nameOf(event) === "a", duplicate: nameOf(event) === "b" },
   );
   const faulty = await open();
-  const sound = await open();
+  const healthy = await open();
   for (const name of ["a", "b", "c"]) await api.create(widget(name));
   expect((await take(faulty, 3)).map(nameOf)).toEqual(["b", "b", "c"]);
-  expect((await take(sound, 3)).map(nameOf)).toEqual(["a", "b", "c"]);
+  expect((await take(healthy, 3)).map(nameOf)).toEqual(["a", "b", "c"]);
 });
 
 test("a delayed event holds back later events, so order is preserved", async () => {

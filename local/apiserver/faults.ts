@@ -100,7 +100,7 @@ export async function withFault<T>(
   }
 }
 
-interface Held {
+interface DelayedEvent {
   readonly event: ServerEvent;
   readonly readyAt: number;
   readonly duplicate: boolean;
@@ -108,7 +108,7 @@ interface Held {
 
 /** Routes one watch's events through {@link FaultHooks.onWatchEvent}, preserving their order despite delays. */
 export function createWatchRoute(hooks: FaultHooks, clock: Clock, info: WatchInfo): WatchFault {
-  const held: Held[] = [];
+  const held: DelayedEvent[] = [];
 
   const release = (queue: EventQueue): void => {
     for (;;) {

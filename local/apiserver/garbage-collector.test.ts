@@ -27,97 +27,97 @@ async function names({ client }: Setup): Promise<string[]> {
 }
 
 test("deletes the dependents of a deleted object, level by level", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const root = await api.create(widget("root"));
   const middle = await api.create(child("middle", owned(root)));
   await api.create(child("leaf", owned(middle)));
   await api.create(widget("other"));
   await api.delete({ name: "root", ...ns });
-  expect(await names(made)).toEqual(["other"]);
+  expect(await names(fixture)).toEqual(["other"]);
 });
 
 test("kinds may own each other across groups", async () => {
-  const made = setup();
-  const owner = await made.client.of(widgets).create(widget("owner"));
-  await made.client.of(configMaps).create({ metadata: { name: "c", ...ns, ownerReferences: [owned(owner)] } });
-  await made.client.of(widgets).delete({ name: "owner", ...ns });
+  const fixture = setup();
+  const owner = await fixture.client.of(widgets).create(widget("owner"));
+  await fixture.client.of(configMaps).create({ metadata: { name: "c", ...ns, ownerReferences: [owned(owner)] } });
+  await fixture.client.of(widgets).delete({ name: "owner", ...ns });
   await settled();
-  expect((await made.client.of(configMaps).list(ns)).items).toEqual([]);
+  expect((await fixture.client.of(configMaps).list(ns)).items).toEqual([]);
 });
 
 test("deletes an object whose owner is absent or was replaced under the same name", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const owner = await api.create(widget("owner"));
   await api.create(child("orphan", owned(owner, { name: "never-was" })));
   await api.create(child("impostor", owned(owner, { uid: "other" })));
   await api.create(child("true", owned(owner)));
-  expect(await names(made)).toEqual(["owner", "true"]);
+  expect(await names(fixture)).toEqual(["owner", "true"]);
 });
 
 test("an owner of a kind that is not served counts as present", async () => {
-  const made = setup();
-  await made.client.of(widgets).create(child("a", { apiVersion: "apps/v1", kind: "Deployment", name: "d", uid: "1" }));
-  expect(await names(made)).toEqual(["a"]);
+  const fixture = setup();
+  await fixture.client.of(widgets).create(child("a", { apiVersion: "apps/v1", kind: "Deployment", name: "d", uid: "1" }));
+  expect(await names(fixture)).toEqual(["a"]);
 });
 
 test("keeps an object while one of two owners exists, and removes the other reference", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const first = await api.create(widget("first"));
   const second = await api.create(widget("second"));
   await api.create(child("both", owned(first), owned(second)));
   await api.delete({ name: "first", ...ns });
-  expect(await names(made)).toEqual(["both", "second"]);
+  expect(await names(fixture)).toEqual(["both", "second"]);
   expect((await api.get({ name: "both", ...ns })).metadata.ownerReferences).toEqual([owned(second)]);
 });
 
 test("a finalizer keeps a dependent until it is removed", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const owner = await api.create(widget("owner"));
   await api.create({
     ...child("kept", owned(owner)),
     metadata: { name: "kept", ...ns, ownerReferences: [owned(owner)], finalizers: ["example.com/x"] },
   });
   await api.delete({ name: "owner", ...ns });
-  expect(await names(made)).toEqual(["kept leaving"]);
+  expect(await names(fixture)).toEqual(["kept leaving"]);
   await api.patch({ name: "kept", ...ns }, { metadata: { finalizers: null } });
-  expect(await names(made)).toEqual([]);
+  expect(await names(fixture)).toEqual([]);
 });
 
 test("Pods of a deleted owner get their grace period", async () => {
-  const made = setup();
-  const owner = await made.client.of(widgets).create(widget("owner"));
+  const fixture = setup();
+  const owner = await fixture.client.of(widgets).create(widget("owner"));
   const at = { name: "p", ...ns };
-  await made.client.of(pods).create({
+  await fixture.client.of(pods).create({
     metadata: { ...at, ownerReferences: [owned(owner)] },
     spec: { containers: [{ name: "c", image: "i" }] },
   });
-  await made.server.handle({
+  await fixture.server.handle({
     method: "POST",
     path: "/api/v1/namespaces/default/pods/p/binding",
     body: { target: { name: "n" } },
   });
-  await made.client.of(widgets).delete({ name: "owner", ...ns });
+  await fixture.client.of(widgets).delete({ name: "owner", ...ns });
   await settled();
-  expect((await made.client.of(pods).get(at)).metadata.deletionGracePeriodSeconds).toBe(30);
+  expect((await fixture.client.of(pods).get(at)).metadata.deletionGracePeriodSeconds).toBe(30);
 });
 
 test("Orphan releases the dependents first, then deletes the owner", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const owner = await api.create(widget("owner"));
   await api.create(child("child", owned(owner)));
   await api.delete({ name: "owner", ...ns }, { propagationPolicy: "Orphan" });
-  expect(await names(made)).toEqual(["child"]);
+  expect(await names(fixture)).toEqual(["child"]);
   expect((await api.get({ name: "child", ...ns })).metadata.ownerReferences).toBeUndefined();
 });
 
 test("Foreground keeps the owner until its blocking dependents are deleted", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const owner = await api.create(widget("owner"));
   const blocking = owned(owner, { blockOwnerDeletion: true });
   await api.create({
@@ -130,15 +130,15 @@ test("Foreground keeps the owner until its blocking dependents are deleted", asy
   });
   await api.create(child("quick", blocking));
   await api.delete({ name: "owner", ...ns }, { propagationPolicy: "Foreground" });
-  expect(await names(made)).toEqual(["blocks leaving", "free leaving", "owner leaving"]);
+  expect(await names(fixture)).toEqual(["blocks leaving", "free leaving", "owner leaving"]);
   expect((await api.get({ name: "owner", ...ns })).metadata.finalizers).toEqual(["foregroundDeletion"]);
   await api.patch({ name: "blocks", ...ns }, { metadata: { finalizers: null } });
-  expect(await names(made)).toEqual(["free leaving"]);
+  expect(await names(fixture)).toEqual(["free leaving"]);
 });
 
 test("Foreground propagates through all levels", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const root = await api.create(widget("root"));
   const middle = await api.create(child("middle", owned(root, { blockOwnerDeletion: true })));
   await api.create({
@@ -151,56 +151,56 @@ test("Foreground propagates through all levels", async () => {
     },
   });
   await api.delete({ name: "root", ...ns }, { propagationPolicy: "Foreground" });
-  expect(await names(made)).toEqual(["leaf leaving", "middle leaving", "root leaving"]);
+  expect(await names(fixture)).toEqual(["leaf leaving", "middle leaving", "root leaving"]);
   await api.patch({ name: "leaf", ...ns }, { metadata: { finalizers: null } });
-  expect(await names(made)).toEqual([]);
+  expect(await names(fixture)).toEqual([]);
 });
 
 test("Foreground without dependents is an ordinary deletion", async () => {
-  const made = setup();
-  await made.client.of(widgets).create(widget("owner"));
-  await made.client.of(widgets).delete({ name: "owner", ...ns }, { propagationPolicy: "Foreground" });
-  expect(await names(made)).toEqual([]);
+  const fixture = setup();
+  await fixture.client.of(widgets).create(widget("owner"));
+  await fixture.client.of(widgets).delete({ name: "owner", ...ns }, { propagationPolicy: "Foreground" });
+  expect(await names(fixture)).toEqual([]);
 });
 
 test("deletes a cycle of owners when one of them is deleted", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const a = await api.create(widget("a"));
   const b = await api.create(child("b", owned(a)));
   await api.patch({ name: "a", ...ns }, { metadata: { ownerReferences: [owned(b)] } });
   await api.delete({ name: "a", ...ns });
-  expect(await names(made)).toEqual([]);
+  expect(await names(fixture)).toEqual([]);
 });
 
 test("Foreground also deletes a cycle of owners that block each other", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const a = await api.create(widget("a"));
   const b = await api.create(child("b", owned(a, { blockOwnerDeletion: true })));
   const c = await api.create(child("c", owned(b, { blockOwnerDeletion: true })));
   await api.patch({ name: "a", ...ns }, { metadata: { ownerReferences: [owned(c, { blockOwnerDeletion: true })] } });
   await api.delete({ name: "a", ...ns }, { propagationPolicy: "Foreground" });
-  expect(await names(made)).toEqual([]);
+  expect(await names(fixture)).toEqual([]);
 });
 
 test("an object may own itself and still be deleted", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const a = await api.create(widget("a"));
   await api.patch({ name: "a", ...ns }, { metadata: { ownerReferences: [owned(a)] } });
-  expect(await names(made)).toEqual(["a"]);
+  expect(await names(fixture)).toEqual(["a"]);
   await api.delete({ name: "a", ...ns });
-  expect(await names(made)).toEqual([]);
+  expect(await names(fixture)).toEqual([]);
 });
 
 test("a namespace can own objects inside it", async () => {
-  const made = setup();
-  const space = await made.client.of(namespaces).create({ metadata: { name: "space" } });
+  const fixture = setup();
+  const space = await fixture.client.of(namespaces).create({ metadata: { name: "space" } });
   const reference = { apiVersion: "v1", kind: "Namespace", name: "space", uid: space.metadata.uid };
-  await made.client.of(widgets).create(widget("inside", {}, { namespace: "space", ownerReferences: [reference] }));
+  await fixture.client.of(widgets).create(widget("inside", {}, { namespace: "space", ownerReferences: [reference] }));
   await settled();
-  expect((await made.client.of(widgets).list({ namespace: "space" })).items).toHaveLength(1);
+  expect((await fixture.client.of(widgets).list({ namespace: "space" })).items).toHaveLength(1);
 });
 
 test("a server that starts on existing storage finishes an interrupted collection", async () => {
@@ -215,10 +215,10 @@ test("a server that starts on existing storage finishes an interrupted collectio
 });
 
 test("deletes 1,000 dependents with their owner", async () => {
-  const made = setup();
-  const api = made.client.of(widgets);
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
   const owner = await api.create(widget("owner"));
   for (let i = 0; i < 1000; i++) await api.create(child(`child-${i}`, owned(owner)));
   await api.delete({ name: "owner", ...ns });
-  expect(await names(made)).toEqual([]);
+  expect(await names(fixture)).toEqual([]);
 });

@@ -58,7 +58,7 @@ export function createGarbageCollector(context: Context, background: Background)
       if (owners !== undefined) examineLater(keyOfObject(change.resource, object));
       for (const owner of previous?.metadata.ownerReferences ?? []) examineOwner(owner, object.metadata.namespace);
     }
-    if (isLeaving(object, foregroundFinalizer, orphanFinalizer)) {
+    if (isTerminating(object, foregroundFinalizer, orphanFinalizer)) {
       examineLater(keyOfObject(change.resource, object));
     }
   };
@@ -68,7 +68,7 @@ export function createGarbageCollector(context: Context, background: Background)
     const key = keyOfOwner(context, owner, namespace);
     if (key === undefined) return;
     const holder = context.storage.get(key);
-    if (holder !== undefined && isLeaving(holder, foregroundFinalizer, orphanFinalizer)) examineLater(key);
+    if (holder !== undefined && isTerminating(holder, foregroundFinalizer, orphanFinalizer)) examineLater(key);
   }
 }
 
@@ -81,7 +81,7 @@ type DependentsOf = (uid: string) => Dependent[];
 
 const idOf = ({ resource, namespace, name }: StorageKey): string => `${resource} ${namespace}/${name}`;
 
-function isLeaving({ metadata }: StoredObject, ...finalizers: string[]): boolean {
+function isTerminating({ metadata }: StoredObject, ...finalizers: string[]): boolean {
   return metadata.deletionTimestamp !== undefined && finalizers.some((name) => metadata.finalizers?.includes(name));
 }
 
@@ -100,7 +100,7 @@ function stateOf(context: Context, owner: OwnerReference, namespace: string | un
   if (key === undefined) return "present";
   const holder = context.storage.get(key);
   if (holder === undefined || holder.metadata.uid !== owner.uid) return "absent";
-  return isLeaving(holder, foregroundFinalizer) ? "waiting" : "present";
+  return isTerminating(holder, foregroundFinalizer) ? "waiting" : "present";
 }
 
 function examine(
@@ -141,7 +141,7 @@ function policyFor(
   const dependents = dependentsOf(object.metadata.uid);
   // With a waiting owner, a dependent that has dependents itself is deleted in the foreground too.
   if (!states.includes("waiting") || dependents.length === 0) return [object, {}];
-  if (!dependents.some((dependent) => isLeaving(dependent.object, foregroundFinalizer))) {
+  if (!dependents.some((dependent) => isTerminating(dependent.object, foregroundFinalizer))) {
     return [object, { propagationPolicy: "Foreground" }];
   }
   // A dependent is already waiting for its own dependents. This may be a cycle, which must not wait for itself.

@@ -9,7 +9,7 @@ interface Bucket {
   readonly names: SortedNames;
 }
 
-interface Shelf {
+interface ResourceStore {
   readonly buckets: Map<string, Bucket>;
   readonly namespaces: SortedNames;
   /** The newest changes, oldest first. */
@@ -20,7 +20,7 @@ interface Shelf {
 }
 
 /** The state that an earlier process stored. */
-export interface Restored {
+export interface RestoredState {
   /** Revision of its last change. */
   readonly revision: number;
   /** Deeply frozen. */
@@ -33,48 +33,48 @@ export interface Restored {
  *
  * @param restored the initial state. Earlier changes are unknown, so watches cannot resume from before its revision.
  */
-export function createMemoryStorage(historyLength: number, restored?: Restored): Storage {
-  const shelves = new Map<string, Shelf>();
+export function createMemoryStorage(historyLength: number, restored?: RestoredState): Storage {
+  const stores = new Map<string, ResourceStore>();
   let revision = restored?.revision ?? 1;
   let compactedAll = restored?.revision ?? 0;
 
-  const shelfOf = (resource: string): Shelf => {
-    let shelf = shelves.get(resource);
-    if (shelf === undefined) {
-      shelf = {
+  const storeOf = (resource: string): ResourceStore => {
+    let store = stores.get(resource);
+    if (store === undefined) {
+      store = {
         buckets: new Map(),
         namespaces: new SortedNames(compareNamespaces),
         history: [],
         compacted: compactedAll,
         count: 0,
       };
-      shelves.set(resource, shelf);
+      stores.set(resource, store);
     }
-    return shelf;
+    return store;
   };
 
-  const bucketOf = (shelf: Shelf, namespace: string): Bucket => {
-    let bucket = shelf.buckets.get(namespace);
+  const bucketOf = (store: ResourceStore, namespace: string): Bucket => {
+    let bucket = store.buckets.get(namespace);
     if (bucket === undefined) {
       bucket = { objects: new Map(), names: new SortedNames() };
-      shelf.buckets.set(namespace, bucket);
-      shelf.namespaces.add(namespace);
+      store.buckets.set(namespace, bucket);
+      store.namespaces.add(namespace);
     }
     return bucket;
   };
 
-  const insert = (shelf: Shelf, object: StoredObject): StoredObject | undefined => {
+  const insert = (store: ResourceStore, object: StoredObject): StoredObject | undefined => {
     const { name, namespace = "" } = object.metadata;
-    const bucket = bucketOf(shelf, namespace);
+    const bucket = bucketOf(store, namespace);
     const previous = bucket.objects.get(name);
     bucket.objects.set(name, object);
     if (previous === undefined) {
       bucket.names.add(name);
-      shelf.count += 1;
+      store.count += 1;
     }
     return previous;
   };
-  for (const { resource, object } of restored?.objects ?? []) insert(shelfOf(resource), object);
+  for (const { resource, object } of restored?.objects ?? []) insert(storeOf(resource), object);
 
   const stamp = (draft: Draft | StoredObject): StoredObject => {
     revision += 1;
@@ -82,13 +82,13 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     return deepFreeze({ ...draft, metadata: { ...metadata, resourceVersion: String(revision) } }) as StoredObject;
   };
 
-  const remember = (shelf: Shelf, change: Change): Change => {
-    shelf.history.push(change);
+  const remember = (store: ResourceStore, change: Change): Change => {
+    store.history.push(change);
     // Trim in one step at twice the length. Shifting one entry per write would cost as much as the write.
-    if (shelf.history.length >= 2 * historyLength) {
-      const dropped = shelf.history.length - historyLength;
-      shelf.compacted = shelf.history[dropped - 1]?.revision ?? shelf.compacted;
-      shelf.history = shelf.history.slice(dropped);
+    if (store.history.length >= 2 * historyLength) {
+      const dropped = store.history.length - historyLength;
+      store.compacted = store.history[dropped - 1]?.revision ?? store.compacted;
+      store.history = store.history.slice(dropped);
     }
     return change;
   };
@@ -99,15 +99,15 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     },
 
     get({ resource, namespace, name }: StorageKey) {
-      return shelves.get(resource)?.buckets.get(namespace)?.objects.get(name);
+      return stores.get(resource)?.buckets.get(namespace)?.objects.get(name);
     },
 
     *list(resource, namespace, after) {
-      const shelf = shelves.get(resource);
-      if (shelf === undefined) return;
-      const namespaces = namespace !== undefined ? [namespace] : shelf.namespaces.from(firstNamespace(shelf, after));
+      const store = stores.get(resource);
+      if (store === undefined) return;
+      const namespaces = namespace !== undefined ? [namespace] : store.namespaces.from(firstNamespace(store, after));
       for (const current of namespaces) {
-        const bucket = shelf.buckets.get(current);
+        const bucket = store.buckets.get(current);
         if (bucket === undefined) continue;
         const start = after?.namespace === current ? bucket.names.indexAfter(after.name) : 0;
         for (const name of bucket.names.from(start)) {
@@ -118,23 +118,23 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     },
 
     count(resource, namespace, after) {
-      const shelf = shelves.get(resource);
-      if (shelf === undefined) return 0;
-      if (namespace === undefined && after === undefined) return shelf.count;
+      const store = stores.get(resource);
+      if (store === undefined) return 0;
+      if (namespace === undefined && after === undefined) return store.count;
       const sizeOf = (name: string): number => {
-        const bucket = shelf.buckets.get(name);
+        const bucket = store.buckets.get(name);
         if (bucket === undefined) return 0;
         return bucket.objects.size - (after?.namespace === name ? bucket.names.indexAfter(after.name) : 0);
       };
       if (namespace !== undefined) return sizeOf(namespace);
-      return shelf.namespaces.from(firstNamespace(shelf, after)).reduce((sum, name) => sum + sizeOf(name), 0);
+      return store.namespaces.from(firstNamespace(store, after)).reduce((sum, name) => sum + sizeOf(name), 0);
     },
 
     put(resource, draft) {
-      const shelf = shelfOf(resource);
+      const store = storeOf(resource);
       const object = stamp(draft);
-      const previous = insert(shelf, object);
-      return remember(shelf, {
+      const previous = insert(store, object);
+      return remember(store, {
         type: previous === undefined ? "ADDED" : "MODIFIED",
         resource,
         revision,
@@ -144,38 +144,38 @@ export function createMemoryStorage(historyLength: number, restored?: Restored):
     },
 
     delete({ resource, namespace, name }) {
-      const shelf = shelfOf(resource);
-      const bucket = bucketOf(shelf, namespace);
+      const store = storeOf(resource);
+      const bucket = bucketOf(store, namespace);
       const previous = bucket.objects.get(name);
       if (previous === undefined) throw new Error(`${resource} ${namespace}/${name} is not stored`);
       bucket.objects.delete(name);
       bucket.names.remove(name);
       if (bucket.objects.size === 0) {
-        shelf.buckets.delete(namespace);
-        shelf.namespaces.remove(namespace);
+        store.buckets.delete(namespace);
+        store.namespaces.remove(namespace);
       }
-      shelf.count -= 1;
-      return remember(shelf, { type: "DELETED", resource, revision: revision + 1, object: stamp(previous), previous });
+      store.count -= 1;
+      return remember(store, { type: "DELETED", resource, revision: revision + 1, object: stamp(previous), previous });
     },
 
     changes(resource, after) {
-      const shelf = shelfOf(resource);
-      if (after < shelf.compacted) return undefined;
-      return shelf.history.slice(firstAfter(shelf.history, after));
+      const store = storeOf(resource);
+      if (after < store.compacted) return undefined;
+      return store.history.slice(firstAfter(store.history, after));
     },
 
     compact(upTo) {
       compactedAll = Math.max(compactedAll, upTo);
-      for (const shelf of shelves.values()) {
-        shelf.history = shelf.history.slice(firstAfter(shelf.history, upTo));
-        shelf.compacted = Math.max(shelf.compacted, upTo);
+      for (const store of stores.values()) {
+        store.history = store.history.slice(firstAfter(store.history, upTo));
+        store.compacted = Math.max(store.compacted, upTo);
       }
     },
   };
 }
 
 /** Returns the index of the first namespace that may have objects after a position. */
-function firstNamespace({ namespaces }: Shelf, after: { readonly namespace: string } | undefined): number {
+function firstNamespace({ namespaces }: ResourceStore, after: { readonly namespace: string } | undefined): number {
   if (after === undefined) return 0;
   const nextNamespace = namespaces.indexAfter(after.namespace);
   return namespaces.at(nextNamespace - 1) === after.namespace ? nextNamespace - 1 : nextNamespace;

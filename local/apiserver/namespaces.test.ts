@@ -15,8 +15,8 @@ test("the standard namespaces exist from the start", async () => {
 
 test("a new namespace is active and carries its name as a label", async () => {
   const { client } = setup();
-  const made = await client.of(namespaces).create({ metadata: { name: "space", labels: { a: "b" } } });
-  expect(made).toMatchObject({
+  const created = await client.of(namespaces).create({ metadata: { name: "space", labels: { a: "b" } } });
+  expect(created).toMatchObject({
     metadata: { labels: { a: "b", "kubernetes.io/metadata.name": "space" } },
     spec: { finalizers: ["kubernetes"] },
     status: { phase: "Active" },
@@ -40,8 +40,8 @@ test("deleting a namespace deletes its contents and waits for finalizers", async
   await client.of(configMaps).create({ metadata: { name: "c", ...at } });
   await client.of(widgets).create(widget("w", {}, { ...at, finalizers: ["example.com/x"] }));
   await client.of(widgets).create(widget("elsewhere"));
-  const answer = await server.handle({ method: "DELETE", path: "/api/v1/namespaces/space" });
-  expect(answer).toMatchObject({ kind: "Namespace", status: { phase: "Terminating" } });
+  const response = await server.handle({ method: "DELETE", path: "/api/v1/namespaces/space" });
+  expect(response).toMatchObject({ kind: "Namespace", status: { phase: "Terminating" } });
   await settled();
   expect((await client.of(configMaps).list(at)).items).toEqual([]);
   expect((await client.of(namespaces).get({ name: "space" })).status?.phase).toBe("Terminating");
@@ -86,11 +86,11 @@ test("spec finalizers only change through their own endpoint", async () => {
   expect(kept.spec).toEqual({ finalizers: ["kubernetes"] });
   await client.of(widgets).create(widget("w", {}, { namespace: "space", finalizers: ["example.com/x"] }));
   await client.of(namespaces).delete({ name: "space" });
-  const leaving = await client.of(namespaces).get({ name: "space" });
+  const terminating = await client.of(namespaces).get({ name: "space" });
   await server.handle({
     method: "PUT",
     path: "/api/v1/namespaces/space/finalize",
-    body: { ...leaving, spec: { finalizers: [] } },
+    body: { ...terminating, spec: { finalizers: [] } },
   });
   expect((await refusal(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
 });

@@ -50,8 +50,8 @@ export function parseRoute(path: string): Route | undefined {
     namespace = rest[1];
     rest = rest.slice(2);
   }
-  const [plural, name, subresource, ...beyond] = rest;
-  if (plural === undefined || beyond.length > 0) return undefined;
+  const [plural, name, subresource, ...extraSegments] = rest;
+  if (plural === undefined || extraSegments.length > 0) return undefined;
   return { group, version, namespace, plural, name, subresource };
 }
 

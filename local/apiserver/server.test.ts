@@ -45,8 +45,8 @@ test("a watch sees the existing objects, then every change in order", async () =
   const b = await api.create(widget("b"));
   await api.update({ ...b, spec: { size: 1 } });
   await api.delete({ name: "a", namespace: "default" });
-  const seen = await take(events, 4);
+  const received = await take(events, 4);
   expect(
-    seen.map((event) => `${event.type} ${"name" in event.object.metadata ? event.object.metadata.name : ""}`),
+    received.map((event) => `${event.type} ${"name" in event.object.metadata ? event.object.metadata.name : ""}`),
   ).toEqual(["ADDED a", "ADDED b", "MODIFIED b", "DELETED a"]);
 });

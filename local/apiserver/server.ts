@@ -18,7 +18,7 @@ import { bootstrapNamespaces, createNamespaceController } from "./namespaces.ts"
 import { createRegistry, type Registry } from "./registry.ts";
 import { parseRoute, type Route, type Verb, verbOf } from "./routes.ts";
 import type { Storage } from "./storage.ts";
-import type { Answer, Target, UserInfo, VerbRequest } from "./types.ts";
+import type { VerbResponse, Target, UserInfo, VerbRequest } from "./types.ts";
 import { bind } from "./verbs/binding.ts";
 import { create } from "./verbs/create.ts";
 import { remove, removeCollection } from "./verbs/delete.ts";
@@ -52,7 +52,7 @@ export interface ApiServer extends ApiHandler {
   /** Returns a handler that makes requests as a user, whom admission and fault hooks can see. */
   as(user: UserInfo): ApiHandler;
   /** Like `handle`, but also returns the status code and warnings, for transports that can carry them. */
-  execute(request: ApiRequest, user?: UserInfo): Promise<Answer>;
+  execute(request: ApiRequest, user?: UserInfo): Promise<VerbResponse>;
   /** The served kinds, for discovery. */
   readonly registry: Registry;
   readonly counters: Counters;
@@ -112,17 +112,17 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     return routeRequest(registry, request, user, stream);
   };
 
-  const execute = async (request: ApiRequest, user?: UserInfo): Promise<Answer> => {
+  const execute = async (request: ApiRequest, user?: UserInfo): Promise<VerbResponse> => {
     const routed = route(request, user, false);
     const fault = faults.onRequest?.(faultRequest(routed));
     return withFault(fault, clock, routed.request.target, async () => {
-      const answer = await runVerb(context, routed);
+      const response = await runVerb(context, routed);
       counters.add({
         verb: routed.verb,
         resource: routed.request.target.kind.resource,
         subresource: routed.request.target.subresource,
       });
-      return answer;
+      return response;
     });
   };
 
@@ -236,7 +236,7 @@ function faultRequest({ verb, request }: Routed): FaultRequest {
   };
 }
 
-async function runVerb(context: Context, { verb, request }: Routed): Promise<Answer> {
+async function runVerb(context: Context, { verb, request }: Routed): Promise<VerbResponse> {
   const { subresource, kind } = request.target;
   if (isReview(kind)) {
     if (verb !== "create") throw methodNotAllowed();
@@ -258,7 +258,7 @@ async function runVerb(context: Context, { verb, request }: Routed): Promise<Ans
   }
 }
 
-async function runOnObject(context: Context, verb: Verb, request: VerbRequest): Promise<Answer> {
+async function runOnObject(context: Context, verb: Verb, request: VerbRequest): Promise<VerbResponse> {
   switch (verb) {
     case "create":
       return create(context, request);

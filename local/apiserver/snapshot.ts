@@ -17,10 +17,10 @@ export function listAt(
   const changes = storage.changes(resource, revision);
   if (changes === undefined) return undefined;
   if (changes.length === 0) return storage.list(resource, namespace, after);
-  return takeBack(storage.list(resource, namespace, after), changes, namespace, after);
+  return revertChanges(storage.list(resource, namespace, after), changes, namespace, after);
 }
 
-function takeBack(
+function revertChanges(
   current: Iterable<StoredObject>,
   changes: readonly Change[],
   namespace: string | undefined,

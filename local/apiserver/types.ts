@@ -119,7 +119,7 @@ export interface Target {
 export type UserInfo = Requester;
 
 /** The response of a verb, before a transport serializes it. */
-export interface Answer {
+export interface VerbResponse {
   /** The HTTP status of the response. */
   readonly code: number;
   readonly body: unknown;

@@ -1,5 +1,5 @@
 import { linePrefix } from "#api/logs/record.ts";
-import type { AgentLog, LogBatch, Newest, Position } from "#extension-api/logs/ports.ts";
+import type { AgentLog, LogBatch, NewestLines, Position } from "#extension-api/logs/ports.ts";
 import type { Cancel } from "#system/ports.ts";
 import { FileLog, type FileLogOptions } from "./line-file.ts";
 
@@ -15,7 +15,7 @@ export class AgentFileLog implements AgentLog {
     this.#file = new FileLog(options);
   }
 
-  async newest(run: string, sinceMs: number): Promise<Newest> {
+  async newest(run: string, sinceMs: number): Promise<NewestLines> {
     const end = await this.#file.end();
     return { end, batches: this.#file.backwards(prefixOf(run), end, sinceMs) };
   }

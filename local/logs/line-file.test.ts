@@ -47,16 +47,16 @@ test("reads the same lines of a Run forwards, backwards and from every position,
       const texts = lines.map(([run, size], n) =>
         run === "junk" ? `${"j".repeat(size)}\n` : record(run, n + 1, "x".repeat(Math.min(size, 15_000))),
       );
-      const mine = texts.filter((text) => text.startsWith(prefix.toString())).map((text) => text.trimEnd());
+      const ownLines = texts.filter((text) => text.startsWith(prefix.toString())).map((text) => text.trimEnd());
       await truncate(path, 0).catch(() => {});
       await appendFile(path, texts.join("") + (isCut ? record("mine", 999, "not whole").slice(0, 50) : ""));
       const log = open();
-      expect(await forwards(log)).toEqual(mine);
-      expect(await backwards(log)).toEqual(mine);
+      expect(await forwards(log)).toEqual(ownLines);
+      expect(await backwards(log)).toEqual(ownLines);
       const ends: string[] = [];
       for await (const batch of log.forwards(prefix, undefined)) ends.push(...batch.lines.map(({ end }) => end));
       for (const [n, end] of ends.entries()) {
-        if (n % 7 === 0) expect(await forwards(log, end)).toEqual(mine.slice(n + 1));
+        if (n % 7 === 0) expect(await forwards(log, end)).toEqual(ownLines.slice(n + 1));
       }
       expect(await log.has(await log.end())).toBe(true);
       await log.close();

@@ -34,7 +34,7 @@ const newline = 0x0a;
 
 /** The number of bytes per read. When reading backwards, the window grows from the smaller size to the larger. */
 const window = 64 * 1024;
-const largestWindow = 1024 * 1024;
+const maxWindow = 1024 * 1024;
 
 /**
  * A container's log in files. Positions are the offsets at which lines start. Methods that take a `prefix` skip other lines
@@ -85,7 +85,7 @@ export class FileLog {
   /** Yields the lines before `end`, newest batch first. Lines older than `sinceMs` may be omitted. */
   async *backwards(prefix: Buffer, end: Position, sinceMs: number): AsyncGenerator<readonly LogLine[]> {
     let to = Number(end);
-    for (let size = window; ; size = Math.min(2 * size, largestWindow)) {
+    for (let size = window; ; size = Math.min(2 * size, maxWindow)) {
       const start = this.#start();
       if (to <= start) return;
       const from = Math.max(start, to - size);
@@ -93,7 +93,7 @@ export class FileLog {
       // The first line starts in an earlier window, unless the file starts here.
       const first = from === start ? 0 : bytes.indexOf(newline) + 1;
       if (from > start && (first === 0 || first === bytes.length)) {
-        if (size === largestWindow) to = from; // no kruntimes line is this long
+        if (size === maxWindow) to = from; // no kruntimes line is this long
         continue;
       }
       const lines = linesOf(bytes, first, from, prefix).lines;

@@ -29,7 +29,7 @@ test("output printed before a process reports its end on another channel is avai
       resolve({ before, after: printed });
     });
   });
-  for (let turns = 0; turns < 5; turns++) await turn();
+  for (let ticks = 0; ticks < 5; ticks++) await turn();
   // Nothing is read until everything is written, which is the worst case.
   writeFileSync(go, "");
   const limit = performance.now() + 10_000;

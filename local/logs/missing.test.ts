@@ -27,17 +27,17 @@ test("reports how many records the node removed, and a cursor before them gets a
     runs: { get: async () => run, observe: () => () => {} },
     logs: { open: async () => new AgentFileLog("u", { path, files: systemLogFiles, onGrowth: () => () => {} }) },
   });
-  const ask = (query: Record<string, string>) =>
+  const readLog = (query: Record<string, string>) =>
     service.snapshot({ namespace: "n", name: "a", query: parseLogQuery(query), signal: new AbortController().signal });
   const print = (seq: number) => {
     const record = { run: "run-a", attempt: 1, seq, time: timestamp(clock.now()), stream: "stdout" as const };
     files.append(path, Buffer.from(encodeRecord({ ...record, message: `line ${seq}`, end: seq * 10 })));
   };
   for (let seq = 1; seq <= 5; seq++) print(seq);
-  const { cursor } = await ask({ cursor: "start" });
+  const { cursor } = await readLog({ cursor: "start" });
   for (let seq = 6; seq <= 100; seq++) print(seq);
 
-  const [first, ...rest] = (await ask({ cursor: "start" })).items;
+  const [first, ...rest] = (await readLog({ cursor: "start" })).items;
   const missing = 100 - rest.length;
   expect(missing).toBeGreaterThan(50);
   expect(first).toMatchObject({
@@ -45,7 +45,7 @@ test("reports how many records the node removed, and a cursor before them gets a
     message: `${missing} records are missing here: the node removed them before they were read`,
   });
   expect(rest.map(({ seq }) => seq)).toEqual(Array.from({ length: rest.length }, (_, n) => missing + n + 1));
-  await expect(ask({ cursor })).rejects.toMatchObject({ code: 410, reason: "Expired" });
+  await expect(readLog({ cursor })).rejects.toMatchObject({ code: 410, reason: "Expired" });
   files.close();
   rmSync(directory, { recursive: true });
 });

@@ -14,7 +14,7 @@ const pod = {
 function start(...first: string[]) {
   let bytes = Buffer.alloc(0);
   const readers = new Set<() => void>();
-  let delete_ = () => {};
+  let signalDeletion = () => {};
   const files: LogFiles = {
     open: () => ({
       start: () => 0,
@@ -40,17 +40,17 @@ function start(...first: string[]) {
           return () => readers.delete(fn);
         },
       }),
-    gone: () => new Promise((resolve) => (delete_ = resolve)),
+    waitForDeletion: () => new Promise((resolve) => (signalDeletion = resolve)),
   });
   const controller = new AbortController();
-  const ask = (query: Record<string, string> = {}) => route(pod, { container: "side", ...query }, controller.signal);
-  return { ask, print, controller, readers, removePod: () => delete_() };
+  const readLog = (query: Record<string, string> = {}) => route(pod, { container: "side", ...query }, controller.signal);
+  return { readLog, print, controller, readers, removePod: () => signalDeletion() };
 }
 
 async function textOf({ body }: HttpAnswer): Promise<string> {
-  let all = "";
-  for await (const piece of body as AsyncIterable<string>) all += piece;
-  return all;
+  let output = "";
+  for await (const piece of body as AsyncIterable<string>) output += piece;
+  return output;
 }
 
 const record = (seq: number, minute: number): string =>
@@ -69,26 +69,26 @@ test.each([
   ["no line at all", { tailLines: "0" }, []],
   ["no more bytes than allowed", { limitBytes: "3" }, ["a", "b"]],
 ])("a log returns %s", async (_sentence, query, lines) => {
-  const { ask } = start("a", "b", "c");
+  const { readLog } = start("a", "b", "c");
   const text = lines.map((line) => `${line}\n`).join("");
-  expect(await textOf(await ask(query))).toBe("limitBytes" in query ? text.slice(0, 3) : text);
+  expect(await textOf(await readLog(query))).toBe("limitBytes" in query ? text.slice(0, 3) : text);
 });
 
 test("lines can be requested since a time, and with timestamps", async () => {
-  const { ask } = start("before any record", record(1, 1), record(2, 5), "of no record", record(3, 8));
+  const { readLog } = start("before any record", record(1, 1), record(2, 5), "of no record", record(3, 8));
   const tail = [record(2, 5), "of no record", record(3, 8)].map((line) => `${line}\n`).join("");
-  expect(await textOf(await ask({ sinceTime: "2026-01-01T00:05:00Z" }))).toBe(tail);
-  expect(await textOf(await ask({ sinceSeconds: "300" }))).toBe(tail);
-  expect(await textOf(await ask({ sinceSeconds: "60" }))).toBe("");
-  expect(await textOf(await ask({ tailLines: "1", timestamps: "true" }))).toBe(
+  expect(await textOf(await readLog({ sinceTime: "2026-01-01T00:05:00Z" }))).toBe(tail);
+  expect(await textOf(await readLog({ sinceSeconds: "300" }))).toBe(tail);
+  expect(await textOf(await readLog({ sinceSeconds: "60" }))).toBe("");
+  expect(await textOf(await readLog({ tailLines: "1", timestamps: "true" }))).toBe(
     `2026-01-01T00:08:00.000000Z ${record(3, 8)}\n`,
   );
 });
 
 test("a followed log streams new lines, and ends when the Pod is deleted", async () => {
-  const { ask, print, removePod, readers } = start("a", "b");
-  const answer = await ask({ follow: "true", tailLines: "1" });
-  const pieces = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
+  const { readLog, print, removePod, readers } = start("a", "b");
+  const response = await readLog({ follow: "true", tailLines: "1" });
+  const pieces = (response.body as AsyncIterable<string>)[Symbol.asyncIterator]();
   expect((await pieces.next()).value).toBe("b\n");
   print("c");
   expect((await pieces.next()).value).toBe("c\n");
@@ -103,9 +103,9 @@ test("a followed log streams new lines, and ends when the Pod is deleted", async
 });
 
 test("returns the output that a Pod printed before it was deleted", async () => {
-  const { ask, print, removePod } = start("a");
-  const answer = await ask({ follow: "true" });
-  const pieces = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
+  const { readLog, print, removePod } = start("a");
+  const response = await readLog({ follow: "true" });
+  const pieces = (response.body as AsyncIterable<string>)[Symbol.asyncIterator]();
   await pieces.next();
   const next = pieces.next();
   removePod();
@@ -115,9 +115,9 @@ test("returns the output that a Pod printed before it was deleted", async () => 
 });
 
 test("releases a follower that disconnects while the log is idle", async () => {
-  const { ask, controller, readers } = start("a");
-  const answer = await ask({ follow: "true" });
-  const pieces = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
+  const { readLog, controller, readers } = start("a");
+  const response = await readLog({ follow: "true" });
+  const pieces = (response.body as AsyncIterable<string>)[Symbol.asyncIterator]();
   await pieces.next();
   const next = pieces.next();
   controller.abort();
@@ -133,6 +133,6 @@ test.each([
   ["a time that is none", { sinceTime: "noon" }, "sinceTime: Invalid value"],
   ["two beginnings", { sinceTime: "2026-01-01T00:05:00Z", sinceSeconds: "1" }, "at most one of"],
 ])("rejects a request for %s", async (_sentence, query, message) => {
-  const { ask } = start();
-  await expect(ask(query)).rejects.toMatchObject({ code: 400, message: expect.stringContaining(message) });
+  const { readLog } = start();
+  await expect(readLog(query)).rejects.toMatchObject({ code: 400, message: expect.stringContaining(message) });
 });

@@ -10,7 +10,7 @@ export interface PodLogDeps {
   /** The output of a container, which may not have printed anything yet. */
   readonly open: (podUid: string, container: string) => FileLog;
   /** Resolves when the Pod is deleted, or the signal is aborted. */
-  readonly gone: (pod: StoredObject, signal: AbortSignal) => Promise<void>;
+  readonly waitForDeletion: (pod: StoredObject, signal: AbortSignal) => Promise<void>;
   /** Milliseconds since the epoch. */
   readonly now: () => number;
 }
@@ -35,7 +35,7 @@ export function podLogRoute(deps: PodLogDeps): PodLogRoute {
     return {
       code: 200,
       headers: { "content-type": "text/plain" },
-      body: limited(linesOf(log, pod, options, signal, deps.gone), options.limitBytes),
+      body: limited(linesOf(log, pod, options, signal, deps.waitForDeletion), options.limitBytes),
     };
   };
 }
@@ -45,18 +45,18 @@ async function* linesOf(
   pod: StoredObject,
   options: Options,
   signal: AbortSignal,
-  gone: PodLogDeps["gone"],
+  waitForDeletion: PodLogDeps["gone"],
 ): AsyncIterable<string> {
-  const ending = new AbortController();
-  const end = () => ending.abort();
+  const abortController = new AbortController();
+  const end = () => abortController.abort();
   signal.addEventListener("abort", end, { once: true });
   try {
-    const shown = (line: string) => `${options.timestamps ? `${timeOf(line) ?? ""} ` : ""}${line}\n`;
+    const formatLine = (line: string) => `${options.timestamps ? `${timeOf(line) ?? ""} ` : ""}${line}\n`;
     const start = await log.end();
-    for (const line of await lastLines(log, start, options)) yield shown(line);
+    for (const line of await lastLines(log, start, options)) yield formatLine(line);
     if (!options.follow) return;
-    void gone(pod, ending.signal).then(end);
-    for await (const line of comingLines(log, start, ending.signal)) yield shown(line);
+    void waitForDeletion(pod, abortController.signal).then(end);
+    for await (const line of followLines(log, start, abortController.signal)) yield formatLine(line);
   } finally {
     signal.removeEventListener("abort", end);
     end();
@@ -65,13 +65,13 @@ async function* linesOf(
 }
 
 /** An empty prefix matches every line. */
-const anything = Buffer.alloc(0);
+const emptyPrefix = Buffer.alloc(0);
 
 async function lastLines(log: FileLog, end: string, { tailLines, sinceMs }: Options): Promise<string[]> {
   if (tailLines === 0) return [];
   const batches: string[][] = [];
   let count = 0;
-  for await (const batch of log.backwards(anything, end, sinceMs)) {
+  for await (const batch of log.backwards(emptyPrefix, end, sinceMs)) {
     batches.unshift(batch.map((line) => line.text));
     count += batch.length;
     if (count >= tailLines) break;
@@ -82,7 +82,7 @@ async function lastLines(log: FileLog, end: string, { tailLines, sinceMs }: Opti
   return Number.isFinite(tailLines) ? recent.slice(-tailLines) : recent;
 }
 
-async function* comingLines(log: FileLog, from: string, signal: AbortSignal): AsyncIterable<string> {
+async function* followLines(log: FileLog, from: string, signal: AbortSignal): AsyncIterable<string> {
   let wake = () => {};
   const cancel = log.onGrowth(() => wake());
   const onAbort = () => wake();
@@ -93,12 +93,12 @@ async function* comingLines(log: FileLog, from: string, signal: AbortSignal): As
       const grown = new Promise<void>((resolve) => {
         wake = resolve;
       });
-      const over = signal.aborted;
-      for await (const { lines, end } of log.forwards(anything, position)) {
+      const isAborted = signal.aborted;
+      for await (const { lines, end } of log.forwards(emptyPrefix, position)) {
         position = end ?? position;
         for (const line of lines) yield line.text;
       }
-      if (over) return;
+      if (isAborted) return;
       if (!signal.aborted) await grown;
     }
   } finally {
@@ -108,12 +108,12 @@ async function* comingLines(log: FileLog, from: string, signal: AbortSignal): As
 }
 
 async function* limited(lines: AsyncIterable<string>, limit: number): AsyncIterable<string> {
-  let left = limit;
+  let remaining = limit;
   for await (const line of lines) {
     const bytes = Buffer.byteLength(line);
-    yield bytes <= left ? line : Buffer.from(line).subarray(0, left).toString("utf8");
-    left -= bytes;
-    if (left <= 0) return;
+    yield bytes <= remaining ? line : Buffer.from(line).subarray(0, remaining).toString("utf8");
+    remaining -= bytes;
+    if (remaining <= 0) return;
   }
 }
 
@@ -136,25 +136,25 @@ function readOptions(pod: StoredObject, query: Query, now: number): Options {
 
 const isTrue = (value: string | undefined): boolean => value === "true" || value === "1";
 
-function readContainer(pod: StoredObject, asked: string): string {
+function readContainer(pod: StoredObject, requested: string): string {
   const containers = items(pod, "spec.containers");
   const names = [...containers, ...items(pod, "spec.initContainers")].map((container) => text(container, "name"));
   const [only, ...others] = names;
-  if (asked === "" && only !== undefined && others.length === 0) return only;
+  if (requested === "" && only !== undefined && others.length === 0) return only;
   const { name } = pod.metadata;
-  if (asked === "") {
+  if (requested === "") {
     throw badRequest(`a container name must be specified for pod ${name}, choose one of: [${names.join(" ")}]`);
   }
-  if (!names.includes(asked)) throw badRequest(`container ${asked} is not valid for pod ${name}`);
-  return asked;
+  if (!names.includes(requested)) throw badRequest(`container ${requested} is not valid for pod ${name}`);
+  return requested;
 }
 
-function readNumber(query: Query, name: string, least: number): number {
+function readNumber(query: Query, name: string, min: number): number {
   const value = query[name];
   if (value === undefined || value === "") return Number.POSITIVE_INFINITY;
   const number = Number(value);
-  if (!Number.isSafeInteger(number) || number < least) {
-    throw badRequest(`${name}: Invalid value: ${JSON.stringify(value)}: must be a whole number of at least ${least}`);
+  if (!Number.isSafeInteger(number) || number < min) {
+    throw badRequest(`${name}: Invalid value: ${JSON.stringify(value)}: must be a whole number of at least ${min}`);
   }
   return number;
 }

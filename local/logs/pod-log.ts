@@ -22,7 +22,7 @@ export function localPodLogs(deps: {
       const path = layout.containerLog(podUid, container);
       return new FileLog({ path, files: systemLogFiles, onGrowth: (fn) => logs.onGrowth(path, fn) });
     },
-    async gone({ metadata }, signal) {
+    async waitForDeletion({ metadata }, signal) {
       const { name, namespace, resourceVersion } = metadata;
       const events = await client.of(pods).watch({
         ...(namespace === undefined ? {} : { namespace }),

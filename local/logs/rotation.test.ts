@@ -18,7 +18,7 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const limits = { fileBytes: 1000, files: 3 };
 const open = () => new FileLog({ path, files: systemLogFiles, onGrowth: () => () => {} });
-const anything = Buffer.alloc(0);
+const emptyPrefix = Buffer.alloc(0);
 const line = (n: number) => `line ${n} ${"x".repeat(80)}\n`;
 const append = (files: FileLines, from: number, to: number) => {
   for (let n = from; n <= to; n++) files.append(path, Buffer.from(line(n)));
@@ -26,7 +26,7 @@ const append = (files: FileLines, from: number, to: number) => {
 
 async function numbers(log: FileLog, from?: string): Promise<number[]> {
   const found: number[] = [];
-  for await (const { lines } of log.forwards(anything, from)) for (const { text } of lines) found.push(numberOf(text));
+  for await (const { lines } of log.forwards(emptyPrefix, from)) for (const { text } of lines) found.push(numberOf(text));
   return found;
 }
 const numberOf = (text: string) => Number(text.split(" ")[1]);
@@ -65,14 +65,14 @@ test("a follower gets each line once across rotations, and so does a backward re
       for (const step of steps) {
         append(files, printed + 1, printed + step);
         printed += step;
-        for await (const { lines, end } of log.forwards(anything, position)) {
+        for await (const { lines, end } of log.forwards(emptyPrefix, position)) {
           followed.push(...lines.map(({ text }) => numberOf(text)));
           position = end;
         }
       }
       expect(followed).toEqual(steps.length === 0 ? [] : range(1, printed));
       const backwards: number[] = [];
-      for await (const batch of log.backwards(anything, await log.end(), Number.NEGATIVE_INFINITY)) {
+      for await (const batch of log.backwards(emptyPrefix, await log.end(), Number.NEGATIVE_INFINITY)) {
         backwards.unshift(...batch.map(({ text }) => numberOf(text)));
       }
       expect(backwards).toEqual(await numbers(log));

@@ -2,12 +2,12 @@ import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 import { followLines } from "./lines.ts";
 
-async function handed(...chunks: (string | Buffer)[]): Promise<string[]> {
+async function batchesOf(...chunks: (string | Buffer)[]): Promise<string[]> {
   const batches: string[] = [];
   const stream = Readable.from(chunks.map((chunk) => Buffer.from(chunk)));
-  const over = new Promise((resolve) => stream.on("close", resolve));
+  const closed = new Promise((resolve) => stream.on("close", resolve));
   followLines(stream, (lines) => batches.push(lines.toString()));
-  await over;
+  await closed;
   return batches;
 }
 
@@ -28,11 +28,11 @@ const cases: Record<string, { chunks: (string | Buffer)[]; want: string[] }> = {
 };
 
 test.each(Object.entries(cases))("%s", async (_, { chunks, want }) => {
-  expect(await handed(...chunks)).toEqual(want);
+  expect(await batchesOf(...chunks)).toEqual(want);
 });
 
 test("an unterminated line is delivered in pieces and does not fill memory", async () => {
-  const batches = await handed(...Array(20).fill("x".repeat(10_000)), "\n");
+  const batches = await batchesOf(...Array(20).fill("x".repeat(10_000)), "\n");
   expect(batches.join("").replaceAll("\n", "")).toBe("x".repeat(200_000));
   expect(Math.max(...batches.map((lines) => lines.length))).toBeLessThan(80_000);
 });

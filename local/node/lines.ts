@@ -13,7 +13,7 @@ const maxLineBytes = 64 * 1024;
 export function followLines(stream: Readable, onLines: (lines: Buffer) => void): void {
   let pending: Buffer[] = [];
   let size = 0;
-  const hand = (...ends: readonly Buffer[]) => {
+  const emit = (...ends: readonly Buffer[]) => {
     const pieces = [...pending, ...ends];
     pending = [];
     size = 0;
@@ -21,13 +21,13 @@ export function followLines(stream: Readable, onLines: (lines: Buffer) => void):
   };
   stream.on("data", (chunk: Buffer) => {
     const end = chunk.lastIndexOf(newline) + 1;
-    if (end > 0) hand(chunk.subarray(0, end));
+    if (end > 0) emit(chunk.subarray(0, end));
     if (end === chunk.length) return;
     pending.push(chunk.subarray(end));
     size += chunk.length - end;
-    if (size > maxLineBytes) hand(lineEnd);
+    if (size > maxLineBytes) emit(lineEnd);
   });
   stream.on("end", () => {
-    if (size > 0) hand(lineEnd);
+    if (size > 0) emit(lineEnd);
   });
 }

@@ -16,7 +16,7 @@ const ref = { name: "p", namespace: "default" };
 const layout = nodeLayout("/state");
 
 /** A fake machine that only records processes and directories. */
-class Machine {
+class NodeFixture {
   readonly clock = new VirtualClock();
   readonly api: ApiServer = createApiServer({ crds: [], clock: this.clock, random: seededRandom(1) });
   readonly client: Client = createClient(memoryTransport(this.api, this.clock));
@@ -64,10 +64,10 @@ class Machine {
   /** Creates a Pod that an earlier node process started. */
   async runningPod(): Promise<Pod> {
     const spec = { nodeName, containers: [{ name: "runtime", image: "i", args: ["executor"] }] };
-    const made = await this.client.of(pods).create({ metadata: ref, spec });
-    this.directories.add(layout.podDirectory(made.metadata.uid));
+    const created = await this.client.of(pods).create({ metadata: ref, spec });
+    this.directories.add(layout.podDirectory(created.metadata.uid));
     const containerStatuses = [{ name: "runtime", ready: true, started: true, restartCount: 2 }];
-    return this.client.of(pods).update({ ...made, status: { phase: "Running", containerStatuses } }, "status");
+    return this.client.of(pods).update({ ...created, status: { phase: "Running", containerStatuses } }, "status");
   }
 
   pod(): Promise<Pod | undefined> {
@@ -81,74 +81,74 @@ class Machine {
   }
 }
 
-let machine = new Machine();
+let fixture = new NodeFixture();
 afterEach(() => {
-  machine.api.close();
-  machine = new Machine();
+  fixture.api.close();
+  fixture = new NodeFixture();
 });
 
 test("a restarted node keeps existing Pods and starts their containers, even if the first write fails", async () => {
-  const { uid = "" } = (await machine.runningPod()).metadata;
-  let refusals = 1;
-  machine.api.faults.onRequest = ({ verb }) => (verb === "update" && refusals-- > 0 ? { kind: "conflict" } : undefined);
-  await machine.startNode();
-  await machine.clock.elapse(1000);
-  const pod = await machine.pod();
+  const { uid = "" } = (await fixture.runningPod()).metadata;
+  let rejections = 1;
+  fixture.api.faults.onRequest = ({ verb }) => (verb === "update" && rejections-- > 0 ? { kind: "conflict" } : undefined);
+  await fixture.startNode();
+  await fixture.clock.elapse(1000);
+  const pod = await fixture.pod();
   expect(pod?.metadata.uid).toBe(uid);
   expect(pod?.status).toMatchObject({ phase: "Running", containerStatuses: [{ name: "runtime", restartCount: 3 }] });
-  expect(machine.ended).toEqual([uid]);
-  expect(machine.started).toBe(1);
+  expect(fixture.ended).toEqual([uid]);
+  expect(fixture.started).toBe(1);
 });
 
 test("a Pod that was terminating when the node stopped is removed, with its processes and directory", async () => {
-  const { uid = "" } = (await machine.runningPod()).metadata;
-  await machine.client.of(pods).delete(ref);
-  expect((await machine.pod())?.metadata.deletionTimestamp).toBeDefined();
-  await machine.startNode();
-  await machine.clock.elapse(60_000);
-  expect(await machine.pod()).toBeUndefined();
-  expect(machine.ended).toContain(uid);
-  expect([...machine.directories]).toEqual([]);
+  const { uid = "" } = (await fixture.runningPod()).metadata;
+  await fixture.client.of(pods).delete(ref);
+  expect((await fixture.pod())?.metadata.deletionTimestamp).toBeDefined();
+  await fixture.startNode();
+  await fixture.clock.elapse(60_000);
+  expect(await fixture.pod()).toBeUndefined();
+  expect(fixture.ended).toContain(uid);
+  expect([...fixture.directories]).toEqual([]);
 });
 
 test("the directory of a Pod from the previous node process is removed with the Pod", async () => {
-  await machine.runningPod();
-  await machine.startNode();
-  await machine.clock.elapse(1000);
-  await machine.client.of(pods).delete(ref);
-  await machine.clock.elapse(1000);
-  expect(await machine.pod()).toBeUndefined();
-  expect([...machine.directories]).toEqual([]);
+  await fixture.runningPod();
+  await fixture.startNode();
+  await fixture.clock.elapse(1000);
+  await fixture.client.of(pods).delete(ref);
+  await fixture.clock.elapse(1000);
+  expect(await fixture.pod()).toBeUndefined();
+  expect([...fixture.directories]).toEqual([]);
 });
 
 test("a Pod that was removed while the node was down leaves no process or directory", async () => {
-  machine.directories.add(layout.podDirectory("gone"));
-  await machine.startNode();
-  await machine.clock.elapse(1000);
-  expect(machine.ended).toEqual(["gone"]);
-  expect([...machine.directories]).toEqual([]);
+  fixture.directories.add(layout.podDirectory("gone"));
+  await fixture.startNode();
+  await fixture.clock.elapse(1000);
+  expect(fixture.ended).toEqual(["gone"]);
+  expect([...fixture.directories]).toEqual([]);
 });
 
 test("a full disk drops log lines but does not crash the node", async () => {
-  await machine.startNode();
+  await fixture.startNode();
   const spec = { containers: [{ name: "runtime", image: "i", args: ["executor"] }] };
-  await machine.client.of(pods).create({ metadata: ref, spec });
-  await machine.clock.settle();
-  expect(machine.started).toBe(1);
-  machine.isDiskFull = true;
-  expect(() => machine.print("a line")).not.toThrow();
+  await fixture.client.of(pods).create({ metadata: ref, spec });
+  await fixture.clock.settle();
+  expect(fixture.started).toBe(1);
+  fixture.isDiskFull = true;
+  expect(() => fixture.print("a line")).not.toThrow();
 });
 
 test("mounted Secrets and ConfigMaps exist before the agent starts, and follow updates and deletions", async () => {
   const directory = (kind: string, name: string, uid: string) =>
     `${layout.podDirectory(uid)}/references/${kind}/${name}`;
   const text = (path: string) =>
-    Object.entries(machine.published.get(path) ?? {}).map(([key, value]) => `${key}=${Buffer.from(value)}`);
-  await machine.startNode();
-  const { client, clock } = machine;
+    Object.entries(fixture.published.get(path) ?? {}).map(([key, value]) => `${key}=${Buffer.from(value)}`);
+  await fixture.startNode();
+  const { client, clock } = fixture;
   const at = { name: "db", namespace: "default" };
   await client.of(secrets).create({ metadata: at, stringData: { user: "ada" } });
-  const made = await client.of(pods).create({
+  const created = await client.of(pods).create({
     metadata: ref,
     spec: {
       containers: [{ name: "runtime", image: "i", args: ["executor"] }],
@@ -159,17 +159,17 @@ test("mounted Secrets and ConfigMaps exist before the agent starts, and follow u
     },
   });
   await clock.settle();
-  const { uid } = made.metadata;
-  expect(machine.started).toBe(1);
+  const { uid } = created.metadata;
+  expect(fixture.started).toBe(1);
   expect(text(directory("secrets", "db", uid))).toEqual(["user=ada"]);
-  expect(machine.published.get(directory("configmaps", "settings", uid))).toEqual({});
+  expect(fixture.published.get(directory("configmaps", "settings", uid))).toEqual({});
 
   await client.of(secrets).patch(at, { stringData: { user: "bob" } });
   const binaryData = { raw: Buffer.from([0xff, 0]).toString("base64") };
   await client.of(configMaps).create({ metadata: { ...at, name: "settings" }, data: { level: "1" }, binaryData });
   await clock.settle();
   expect(text(directory("secrets", "db", uid))).toEqual(["user=bob"]);
-  expect(machine.published.get(directory("configmaps", "settings", uid))).toEqual({
+  expect(fixture.published.get(directory("configmaps", "settings", uid))).toEqual({
     level: Buffer.from("1"),
     raw: Buffer.from([0xff, 0]),
   });
@@ -177,5 +177,5 @@ test("mounted Secrets and ConfigMaps exist before the agent starts, and follow u
   await client.of(secrets).delete(at);
   await clock.settle();
   expect(text(directory("secrets", "db", uid))).toEqual([]);
-  expect(machine.started).toBe(1);
+  expect(fixture.started).toBe(1);
 });

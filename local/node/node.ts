@@ -153,14 +153,14 @@ export function createNode(deps: NodeDeps): LocalNode {
 
   /** A full disk drops log lines, but does not crash the cluster. */
   function takeOutput(pod: string, uid: string): (container: string, lines: Uint8Array) => void {
-    let isLosing = false;
+    let isDroppingOutput = false;
     return (container, lines) => {
       try {
         deps.logs.take(deps.layout.containerLog(uid, container), lines);
-        isLosing = false;
+        isDroppingOutput = false;
       } catch (error) {
-        if (!isLosing) logger.error("could not store a container's output", { pod, container, error });
-        isLosing = true;
+        if (!isDroppingOutput) logger.error("could not store a container's output", { pod, container, error });
+        isDroppingOutput = true;
       }
     };
   }

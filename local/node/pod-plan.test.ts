@@ -6,7 +6,7 @@ import { type PlanFailure, type PodPlan, planPod } from "./pod-plan.ts";
 const layout = nodeLayout("/state");
 
 function pod(change: (pod: Pod) => void = () => {}): Pod {
-  const made: Pod = {
+  const draft: Pod = {
     metadata: { name: "runtime-bash-1", namespace: "ns", uid: "u1" },
     spec: {
       initContainers: [
@@ -40,8 +40,8 @@ function pod(change: (pod: Pod) => void = () => {}): Pod {
       ],
     },
   };
-  change(made);
-  return made;
+  change(draft);
+  return draft;
 }
 
 test("maps Pod paths to local directories, in flags and variables", () => {
@@ -69,40 +69,40 @@ const failures: Record<string, { change: (pod: Pod) => void; want: PlanFailure["
     expectedMessage: 'persistentvolumeclaim "store" not found; create it',
   },
   "a volume that needs a real node is rejected": {
-    change: (made) => {
-      made.spec.volumes = [{ name: "disk", nfs: { server: "x", path: "/" } }];
+    change: (draft) => {
+      draft.spec.volumes = [{ name: "disk", nfs: { server: "x", path: "/" } }];
     },
     want: "UnsupportedVolume",
     expectedMessage: "does not support nfs",
   },
   "a Secret added by the template is rejected": {
-    change: (made) => {
-      made.spec.volumes = [{ name: "mine", secret: { secretName: "x" } }];
+    change: (draft) => {
+      draft.spec.volumes = [{ name: "mine", secret: { secretName: "x" } }];
     },
     want: "UnsupportedVolume",
     expectedMessage: "does not support secret",
   },
   "a node directory as the workspace is rejected": {
-    change: (made) => {
-      made.spec.volumes = [{ name: "workspace", hostPath: { path: "/srv" } }];
+    change: (draft) => {
+      draft.spec.volumes = [{ name: "workspace", hostPath: { path: "/srv" } }];
     },
     want: "UnsupportedVolume",
     expectedMessage: "does not support hostPath; use emptyDir",
   },
   "a container that needs its image is rejected": {
-    change: (made) => {
-      made.spec.volumes = [];
-      made.spec.containers.push({ name: "db", image: "postgres" });
+    change: (draft) => {
+      draft.spec.volumes = [];
+      draft.spec.containers.push({ name: "db", image: "postgres" });
     },
     want: "UnsupportedContainer",
     expectedMessage: 'container "db"',
   },
   "a variable that only the kubelet knows is rejected": {
-    change: (made) => {
-      made.spec.volumes = [];
-      made.spec.containers[0]?.volumeMounts?.splice(0);
-      made.spec.initContainers = [];
-      Object.assign(made.spec.containers[0] ?? {}, {
+    change: (draft) => {
+      draft.spec.volumes = [];
+      draft.spec.containers[0]?.volumeMounts?.splice(0);
+      draft.spec.initContainers = [];
+      Object.assign(draft.spec.containers[0] ?? {}, {
         env: [{ name: "X", valueFrom: { secretKeyRef: { name: "s", key: "k" } } }],
       });
     },
@@ -124,12 +124,12 @@ test("the error names a state directory whose path is too long for a socket", ()
 
 test("kruntimes Secrets and ConfigMaps are directories that the agent finds by name", () => {
   const plan = planPod(
-    pod((made) => {
-      made.spec.volumes?.push(
+    pod((draft) => {
+      draft.spec.volumes?.push(
         { name: "kruntimes-secret-0", secret: { secretName: "db", optional: true } },
         { name: "kruntimes-configmap-0", configMap: { name: "app.settings", optional: true } },
       );
-      const agent = made.spec.initContainers?.[1];
+      const agent = draft.spec.initContainers?.[1];
       agent?.args?.push("--references=/references");
       agent?.volumeMounts?.push(
         { name: "kruntimes-secret-0", mountPath: "/references/secrets/db" },

@@ -4,22 +4,22 @@ import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { PodRunner } from "./pod-runner.ts";
 import type { Process, Processes, StartRequest } from "./processes.ts";
 
-interface Started extends Process {
+interface FakeProcess extends Process {
   readonly request: StartRequest;
   readonly signals: string[];
-  end(how: string): void;
+  end(exitReason: string): void;
 }
 
 /** Fake processes that the test controls. */
-class Doubles implements Processes {
-  readonly started: Started[] = [];
+class FakeProcesses implements Processes {
+  readonly started: FakeProcess[] = [];
   readonly endedPods: { except: readonly number[] }[] = [];
   /** When true, the machine cannot start or list processes. */
   isFailing = false;
 
   start(request: StartRequest): Process {
     if (this.isFailing) throw new Error("EMFILE: too many open files");
-    let end: (how: string) => void = () => {};
+    let end: (exitReason: string) => void = () => {};
     const ended = new Promise<string>((resolve) => {
       end = resolve;
     });
@@ -45,7 +45,7 @@ class Doubles implements Processes {
   }
 
   /** The latest process of a container. */
-  last(component: string): Started {
+  last(component: string): FakeProcess {
     const found = this.started.findLast(({ request }) => request.args[0] === component);
     if (found === undefined) throw new Error(`no ${component} was started`);
     return found;
@@ -56,7 +56,7 @@ class Doubles implements Processes {
   }
 }
 
-function start(processes = new Doubles()) {
+function start(processes = new FakeProcesses()) {
   const clock = new VirtualClock();
   let changes = 0;
   const containers = [
@@ -131,7 +131,7 @@ test("the restart delay resets after a process has run for ten minutes", async (
 });
 
 test("if no process can be started, retries with a growing delay and reports why", async () => {
-  const processes = new Doubles();
+  const processes = new FakeProcesses();
   processes.isFailing = true;
   const { clock, runner } = start(processes);
   await clock.elapse(500);

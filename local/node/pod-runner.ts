@@ -10,7 +10,7 @@ import type { Process, Processes, StartRequest } from "./processes.ts";
 const restartBackOffMs = (failures: number) => (failures === 0 ? 0 : exponentialDelay(failures, 1000, 30_000));
 
 /** The backoff resets after a process has run for ten minutes, as in the kubelet. */
-const soundMs = 600_000;
+const backOffResetMs = 600_000;
 
 export interface RunnerDeps {
   readonly clock: Clock;
@@ -148,7 +148,7 @@ export class PodRunner {
     slot.process = process;
     // The agent checks the executor's health, and is only ready while it can reach the executor.
     if (!isAgent) slot.ready = true;
-    this.#inBackground(process.ended.then((how) => this.#onEnd(slot, how)));
+    this.#inBackground(process.ended.then((exitReason) => this.#onEnd(slot, exitReason)));
   }
 
   /** Returns the process, or the reason why it could not start. The machine may temporarily be out of files or processes. */
@@ -173,11 +173,11 @@ export class PodRunner {
     this.#deps.onChange();
   }
 
-  async #onEnd(slot: Slot, how: string): Promise<void> {
-    const lasted = this.#deps.clock.now() - slot.startedAt;
+  async #onEnd(slot: Slot, exitReason: string): Promise<void> {
+    const uptimeMs = this.#deps.clock.now() - slot.startedAt;
     slot.process = undefined;
     slot.ready = false;
-    slot.lastEnd = how;
+    slot.lastEnd = exitReason;
     if (this.#state === "ended") return;
     if (this.#state === "draining") {
       if (slot === this.#agent()) await this.end();
@@ -186,7 +186,7 @@ export class PodRunner {
     this.#deps.onChange();
     if (slot !== this.#agent()) await this.#endPrograms();
     if (this.#state !== "running") return;
-    if (lasted > soundMs) slot.failures = 0;
+    if (uptimeMs > backOffResetMs) slot.failures = 0;
     const delay = restartBackOffMs(slot.failures);
     slot.failures += 1;
     slot.restarts += 1;

@@ -62,9 +62,9 @@ const ready = (since: string): PodStatus => ({
 test("missing Pods are created from the template and owned by the set", async () => {
   const cluster = await start();
   const set = await cluster.setApi.create(replicaSet(3));
-  const made = await cluster.pods();
-  expect(made).toHaveLength(3);
-  for (const pod of made) {
+  const created = await cluster.pods();
+  expect(created).toHaveLength(3);
+  for (const pod of created) {
     expect(pod.metadata.name).toMatch(/^rs-[bcdfghjklmnpqrstvwxz2456789]{5}$/);
     expect(pod).toMatchObject({
       metadata: {

@@ -108,10 +108,10 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
       items.filter((pod) => controllerUid(pod) === uid),
       clock.now(),
     );
-    const doomed = new Set(planned.remove.map(({ metadata }) => metadata.uid));
+    const uidsToRemove = new Set(planned.remove.map(({ metadata }) => metadata.uid));
     return {
       create: Math.min(create, planned.create),
-      remove: remove.filter(({ metadata }) => doomed.has(metadata.uid)),
+      remove: remove.filter(({ metadata }) => uidsToRemove.has(metadata.uid)),
     };
   }
 

@@ -27,7 +27,7 @@ const burst = 500;
 export function plan(set: ReplicaSet, pods: readonly Pod[], now: number): Plan {
   const active = pods.filter(isActive);
   const wanted = set.spec.replicas ?? 1;
-  const leaving = set.metadata.deletionTimestamp !== undefined;
+  const isTerminating = set.metadata.deletionTimestamp !== undefined;
   const surplus = active.length - wanted;
   const minReadyMs = (set.spec.minReadySeconds ?? 0) * 1000;
   const ready = active.filter(isReady);
@@ -37,8 +37,8 @@ export function plan(set: ReplicaSet, pods: readonly Pod[], now: number): Plan {
   const labeled = active.filter((pod) => labels.every(([key, value]) => pod.metadata.labels?.[key] === value));
   const { conditions } = set.status ?? {};
   return {
-    create: leaving ? 0 : Math.min(burst, Math.max(0, -surplus)),
-    remove: leaving || surplus <= 0 ? [] : inDeletionOrder(active).slice(0, Math.min(burst, surplus)),
+    create: isTerminating ? 0 : Math.min(burst, Math.max(0, -surplus)),
+    remove: isTerminating || surplus <= 0 ? [] : inDeletionOrder(active).slice(0, Math.min(burst, surplus)),
     status: {
       replicas: active.length,
       ...count("fullyLabeledReplicas", labeled.length),

@@ -30,7 +30,7 @@ function deletionCost(pod: Pod): number {
 }
 
 function restarts(pod: Pod): number {
-  return (pod.status?.containerStatuses ?? []).reduce((most, { restartCount }) => Math.max(most, restartCount), 0);
+  return (pod.status?.containerStatuses ?? []).reduce((max, { restartCount }) => Math.max(max, restartCount), 0);
 }
 
 const created = (pod: Pod): number => Date.parse(pod.metadata.creationTimestamp ?? "") || 0;

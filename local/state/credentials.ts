@@ -22,8 +22,8 @@ export function credentialsOf(layout: StateLayout, now: number, random: Random):
 }
 
 function tokenOf(layout: StateLayout, random: Random): string {
-  const kept = readText(layout.token);
-  if (kept !== undefined && tokenForm.test(kept)) return kept;
+  const stored = readText(layout.token);
+  if (stored !== undefined && tokenForm.test(stored)) return stored;
   const token = createHash("sha256").update(`${random.uuid()}${random.uuid()}`).digest("hex");
   writePrivate(layout.token, token);
   return token;
@@ -33,9 +33,9 @@ function certificateOf(layout: StateLayout, now: number, random: Random): Certif
   const cert = readText(layout.certificate);
   const key = readText(layout.key);
   if (cert !== undefined && key !== undefined && isFresh({ cert }, now)) return { cert, key };
-  const made = loopbackCertificate(now, random);
+  const generated = loopbackCertificate(now, random);
   // The certificate is useless without its key, so write the key first.
-  writePrivate(layout.key, made.key);
-  writePrivate(layout.certificate, made.cert);
-  return made;
+  writePrivate(layout.key, generated.key);
+  writePrivate(layout.certificate, generated.cert);
+  return generated;
 }

@@ -1,6 +1,6 @@
 import { stateHolder } from "#apiserver/sqlite/lock.ts";
 import { isObject } from "#util/json.ts";
-import { isThere, readText, writePrivate } from "./files.ts";
+import { directoryExists, readText, writePrivate } from "./files.ts";
 import { stateLayout } from "./layout.ts";
 
 /** Where a cluster is served. */
@@ -50,7 +50,7 @@ const isPort = (value: unknown): value is number =>
  */
 export function runningCluster(directory: string): RunningCluster | undefined {
   // An unreadable lock would look like no lock.
-  if (!isThere(directory)) return undefined;
+  if (!directoryExists(directory)) return undefined;
   const pid = stateHolder(directory);
   if (pid === undefined) return undefined;
   const endpoint = readEndpoint(directory);

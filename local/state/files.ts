@@ -19,7 +19,7 @@ export function writePrivate(file: string, text: string): void {
  * Returns whether the directory exists.
  * @throws a Node.js error with its `code` if the path is unreadable or is not a directory
  */
-export function isThere(directory: string): boolean {
+export function directoryExists(directory: string): boolean {
   try {
     readdirSync(directory);
     return true;

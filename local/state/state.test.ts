@@ -12,14 +12,14 @@ import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
 import { runningCluster, writeEndpoint } from "./endpoint.ts";
 import { type ClusterState, openState, type StorageChoice } from "./state.ts";
 
-const ending: (() => void | Promise<void>)[] = [];
+const cleanups: (() => void | Promise<void>)[] = [];
 afterEach(async () => {
-  for (const end of ending.splice(0).reverse()) await end();
+  for (const end of cleanups.splice(0).reverse()) await end();
 });
 
 function newDirectory(): string {
   const directory = mkdtempSync(join(tmpdir(), "krt-state-"));
-  ending.push(() => rmSync(directory, { recursive: true, force: true }));
+  cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 }
 
@@ -61,8 +61,8 @@ test("restricts files that an earlier version left world-readable, and keeps the
   expect(() => open(directory)).toThrow("is in use");
   // Check from another process, because the kernel releases a process's locks when it closes the file.
   const lock = join(import.meta.dirname, "../../local/apiserver/sqlite/lock.ts");
-  const ask = `const { stateHolder } = await import(${JSON.stringify(lock)}); console.log(stateHolder(${JSON.stringify(directory)}));`;
-  const holder = execFileSync(process.execPath, ["--input-type=module", "-e", ask], { encoding: "utf8" });
+  const script = `const { stateHolder } = await import(${JSON.stringify(lock)}); console.log(stateHolder(${JSON.stringify(directory)}));`;
+  const holder = execFileSync(process.execPath, ["--input-type=module", "-e", script], { encoding: "utf8" });
   expect(holder.trim()).toBe(String(process.pid));
   state.release();
 });
@@ -133,7 +133,7 @@ test("uses a new address if another process has taken the previous one", async (
   first.release();
   const other = createServer();
   await new Promise<void>((resolve) => other.listen(port, "127.0.0.1", resolve));
-  ending.push(() => void other.close());
+  cleanups.push(() => void other.close());
   const second = open(directory);
   const again = await second.serve(hello, {});
   expect(Number(new URL(again.url).port)).not.toBe(port);

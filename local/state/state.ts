@@ -22,13 +22,13 @@ export interface ClusterState {
   readonly storage: Storage;
   readonly credentials: Credentials;
   /** Serves the cluster on its previous address if that is free, and writes the kubeconfig. */
-  serve(handler: HttpHandler, options: Pick<ListenOptions, "upgrades" | "direct">): Promise<Served>;
+  serve(handler: HttpHandler, options: Pick<ListenOptions, "upgrades" | "direct">): Promise<RunningServers>;
   /** Stores pending changes and unlocks the directory. */
   release(): void;
 }
 
 /** A cluster that is served. */
-export interface Served {
+export interface RunningServers {
   /** Address for the processes of the node: plain HTTP. */
   readonly url: string;
   /** The path of the kubeconfig. It uses HTTPS, because kubectl only sends its token over TLS. */
@@ -58,8 +58,8 @@ export function openState(
       storage: durable ?? createMemoryStorage(watchHistory),
       credentials,
 
-      async serve(handler, given) {
-        const options = { ...given, authorized: bearerCheck(credentials.token) };
+      async serve(handler, listenOptions) {
+        const options = { ...listenOptions, authorized: bearerCheck(credentials.token) };
         const before = choice === "sqlite" ? readEndpoint(directory) : undefined;
         const http = await listenAt(before?.http, handler, options);
         const https = await listenAt(before?.https, handler, { ...options, tls: credentials }).catch(

@@ -48,7 +48,7 @@ test.each(Object.entries(accepted))("%s", (_, { text, paths }) => {
 });
 
 /** Position, message and advice of the only error. */
-const refused: Record<string, { text: string; want: [message: string, advice: RegExp] }> = {
+const rejected: Record<string, { text: string; want: [message: string, advice: RegExp] }> = {
   "an expression that is not closed": {
     text: `a\nb \${{ x`,
     want: ["2:3: this expression is not closed with }}", /^Add }}/],
@@ -194,7 +194,7 @@ const refused: Record<string, { text: string; want: [message: string, advice: Re
   },
 };
 
-test.each(Object.entries(refused))("refused: %s", (_, { text, want: [message, advice] }) => {
+test.each(Object.entries(rejected))("refused: %s", (_, { text, want: [message, advice] }) => {
   expect(compile(text).errors).toEqual([
     { path: "spec.run", message, advice: expect.stringMatching(advice), type: "FieldValueInvalid" },
   ]);

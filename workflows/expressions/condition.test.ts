@@ -22,9 +22,9 @@ const values = {
   steps: { a: { outcome: "failure", conclusion: "success", outputs: { yes: "true", empty: "" } } },
 };
 
-const well = { success: true, failure: false, cancelled: false };
-const badly = { success: false, failure: true, cancelled: false };
-const ending = { success: false, failure: false, cancelled: true };
+const afterSuccess = { success: true, failure: false, cancelled: false };
+const afterFailure = { success: false, failure: true, cancelled: false };
+const afterCancellation = { success: false, failure: false, cancelled: true };
 
 const conditionOf = (text: string) => {
   const compiled = compileCondition(text, scope, "if");
@@ -59,26 +59,26 @@ const cases: Record<string, [boolean, boolean, boolean]> = {
 
 test.each(Object.entries(cases))("%s", (text, want) => {
   const condition = conditionOf(text);
-  const found = [well, badly, ending].map((progress) => evaluateCondition(condition, values, progress));
+  const found = [afterSuccess, afterFailure, afterCancellation].map((progress) => evaluateCondition(condition, values, progress));
   expect(found).toEqual(want.map((holds) => ({ ok: true, holds })));
 });
 
 test("a condition that cannot be evaluated reports the position", () => {
-  expect(evaluateCondition(conditionOf("fromJSON(env.V)"), values, well)).toEqual({
+  expect(evaluateCondition(conditionOf("fromJSON(env.V)"), values, afterSuccess)).toEqual({
     ok: false,
     message: expect.stringMatching(/^fromJSON\(env\.V\) at 1:1: fromJSON cannot parse its argument/),
   });
 });
 
 test("a string that is a single expression has its value, and any other string stays a string", () => {
-  const given = {
+  const contextValues = {
     list: "${{ fromJSON('[1, {\"a\": null}]') }}",
     text: "v${{ inputs.count }}",
     number: "${{ inputs.count }}",
     truth: ["${{ inputs.dry }}", true],
     as: "it is",
   };
-  const { value, errors } = compileValue(given, scopes.strategy, "matrix");
+  const { value, errors } = compileValue(contextValues, scopes.strategy, "matrix");
   expect(errors).toEqual([]);
   expect(evaluateValueTemplate(value, values)).toEqual({
     ok: true,

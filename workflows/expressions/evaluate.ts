@@ -41,18 +41,18 @@ class MissingValue extends Error {
  * it.
  *
  * @param text the field's text, for positions in messages
- * @param known the implementations of the functions
+ * @param functionTable the implementations of the functions
  */
 export function evaluateExpression(
   expression: Expression,
   values: ContextValues,
   text: string,
-  known = functions,
+  functionTable = functions,
 ): Evaluated {
   const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
   try {
     if (expression.evaluator) return { ok: true, value: expression.evaluator.text(values) };
-    const result = new StrictEvaluator(expression, values, known).evaluate();
+    const result = new StrictEvaluator(expression, values, functionTable).evaluate();
     const [context, input] = expression.references.get(expression.tree)?.path ?? [];
     if (isStructured(result) && context === "inputs" && input !== undefined)
       return failed(`the input is an artifact; download it with artifacts: [{from: inputs.${input}, path: PATH}]`);
@@ -100,11 +100,11 @@ export function evaluateValue(expression: Expression, values: ContextValues, tex
 }
 
 /** Replaces every expression in a string with its value. Do not use it for scripts, which receive values as variables. */
-export function evaluateTemplate(template: Template, values: ContextValues, known = functions): Evaluated {
+export function evaluateTemplate(template: Template, values: ContextValues, functionTable = functions): Evaluated {
   let out = "";
   let from = 0;
   for (const expression of template.expressions) {
-    const result = evaluateExpression(expression, values, template.text, known);
+    const result = evaluateExpression(expression, values, template.text, functionTable);
     if (!result.ok) return result;
     out += template.text.slice(from, expression.start) + result.value;
     from = expression.end;
@@ -129,8 +129,8 @@ export function evaluateCondition(condition: Condition, values: ContextValues, p
   const { expression, text } = condition;
   try {
     if (expression.evaluator) return { ok: true, holds: expression.evaluator.holds(values, progress) };
-    const known = progress === undefined ? functions : withStatus(progress);
-    return { ok: true, holds: isTruthy(new LenientEvaluator(expression, values, known).evaluate()) };
+    const functionTable = progress === undefined ? functions : withStatus(progress);
+    return { ok: true, holds: isTruthy(new LenientEvaluator(expression, values, functionTable).evaluate()) };
   } catch (error) {
     return { ok: false, message: errorAt(expression, text, error) };
   }
@@ -155,8 +155,8 @@ class StrictEvaluator extends Evaluator {
   readonly #references: ReadonlyMap<Expr, Reference>;
   readonly #values: ContextValues;
 
-  constructor(expression: Expression, values: ContextValues, known = functions) {
-    super(expression.tree, new data.Dictionary(), known);
+  constructor(expression: Expression, values: ContextValues, functionTable = functions) {
+    super(expression.tree, new data.Dictionary(), functionTable);
     this.#references = expression.references;
     this.#values = values;
   }
@@ -208,9 +208,9 @@ class StrictEvaluator extends Evaluator {
     for (let index = 0; index + 1 < node.args.length; index += 2) {
       const [condition, value] = node.args.slice(index, index + 2);
       if (condition === undefined || value === undefined) break;
-      const asked = this.eval(condition);
-      if (!(asked instanceof data.BooleanData)) throw new Error("a condition in case() must be true or false");
-      if (asked.value) return this.eval(value);
+      const conditionValue = this.eval(condition);
+      if (!(conditionValue instanceof data.BooleanData)) throw new Error("a condition in case() must be true or false");
+      if (conditionValue.value) return this.eval(value);
     }
     const last = node.args.at(-1);
     if (last === undefined) throw new Error("case without arguments");

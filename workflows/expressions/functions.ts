@@ -22,11 +22,11 @@ export const functionNames = [
 /** The functions with which an `if` checks the outcome so far. */
 export const statusFunctions = ["success", "failure", "always", "cancelled"] as const;
 
-const known: ReadonlyMap<string, string> = new Map(functionNames.map((name) => [name.toLowerCase(), name]));
+const canonicalNames: ReadonlyMap<string, string> = new Map(functionNames.map((name) => [name.toLowerCase(), name]));
 
 /** Reports whether a function with this name exists, ignoring case. */
 export function isFunction(name: string): boolean {
-  return known.has(name.toLowerCase());
+  return canonicalNames.has(name.toLowerCase());
 }
 
 export function isStatusFunction(name: string): boolean {
@@ -43,14 +43,14 @@ export interface Progress {
 
 /** Returns the functions for an `if`, which include the status functions. */
 export function withStatus(progress: Progress): Map<string, FunctionDefinition> {
-  const answer = (name: string, value: boolean): [string, FunctionDefinition] => [
+  const constantFunction = (name: string, value: boolean): [string, FunctionDefinition] => [
     name,
     { name, minArgs: 0, maxArgs: 0, call: () => new data.BooleanData(value) },
   ];
   return new Map([
     ...functions,
-    ...(["success", "failure", "cancelled"] as const).map((name) => answer(name, progress[name])),
-    answer("always", true),
+    ...(["success", "failure", "cancelled"] as const).map((name) => constantFunction(name, progress[name])),
+    constantFunction("always", true),
   ]);
 }
 
@@ -67,17 +67,17 @@ export const ownFunctions: readonly FunctionDefinition[] = [
  * a single `format` of a few thousand characters could exhaust memory.
  */
 export const functions: Map<string, FunctionDefinition> = new Map(
-  [...known.keys()].map((name) => [name, bounded(name)]),
+  [...canonicalNames.keys()].map((name) => [name, bounded(name)]),
 );
 
 function bounded(name: string): FunctionDefinition {
-  const original = wellKnownFunctions[name] ?? ownFunctions.find((own) => own.name === name);
+  const original = wellKnownFunctions[name] ?? ownFunctions.find((definition) => definition.name === name);
   if (original === undefined) throw new Error(`the expression engine has no function ${name}`);
   // A condition can search the JSON of a whole context, which can be longer than any single value.
   const maxLength = limits.valueLength * (name === "tojson" ? 4 : 1);
   const call: FunctionDefinition["call"] = (...args) => {
     if (estimate(name, args) > maxLength) {
-      throw new Error(`the result of ${known.get(name)} would be longer than ${maxLength} characters`);
+      throw new Error(`the result of ${canonicalNames.get(name)} would be longer than ${maxLength} characters`);
     }
     const [first, second] = args;
     const found = first && second && searches.get(name)?.(first, second);

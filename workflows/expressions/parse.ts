@@ -24,10 +24,10 @@ export type ParseResult =
  * @param scope the names that `a.b.c` may start with, and whether status functions are allowed
  */
 export function parseExpression(source: string, scope: Scope): ParseResult {
-  if (source.length > maxKnownLength) return parse(source, scope);
-  const key = `${scope.place}\n${[...scope.contexts.keys()]}\n${source}`;
-  const result = known.get(key) ?? parse(source, scope);
-  known.set(key, result);
+  if (source.length > maxCachedLength) return parse(source, scope);
+  const key = `${scope.location}\n${[...scope.contexts.keys()]}\n${source}`;
+  const result = cache.get(key) ?? parse(source, scope);
+  cache.set(key, result);
   return result;
 }
 
@@ -35,9 +35,9 @@ export function parseExpression(source: string, scope: Scope): ParseResult {
  * Caches parse results. Workflows repeat expressions, and each workflow is compiled at admission, for its status, and for each
  * run.
  */
-const known = new BoundedMap<string, ParseResult>(2000);
+const cache = new BoundedMap<string, ParseResult>(2000);
 /** Limiting the length of entries keeps the cache to a few megabytes. */
-const maxKnownLength = 200;
+const maxCachedLength = 200;
 
 function parse(source: string, scope: Scope): ParseResult {
   if (source.trim() === "") {
@@ -60,8 +60,8 @@ function parse(source: string, scope: Scope): ParseResult {
   if (tokens.length > limits.expressionTokens) {
     return { ok: false, offset: 0, message: `the expression has more than ${limits.expressionTokens} tokens` };
   }
-  placeTokens(tokens, source);
-  const stranger = tokens.find(
+  locateTokens(tokens, source);
+  const unknownToken = tokens.find(
     (token, index) =>
       token.type === TokenType.IDENTIFIER &&
       tokens[index + 1]?.type === TokenType.LEFT_PAREN &&
@@ -69,7 +69,7 @@ function parse(source: string, scope: Scope): ParseResult {
       !isFunction(token.lexeme) &&
       !(scope.status && isStatusFunction(token.lexeme)),
   );
-  if (stranger !== undefined) return strangerError(stranger, scope);
+  if (unknownToken !== undefined) return unknownTokenError(unknownToken, scope);
   const contexts = [...scope.contexts.keys()];
   try {
     return {
@@ -84,10 +84,10 @@ function parse(source: string, scope: Scope): ParseResult {
 
 const statusInfos = statusFunctions.map((name) => ({ name, minArgs: 0, maxArgs: 0 }));
 
-function strangerError({ lexeme, range }: Token, scope: Scope): ParseResult {
+function unknownTokenError({ lexeme, range }: Token, scope: Scope): ParseResult {
   const offset = range.start.column;
   if (isStatusFunction(lexeme)) {
-    const message = `${lexeme}() is not available in ${scope.place}`;
+    const message = `${lexeme}() is not available in ${scope.location}`;
     return { ok: false, offset, message, advice: "Use it only in an if condition." };
   }
   const names = scope.status ? [...functionNames, ...statusFunctions] : functionNames;
@@ -100,7 +100,7 @@ function strangerError({ lexeme, range }: Token, scope: Scope): ParseResult {
 }
 
 /** Sets the tokens' offsets. Only white space separates tokens, so each starts at the next non-space character. */
-function placeTokens(tokens: readonly Token[], source: string): void {
+function locateTokens(tokens: readonly Token[], source: string): void {
   let offset = 0;
   for (const token of tokens) {
     while (offset < source.length && /\s/.test(source[offset] ?? "") && !token.lexeme.startsWith(source[offset] ?? ""))
@@ -140,7 +140,7 @@ function parserError(error: ExpressionError, source: string, contexts: readonly 
       ok: false,
       offset,
       message: contextNames.has(symbol.toLowerCase())
-        ? `"${symbol}" is not available in ${scope.place}`
+        ? `"${symbol}" is not available in ${scope.location}`
         : `unknown name "${symbol}"`,
       advice:
         foreignNames.get(symbol.toLowerCase()) ??

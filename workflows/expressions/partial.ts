@@ -18,7 +18,7 @@ const contextNames = "inputs env needs jobs steps matrix strategy run job secret
 const anyScope: Scope = {
   contexts: new Map(contextNames.map((name) => [name, runContext])),
   status: true,
-  place: "any field",
+  location: "any field",
 };
 
 function parse(source: string): Expr | undefined {
@@ -79,18 +79,18 @@ export function truthIn(situation: Situation, tree: Expr): boolean | string {
     return typeof value === "string" ? value : isTruthy(value);
   }
   const decisive = isOr(tree);
-  const operands = tree.args.map((each) => truthIn(situation, each));
+  const operands = tree.args.map((child) => truthIn(situation, child));
   if (operands.includes(decisive)) return decisive;
-  const unknown = operands.filter((each) => typeof each === "string");
+  const unknown = operands.filter((child) => typeof child === "string");
   return unknown.length > 1 ? `${tree.operator.lexeme}(${unknown})` : (unknown[0] ?? !decisive);
 }
 
 /** Whether a condition can be true in one situation, and false in another. Returns true if that is unclear. */
 export function canBecomeTrue(tree: Expr, before: Situation, after: Situation): boolean {
   if (truthIn(after, tree) === false) return false;
-  return requirementsOf(tree).some((each) => {
-    const earlier = truthIn(before, each);
-    return earlier !== true && earlier !== truthIn(after, each);
+  return requirementsOf(tree).some((requirement) => {
+    const earlier = truthIn(before, requirement);
+    return earlier !== true && earlier !== truthIn(after, requirement);
   });
 }
 
@@ -107,11 +107,11 @@ function valueIn(situation: Situation, tree: Expr): PartialValue {
   if (result !== undefined) return knownOr(situation.hasResult?.(result), `any(${result})`);
   const operator = operatorOf(tree);
   if (isStatusFunction(operator)) return knownOr(operator === "always" || situation.status[operator], operator);
-  const operands = childrenOf(tree).map((each) => valueIn(situation, each));
-  const value = operands.every((each) => typeof each !== "string") ? apply(operator, operands) : undefined;
+  const operands = childrenOf(tree).map((child) => valueIn(situation, child));
+  const value = operands.every((child) => typeof child !== "string") ? apply(operator, operands) : undefined;
   return (
     value ??
-    `${operator}(${operands.map((each) => (typeof each === "string" ? each : JSON.stringify(each, data.replacer)))})`
+    `${operator}(${operands.map((child) => (typeof child === "string" ? child : JSON.stringify(child, data.replacer)))})`
   );
 }
 

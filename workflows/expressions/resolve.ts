@@ -34,7 +34,7 @@ export interface ResolveError {
   readonly advice?: string;
 }
 
-export interface Resolved {
+export interface ResolvedReferences {
   /** The tree nodes that refer to context values. A node with a computed key is resolved at run time. */
   readonly references: ReadonlyMap<Expr, Reference>;
   readonly errors: readonly ResolveError[];
@@ -53,13 +53,13 @@ interface Link {
 }
 
 /** Resolves every context access of an expression in the scope. */
-export function resolveReferences(tree: Expr, scope: Scope): Resolved {
+export function resolveReferences(tree: Expr, scope: Scope): ResolvedReferences {
   const references = new Map<Expr, Reference>();
   const errors: ResolveError[] = [];
   const functions = new Set<string>();
-  /** @param whole whether an object is allowed there, for example as an argument of toJSON */
-  const visit = (node: Expr, whole = false): void => {
-    if (node instanceof Grouping) visit(node.group, whole);
+  /** @param allowsWhole whether an object is allowed there, for example as an argument of toJSON */
+  const visit = (node: Expr, allowsWhole = false): void => {
+    if (node instanceof Grouping) visit(node.group, allowsWhole);
     else if (node instanceof Unary) visit(node.expr);
     else if (node instanceof Logical || node instanceof FunctionCall) {
       if (node instanceof FunctionCall) functions.add(node.functionName.lexeme.toLowerCase());
@@ -67,9 +67,9 @@ export function resolveReferences(tree: Expr, scope: Scope): Resolved {
     } else if (node instanceof Binary) {
       visit(node.left);
       visit(node.right);
-    } else if (node instanceof ContextAccess || node instanceof IndexAccess) access(node, whole);
+    } else if (node instanceof ContextAccess || node instanceof IndexAccess) access(node, allowsWhole);
   };
-  const access = (node: ContextAccess | IndexAccess, whole: boolean): void => {
+  const access = (node: ContextAccess | IndexAccess, allowsWhole: boolean): void => {
     const links: Link[] = [];
     let root: Expr = node;
     for (; root instanceof IndexAccess; root = root.expr) {
@@ -80,7 +80,7 @@ export function resolveReferences(tree: Expr, scope: Scope): Resolved {
       visit(root);
       return;
     }
-    const result = follow(root, links, scope, whole);
+    const result = follow(root, links, scope, allowsWhole);
     if ("message" in result) errors.push(result);
     else references.set(result.node, result.reference);
   };
@@ -100,12 +100,12 @@ function linkOf(node: IndexAccess): Link {
   return { node, name: undefined, star: node.index instanceof Star, offset: offsetOf(node) };
 }
 
-function follow(root: ContextAccess, links: readonly Link[], scope: Scope, whole: boolean): Resolution {
+function follow(root: ContextAccess, links: readonly Link[], scope: Scope, allowsWhole: boolean): Resolution {
   const found = [...scope.contexts].find(([name]) => same(name, root.name.lexeme));
   if (found === undefined) {
     return { offset: root.name.range.start.column, message: `unknown name "${root.name.lexeme}"` };
   }
-  return descend({ node: root, shape: found[1], path: [found[0]] }, links, whole);
+  return descend({ node: root, shape: found[1], path: [found[0]] }, links, allowsWhole);
 }
 
 /** The part of an access that has been resolved so far. */
@@ -115,14 +115,14 @@ interface Prefix<Kind extends Shape = Shape> {
   readonly path: readonly string[];
 }
 
-function descend(prefix: Prefix, links: readonly Link[], whole: boolean): Resolution {
+function descend(prefix: Prefix, links: readonly Link[], allowsWhole: boolean): Resolution {
   const path = [...prefix.path];
   let { node, shape } = prefix;
   let text = path.join(".");
   for (const [index, link] of links.entries()) {
     if (shape.kind === "values") return lastLink(links, index, shape, path, text);
     if (shape.kind === "leaf") return { offset: link.offset, message: `"${text}" is a string and has no properties` };
-    if (link.star && !whole) {
+    if (link.star && !allowsWhole) {
       const message = `"${text}.*" is a list and cannot be used as a string`;
       return {
         offset: link.offset,
@@ -130,7 +130,7 @@ function descend(prefix: Prefix, links: readonly Link[], whole: boolean): Resolu
         advice: "Pass it to contains, join or toJSON. In a matrix, write fromJSON(toJSON(...)).",
       };
     }
-    if (shape.kind === "list") return listItems({ node, shape, path }, link, links.slice(index + 1), whole);
+    if (shape.kind === "list") return listItems({ node, shape, path }, link, links.slice(index + 1), allowsWhole);
     if (link.star) return allMembers(links, index, shape, node, path);
     if (link.name === undefined) {
       return {
@@ -153,7 +153,7 @@ function descend(prefix: Prefix, links: readonly Link[], whole: boolean): Resolu
     shape = member.shape;
     node = link.node;
   }
-  if (shape.kind === "leaf" || whole) return { node, reference: { path } };
+  if (shape.kind === "leaf" || allowsWhole) return { node, reference: { path } };
   if (shape.kind === "list") {
     const message = `"${text}" is a list and cannot be used as a string`;
     return { offset: offsetOf(node), message, advice: `Use toJSON(${text}).` };
@@ -171,14 +171,14 @@ function listItems(
   { node, shape, path }: Prefix<List>,
   index: Link,
   rest: readonly Link[],
-  whole: boolean,
+  allowsWhole: boolean,
 ): Resolution {
   if (index.name !== undefined && !/^\d+$/.test(index.name)) {
     const text = path.join(".");
     const advice = `Use ${text}.*.${index.name} for all items, or ${text}[0].${index.name} for the first item.`;
     return { offset: index.offset, message: `"${text}" is a list and has no properties`, advice };
   }
-  const item = descend({ node: index.node, shape: shape.item, path: [...path, "*"] }, rest, whole);
+  const item = descend({ node: index.node, shape: shape.item, path: [...path, "*"] }, rest, allowsWhole);
   return "message" in item ? item : { node, reference: { path, itemPath: item.reference.path.slice(path.length + 1) } };
 }
 

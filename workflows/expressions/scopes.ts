@@ -22,23 +22,23 @@ export interface Scope {
   /** Whether success(), failure(), always() and cancelled() may be called. As on GitHub, only an `if` allows them. */
   readonly status: boolean;
   /** Describes the field for messages, such as `the if of a job`. */
-  readonly place: string;
+  readonly location: string;
 }
 
-const scope = (place: string, contexts: Readonly<Record<string, Shape | undefined>>, status = false): Scope => {
-  const there = Object.entries(contexts).flatMap(([name, shape]) =>
+const scope = (location: string, contexts: Readonly<Record<string, Shape | undefined>>, status = false): Scope => {
+  const available = Object.entries(contexts).flatMap(([name, shape]) =>
     shape === undefined ? [] : [[name, shape] as const],
   );
-  return { contexts: new Map(there), status, place };
+  return { contexts: new Map(available), status, location };
 };
 
 /** The scopes of a workflow's fields outside its jobs. */
 export function workflowScopes(inputs: readonly string[], jobs: readonly NeededJob[]) {
-  const known = { inputs: inputsContext(inputs), run: runContext };
+  const baseContexts = { inputs: inputsContext(inputs), run: runContext };
   return {
-    env: scope("a workflow's env", known),
-    head: scope("a workflow's run-name or concurrency", { ...known, run: startingRunContext }),
-    outputs: scope("a workflow's outputs", { ...known, jobs: jobsContext(jobs) }),
+    env: scope("a workflow's env", baseContexts),
+    head: scope("a workflow's run-name or concurrency", { ...baseContexts, run: startingRunContext }),
+    outputs: scope("a workflow's outputs", { ...baseContexts, jobs: jobsContext(jobs) }),
   };
 }
 
@@ -107,13 +107,13 @@ export function jobScopes(options: JobScopeOptions): JobScopes {
 
 /** The scopes of an Action's fields. An Action sees nothing of the calling job except the inputs passed in `with`. */
 export function actionScopes(inputs: readonly string[], steps: readonly KnownStep[], variables: readonly string[]) {
-  const known = { inputs: inputsContext(inputs), run: runContext, job: jobContext };
+  const baseContexts = { inputs: inputsContext(inputs), run: runContext, job: jobContext };
   const stepsAt = stepsContext(steps);
   return {
-    env: scope("an Action's env", known),
-    step: stepScopes(known, variables, stepsAt),
+    env: scope("an Action's env", baseContexts),
+    step: stepScopes(baseContexts, variables, stepsAt),
     outputs: scope("an Action's outputs", {
-      ...known,
+      ...baseContexts,
       env: envContext(variables),
       steps: stepsAt(steps.length),
     }),
@@ -122,13 +122,13 @@ export function actionScopes(inputs: readonly string[], steps: readonly KnownSte
 
 /** Most steps have few expressions or none, so each scope is built lazily. */
 function stepScopes(
-  known: Readonly<Record<string, Shape>>,
+  baseContexts: Readonly<Record<string, Shape>>,
   variables: readonly string[],
   stepsAt: (index: number) => Shape,
 ): JobScopes["step"] {
   const outer = envContext(variables);
   return (index, own) => {
-    const before = () => ({ ...known, env: outer, steps: stepsAt(index) });
+    const before = () => ({ ...baseContexts, env: outer, steps: stepsAt(index) });
     return {
       get condition() {
         return scope("a step's if condition", before(), true);

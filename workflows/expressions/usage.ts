@@ -26,8 +26,8 @@ export function usageOf(tree: Expr): Usage {
   const path = constantPath(tree);
   if (path !== undefined) return { paths: [path], functions: [] };
   const inner = childrenOf(tree).map(usageOf);
-  const own = tree instanceof FunctionCall ? [tree.functionName.lexeme.toLowerCase()] : [];
-  return { paths: inner.flatMap((one) => one.paths), functions: [...own, ...inner.flatMap((one) => one.functions)] };
+  const ownFunctions = tree instanceof FunctionCall ? [tree.functionName.lexeme.toLowerCase()] : [];
+  return { paths: inner.flatMap((usage) => usage.paths), functions: [...ownFunctions, ...inner.flatMap((usage) => usage.functions)] };
 }
 
 /** Returns the lowercase path of an expression such as `a.b['c']`, or undefined for any other expression. */

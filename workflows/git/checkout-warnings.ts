@@ -46,14 +46,14 @@ const byTarget = (checkouts: readonly Checkout[]): Checkout[][] => [
 
 /** Returns up to two checkouts for each target. */
 function checkoutsOf(plan: WorkflowPlan, called: Map<string, Checkout[]>): Checkout[] {
-  const all = [...plan.jobs.values()].flatMap((job) => {
+  const allCheckouts = [...plan.jobs.values()].flatMap((job) => {
     const own = [
       ...stepsOf(job).flatMap((step) => checkoutIn(step, [step.env, job.env, plan.env])),
       ...checkoutsInCall(job, called),
     ];
     return job.strategy ? [...own, ...own.filter(({ target }) => !target.includes("matrix."))] : own;
   });
-  return byTarget(all).flatMap((same) => same.slice(0, 2));
+  return byTarget(allCheckouts).flatMap((same) => same.slice(0, 2));
 }
 
 function checkoutsInCall(job: JobPlan, called: Map<string, Checkout[]>): Checkout[] {

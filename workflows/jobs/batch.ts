@@ -56,8 +56,8 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   if (job["runs-on"] === undefined) {
     errors.push(required(at, `job "${id}" does not specify a Runtime`, "Set runs-on to the name of a Runtime."));
   } else if (runsOn.template.expressions.length === 0 && runsOn.errors.length === 0) {
-    const known = runtimeName(runsOn.template, {});
-    if (!known.ok) errors.push(invalid(at, known.message, "Use the name of a Runtime."));
+    const evaluated = runtimeName(runsOn.template, {});
+    if (!evaluated.ok) errors.push(invalid(at, evaluated.message, "Use the name of a Runtime."));
   }
   if (run.includes("${{")) {
     const advice = "Set a variable in the job's env, and read the variable in the script.";

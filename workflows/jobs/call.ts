@@ -28,8 +28,8 @@ export const callJob: JobKind<WorkflowWork> = {
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<WorkflowWork>> {
   const { uses: name = "" } = job;
-  const wrong = checkUsedName("Workflow", name, under(path, "uses"));
-  if (wrong.length > 0) return { work: { kind: "workflow", workflow: name, with: new Map() }, errors: wrong };
+  const nameErrors = checkUsedName("Workflow", name, under(path, "uses"));
+  if (nameErrors.length > 0) return { work: { kind: "workflow", workflow: name, with: new Map() }, errors: nameErrors };
   // Compiling the used Workflow may take long, so yield first.
   yield;
   const used = workflow.uses.workflow(name);

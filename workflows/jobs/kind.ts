@@ -16,7 +16,7 @@ export interface Workflow extends Required<Sources> {
   readonly inputs: readonly string[];
   readonly variables: readonly string[];
   readonly uses: Uses;
-  readonly where: Where;
+  readonly compileOptions: Where;
 }
 
 /** The context in which the work of a job is compiled. */

@@ -33,12 +33,12 @@ const nothing: StepsWork = { kind: "steps", runsOn: { text: "", expressions: [] 
 /** Compiles what a job does. */
 export function* compileJobWork(spec: PlainJob, context: JobCompileContext): Work<CompiledWork<JobWork>> {
   const { id, path } = context;
-  const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
+  const [field, ...otherFields] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Specify exactly one of steps, uses and batch.";
   if (field === undefined)
     return { work: nothing, errors: [required(under(path, "steps"), `job "${id}" has no steps`, advice)] };
-  if (more.length > 0)
-    return { work: nothing, errors: [invalid(path, `job "${id}" has both ${field} and ${more[0]}`, advice)] };
+  if (otherFields.length > 0)
+    return { work: nothing, errors: [invalid(path, `job "${id}" has both ${field} and ${otherFields[0]}`, advice)] };
   const kind: JobKind<JobWork> = byField[field];
   const { work, errors } = yield* kind.compile(spec, context);
   return {

@@ -24,7 +24,7 @@ export const stepsJob: JobKind<StepsWork> = {
 };
 
 function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileContext): Work<CompiledWork<StepsWork>> {
-  const { where, uses } = workflow;
+  const { compileOptions, uses } = workflow;
   const specs = job.steps ?? [];
   const { resources, errors } = compileResources(job.resources, scopes.head, path);
   const isImage = job.container !== undefined;
@@ -36,17 +36,17 @@ function* compile(job: PlainJob, { id, path, scopes, workflow }: JobCompileConte
   const { template: runsOn, errors: problems } = compileTemplate(name ?? "", scopes.head, at);
   errors.push(...problems);
   if (name !== undefined && runsOn.expressions.length === 0 && problems.length === 0) {
-    const known = runtimeName(runsOn, {});
-    if (!known.ok) errors.push(invalid(at, known.message, "Use the name of a Runtime."));
+    const evaluated = runtimeName(runsOn, {});
+    if (!evaluated.ok) errors.push(invalid(at, evaluated.message, "Use the name of a Runtime."));
   }
-  const runtime = name === undefined || runsOn.expressions.length > 0 ? undefined : where.languageOf?.(name);
+  const runtime = name === undefined || runsOn.expressions.length > 0 ? undefined : compileOptions.languageOf?.(name);
   const { steps, errors: stepErrors } = yield* compileSteps(specs, { path, runtime, scopes: scopes.step, uses });
   errors.push(...stepErrors);
   const withArtifacts = steps.map((step): StepPlan => {
     const spec = specs[step.index];
     if (spec?.artifacts === undefined) return step;
-    const { references, errors: wrong } = checkArtifacts(spec, id, step.path, workflow, scopes.head);
-    errors.push(...wrong);
+    const { references, errors: artifactErrors } = checkArtifacts(spec, id, step.path, workflow, scopes.head);
+    errors.push(...artifactErrors);
     return { ...step, artifacts: references };
   });
   const { isolation, identity } = job;

@@ -3,7 +3,7 @@ import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { clip } from "#util/text.ts";
 import { builtinInfo } from "../built-in-actions.ts";
-import { fitted } from "../step-names.ts";
+import { truncateName } from "../step-names.ts";
 import { membersOf } from "../written-values.ts";
 import { StepForm } from "./github-forms.ts";
 import type { PlainStep } from "./model.ts";
@@ -42,7 +42,7 @@ export function listSteps({ steps = [], github }: Pick<JobSpec, "steps" | "githu
   ];
 }
 
-export const hookName = (phase: "pre" | "post", key: string): string => fitted(`${phase}-${key}`);
+export const hookName = (phase: "pre" | "post", key: string): string => truncateName(`${phase}-${key}`);
 
 /** Lists the steps of a GitHub job, including the steps that kruntimes adds. */
 export function githubSteps(job: JobSpec): PlainStep[] {
@@ -50,7 +50,7 @@ export function githubSteps(job: JobSpec): PlainStep[] {
     const { name, phase } = step;
     if (!("index" in step))
       return { name, github: {}, origin: [], title: phase === "setup" ? "Set up job" : "Complete job" };
-    const { id, name: given, uses, run } = step.form.step;
+    const { id, name: explicitName, uses, run } = step.form.step;
     const written =
       job.steps?.[step.index]?.name ??
       clip(
@@ -63,7 +63,7 @@ export function githubSteps(job: JobSpec): PlainStep[] {
       );
     const title = phase === "main" ? written : `${phase === "pre" ? "Pre" : "Post"} ${written}`;
     // The controller evaluates a title with expressions when the step starts.
-    const isFirstLine = run !== undefined && id === undefined && given === undefined && !title.includes("${{");
+    const isFirstLine = run !== undefined && id === undefined && explicitName === undefined && !title.includes("${{");
     const firstLine = isFirstLine && { firstLine: title.toWellFormed() };
     return { name, github: step.form, origin: ["steps", step.index], title, ...firstLine };
   });

@@ -44,14 +44,14 @@ export function plainJobs(
   errors: FieldError[] = [],
 ): Record<string, PlainJob> {
   const plain = Object.entries(jobs).map(([id, job]) => {
-    const around = { path: under(path, id), errors, defaults: { ...defaults?.run, ...job.defaults?.run } };
-    return [id, plainJob(job, { ...around, isInJob: true })];
+    const context = { path: under(path, id), errors, defaults: { ...defaults?.run, ...job.defaults?.run } };
+    return [id, plainJob(job, { ...context, isInJob: true })];
   });
   return Object.fromEntries(plain);
 }
 
-function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, around: NormalizeContext): PlainJob {
-  const { path, errors } = around;
+function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, context: NormalizeContext): PlainJob {
+  const { path, errors } = context;
   const at = (...below: string[]) => ({ path: under(path, ...below), errors });
   const jobIds = (key: string, written: string | string[]) =>
     typeof written === "string" || hasForm(JobIds, written, at(key)) ? listed(written) : [];
@@ -59,7 +59,7 @@ function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, around: Normal
     ...job,
     needs: jobIds("needs", needs),
     ...(undoes !== undefined && { undoes: jobIds("undoes", undoes) }),
-    ...plainTimeout(job, around),
+    ...plainTimeout(job, context),
   };
   if (steps === undefined) {
     for (const key of (["container", "services", "defaults"] as const).filter((each) => each in job)) {
@@ -68,7 +68,7 @@ function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, around: Normal
         : ["uses", "Set it on the jobs of the called Workflow."];
       errors.push(forbidden(at(key).path, `a job with ${kind} cannot have ${key}`, advice));
     }
-    return job.batch && around.defaults ? { ...head, defaults: { run: around.defaults } } : head;
+    return job.batch && context.defaults ? { ...head, defaults: { run: context.defaults } } : head;
   }
   if (job.github !== undefined) return { ...head, steps: githubSteps({ ...job, steps }) };
   const container = typeof job.container === "string" ? { image: job.container } : job.container;
@@ -79,7 +79,7 @@ function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, around: Normal
   return {
     ...head,
     ...(inside && { "runs-on": inside.image, host: job["runs-on"], env: { ...inside.env, ...job.env } }),
-    steps: [...services, ...plainSteps(steps, around)],
+    steps: [...services, ...plainSteps(steps, context)],
   };
 }
 

@@ -39,13 +39,13 @@ export function hasForm<Form extends TSchema>(
   value: unknown,
   { path, errors }: { readonly path: string; readonly errors: FieldError[] },
 ): value is Static<Form> {
-  const wrong = Errors(form, value).First();
-  if (wrong === undefined) return true;
-  const below = wrong.path
+  const firstError = Errors(form, value).First();
+  if (firstError === undefined) return true;
+  const below = firstError.path
     .split("/")
     .slice(1)
     .map((part) => (/^\d+$/.test(part) ? Number(part) : part));
-  errors.push(invalid(under(path, ...below), wrong.message.toLowerCase(), `Specify ${form.description}.`));
+  errors.push(invalid(under(path, ...below), firstError.message.toLowerCase(), `Specify ${form.description}.`));
   return false;
 }
 

@@ -19,26 +19,26 @@ export interface NormalizeContext {
 const identifier = new RegExp(identifierPattern);
 
 /** Steps with a name each, their defaults, and tasks for the built-in actions. */
-export function plainSteps(steps: readonly StepSpec[], around: NormalizeContext): PlainStep[] {
-  const given = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
-  const names = nameSteps(steps, given);
+export function plainSteps(steps: readonly StepSpec[], context: NormalizeContext): PlainStep[] {
+  const explicitNames = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
+  const names = nameSteps(steps, explicitNames);
   const lines = firstLines(steps);
-  const all = steps.map((step, index) => {
+  const normalized = steps.map((step, index) => {
     const firstLine = lines[index] === names[index] ? undefined : lines[index];
-    const { shell, ...rest } = (step.run !== undefined && around.defaults) || {};
+    const { shell, ...rest } = (step.run !== undefined && context.defaults) || {};
     const named = {
       ...rest,
       ...(shell !== undefined && !step.run?.startsWith("#!") && { shell }),
       ...step,
-      ...plainTimeout(step, { ...around, path: under(around.path, "steps", index) }),
+      ...plainTimeout(step, { ...context, path: under(context.path, "steps", index) }),
       name: names[index] ?? "",
       origin: ["steps", index],
       ...(step.name !== undefined && { title: step.name }),
       ...(firstLine !== undefined && { title: firstLine, firstLine }),
     };
-    return withTask(named, around);
+    return withTask(named, context);
   });
-  return [...all.map(([step]) => step), ...all.flatMap(([, ...post]) => post).reverse()];
+  return [...normalized.map(([step]) => step), ...normalized.flatMap(([, ...post]) => post).reverse()];
 }
 
 /** Converts a job's or step's `timeout-minutes` to `timeout`. */
@@ -65,7 +65,7 @@ function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext):
   const { uses = "", with: inputs, ...rest } = step;
   const action = builtinInfo(uses);
   if (action === undefined || !isInJob) return [step];
-  const given = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, listed(value).join()]));
+  const providedInputs = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, listed(value).join()]));
   for (const [name] of membersOf(inputs).filter(([, value]) => [value].flat().some(isObject)))
     errors.push(
       invalid(
@@ -74,7 +74,7 @@ function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext):
         "Use a string, a number or a boolean. To read a Secret, set a variable in the job's env, and use ${{ env.NAME }} here.",
       ),
     );
-  for (const { input } of action.warnings(given).filter((each) => !tuning.test(each.input)))
+  for (const { input } of action.warnings(providedInputs).filter((each) => !tuning.test(each.input)))
     errors.push(
       forbidden(
         under(path, ...step.origin, "with", input),
@@ -84,7 +84,7 @@ function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext):
     );
   // Unlike on GitHub, a checkout fetches the whole history and keeps the files of earlier steps.
   const defaults = action.name === "actions/checkout" ? { "fetch-depth": "0", clean: "false" } : {};
-  const task = { key: step.name, step: { if: "always()", uses, with: { ...defaults, ...given } } };
+  const task = { key: step.name, step: { if: "always()", uses, with: { ...defaults, ...providedInputs } } };
   const main: PlainStep = { ...rest, task: { phase: "main", ...task } };
   if (action.name !== "actions/cache") return [main];
   const title = `Post ${step.title ?? step.name}`;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refusals, runSource } from "../testing/programs.ts";
+import { rejections, runSource } from "../testing/programs.ts";
 import { templateOf } from "../testing/templates.ts";
 import { compileScript, type ScriptOptions } from "./compile-script.ts";
 import type { Language } from "./language.ts";
@@ -68,7 +68,7 @@ test("shell messages have the line numbers of the user's script", () => {
 });
 
 test("a script for an unknown program cannot have expressions", () => {
-  expect(refusals("other", "x\n @")).toEqual([
+  expect(rejections("other", "x\n @")).toEqual([
     expect.stringMatching(/^2:2: expressions cannot be used in this script/),
   ]);
 });

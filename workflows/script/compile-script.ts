@@ -7,7 +7,7 @@ import type { FieldError } from "../field-error.ts";
 import type { Shell } from "../plan.ts";
 import type { Language } from "./language.ts";
 import { placeInNode } from "./node.ts";
-import { type Placement, type Placer, type Refusal, ScriptParseError } from "./placement.ts";
+import { type Placement, type Placer, type Rejection, ScriptParseError } from "./placement.ts";
 import { placeInPython } from "./python.ts";
 import { placeInShell, sitesInShell } from "./shell.ts";
 import { shellPlacements } from "./shell-placements.ts";
@@ -116,15 +116,15 @@ function withSites(
   { text, expressions }: Template,
   language: Language,
 ): readonly ScriptVariable[] {
-  const all = language === "bash" || language === "sh" ? sitesInShell(text, expressions, language) : undefined;
-  if (all === undefined || all instanceof ScriptParseError) return variables;
+  const allSites = language === "bash" || language === "sh" ? sitesInShell(text, expressions, language) : undefined;
+  if (allSites === undefined || allSites instanceof ScriptParseError) return variables;
   return variables.map((variable) => {
     const isSame = (index: number) => expressions[index]?.source.trim() === variable.expression.source.trim();
-    return { ...variable, sites: all.filter((_, index) => isSame(index)) };
+    return { ...variable, sites: allSites.filter((_, index) => isSame(index)) };
   });
 }
 
-function misplacedWords(expression: Expression, placement: Placement | undefined): Refusal | undefined {
+function misplacedWords(expression: Expression, placement: Placement | undefined): Rejection | undefined {
   if (placement === shellPlacements.unquoted || !isWords(expression)) return undefined;
   return {
     message: "words() can only be used in a shell script, outside quotes",

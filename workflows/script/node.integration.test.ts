@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { expectPrinted, hostileText, refusals } from "../testing/programs.ts";
+import { expectPrinted, hostileText, rejections } from "../testing/programs.ts";
 
 const same = (value: string) => value;
 const print = (what: string) => `process.stdout.write(${what})`;
@@ -31,7 +31,7 @@ test.each(Object.entries(contexts))("Node: %s", (_, { script, want }) =>
   expectPrinted("node", script, want, hostileText),
 );
 
-const refused: Record<string, { script: string; want: RegExp }> = {
+const rejected: Record<string, { script: string; want: RegExp }> = {
   "in a string": { script: `console.log("v@")`, want: /inside a quoted JavaScript string/ },
   "in a string with single quotes": { script: `console.log('v@')`, want: /inside a quoted JavaScript string/ },
   "in a string inside a template": { script: "console.log(`${'@'}`)", want: /inside a quoted JavaScript string/ },
@@ -49,6 +49,6 @@ const refused: Record<string, { script: string; want: RegExp }> = {
   },
 };
 
-test.each(Object.entries(refused))("rejected in Node: %s", (_, { script, want }) => {
-  expect(refusals("node", script)).toEqual([expect.stringMatching(want)]);
+test.each(Object.entries(rejected))("rejected in Node: %s", (_, { script, want }) => {
+  expect(rejections("node", script)).toEqual([expect.stringMatching(want)]);
 });

@@ -1,19 +1,19 @@
 import type { Span } from "../expressions/template.ts";
-import { Cursor, type Placement, placed, type Refusal, ScriptParseError } from "./placement.ts";
+import { Cursor, type Placement, placed, type Rejection, ScriptParseError } from "./placement.ts";
 
 const inCode: Placement = { write: (name) => `process.env["${name}"]` };
 export const inTemplate: Placement = { write: (name) => `\${process.env["${name}"]}` };
 
-export const inString: Refusal = {
+export const inString: Rejection = {
   message: "an expression cannot appear inside a quoted JavaScript string",
   advice:
     "Remove the quotes, because the value is already a string. To combine it with other text, use a template literal: `text ...`.",
 };
-const inRegExp: Refusal = {
+const inRegExp: Rejection = {
   message: "an expression cannot appear inside a regular expression",
   advice: "Use new RegExp(...), and make sure that the value is a valid pattern.",
 };
-const afterBackslash: Refusal = {
+const afterBackslash: Rejection = {
   message: "the expression is preceded by a backslash",
   advice: "Use two backslashes for a literal backslash.",
 };

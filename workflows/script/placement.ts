@@ -1,9 +1,9 @@
 import type { Span } from "../expressions/template.ts";
 
 /** How to write an expression at its position in a script, or why it is not allowed there. */
-export type Placement = { readonly write: (variable: string) => string } | Refusal;
+export type Placement = { readonly write: (variable: string) => string } | Rejection;
 
-export interface Refusal {
+export interface Rejection {
   readonly message: string;
   readonly advice: string;
   /** Set if the position is in the program text of another interpreter, such as `bash -c`. */

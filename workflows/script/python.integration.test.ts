@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { expectPrinted, hostileText, refusals } from "../testing/programs.ts";
+import { expectPrinted, hostileText, rejections } from "../testing/programs.ts";
 
 const same = (value: string) => value;
 
@@ -34,7 +34,7 @@ test.each(Object.entries(contexts))("Python: %s", (_, { script, want }) =>
   expectPrinted("python", script, want, hostileText),
 );
 
-const refused: Record<string, string> = {
+const rejected: Record<string, string> = {
   "in a string": `print("v@")`,
   "in a string with single quotes": `print('v@')`,
   "in a raw string": `print(r'\\@')`,
@@ -43,13 +43,13 @@ const refused: Record<string, string> = {
   "in the code of a formatted string": `print(f"{'a' + @}")`,
 };
 
-test.each(Object.entries(refused))("rejected in Python: %s", (_, script) => {
-  expect(refusals("python", script)).toEqual([expect.stringMatching(/cannot appear inside a Python string/)]);
+test.each(Object.entries(rejected))("rejected in Python: %s", (_, script) => {
+  expect(rejections("python", script)).toEqual([expect.stringMatching(/cannot appear inside a Python string/)]);
 });
 
 test("an unterminated string is reported with its position", () => {
-  expect(refusals("python", `x = @\ny = "a\nz = 1`)).toEqual([
+  expect(rejections("python", `x = @\ny = "a\nz = 1`)).toEqual([
     expect.stringMatching(/^2:5: this string is not closed/),
   ]);
-  expect(refusals("python", `x = @\ny = f"{a`)).toEqual([expect.stringMatching(/^2:5: this string is not closed/)]);
+  expect(rejections("python", `x = @\ny = f"{a`)).toEqual([expect.stringMatching(/^2:5: this string is not closed/)]);
 });

@@ -1,5 +1,5 @@
 import type { Span } from "../expressions/template.ts";
-import { Cursor, type Placement, placed, type Refusal, ScriptParseError } from "./placement.ts";
+import { Cursor, type Placement, placed, type Rejection, ScriptParseError } from "./placement.ts";
 
 /** Valid wherever Python takes a value; needs no import. */
 const inCode: Placement = { write: (name) => `__import__("os").environ["${name}"]` };
@@ -7,7 +7,7 @@ const inCode: Placement = { write: (name) => `__import__("os").environ["${name}"
 /** A comment ends with its line, and the reference has no line break. */
 const inComment = inCode;
 
-export const inString: Refusal = {
+export const inString: Rejection = {
   message: "an expression cannot appear inside a Python string",
   advice:
     'Remove the quotes, because the value is already a string. To combine it with other text, use +: "v" + EXPRESSION.',

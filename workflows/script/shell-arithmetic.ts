@@ -1,5 +1,5 @@
 /** Follows a variable through a bash script, to find out whether bash evaluates its value as arithmetic. */
-import { filled } from "./shell-command.ts";
+import { valuePlaceholder } from "./shell-command.ts";
 
 /** How much of a line is examined on each side of a variable. This bounds the time for a very long line. */
 const contextLength = 200;
@@ -19,7 +19,7 @@ export function reachesArithmetic(script: string, variable: string): boolean {
     if (/\b(declare|local|typeset) -i [\w ]*$/.test(before)) integers.add(name);
 
     const assigned = /^\+?=((?:"[^"]*"|[^\s;])*)/.exec(after)?.[1];
-    if (assigned?.includes(filled) && name === variable) {
+    if (assigned?.includes(valuePlaceholder) && name === variable) {
       if (integers.has(name)) return true;
       unchecked.add(name);
     } else if (assigned !== undefined) {
@@ -43,9 +43,9 @@ function trackExpansion(unchecked: Set<string>, before: string, after: string): 
 
 /** Replaces expressions with a placeholder, and removes comments and the text in single quotes. */
 function withoutInertText(script: string): string {
-  return script.replace(/\$\{\{.*?\}\}/gs, filled).replace(/\\.|"(?:[^"\\]|\\.)*"?|'[^']*'?|(?<!\S)#.*/g, (token) => {
+  return script.replace(/\$\{\{.*?\}\}/gs, valuePlaceholder).replace(/\\.|"(?:[^"\\]|\\.)*"?|'[^']*'?|(?<!\S)#.*/g, (token) => {
     if (token.startsWith('"')) return token;
-    return token.startsWith("'") && token.includes(filled) ? filled : "";
+    return token.startsWith("'") && token.includes(valuePlaceholder) ? valuePlaceholder : "";
   });
 }
 

@@ -1,4 +1,4 @@
-import type { Refusal } from "./placement.ts";
+import type { Rejection } from "./placement.ts";
 import { runsInput, runsNextWord } from "./shell-programs.ts";
 
 /** A word of a command, as far as it is known before the script runs. */
@@ -10,11 +10,11 @@ export interface Word {
 }
 
 /** The placeholder in a word for a value that is substituted at run time. */
-export const filled = "\uFFFC";
+export const valuePlaceholder = "\uFFFC";
 
 const startsCommand = new Set(["if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "coproc"]);
 const prefixes = new Set(["command", "builtin", "exec"]);
-export const declares = new Set(["declare", "typeset", "local", "readonly", "export"]);
+export const declarationCommands = new Set(["declare", "typeset", "local", "readonly", "export"]);
 const takesNames = new Set(["unset", "read", "getopts", "mapfile", "readarray"]);
 const runsArguments = new Set(["eval", "let", "trap", "compgen"]);
 export const tests = new Set(["test", "[", "[["]);
@@ -82,28 +82,28 @@ export class ShellCommand {
   }
 
   /** Returns why an expression is not allowed at the end of the current word, or undefined if it is allowed. */
-  refusal(word: Word): Refusal | undefined {
+  rejection(word: Word): Rejection | undefined {
     if (this.#target === "file") return undefined;
-    if (this.#target === "text") return this.inputRefusal();
+    if (this.#target === "text") return this.inputRejection();
     if (openSubscript.test(word.text)) {
       return {
         message: "the shell evaluates an array index as arithmetic, which allows command injection",
         advice: useVariable,
       };
     }
-    return this.#name === undefined ? startRefusal(word) : this.#argumentRefusal(this.#name, word);
+    return this.#name === undefined ? startRejection(word) : this.#argumentRejection(this.#name, word);
   }
 
   /** Returns why an expression is not allowed in the command's standard input. */
-  inputRefusal(): Refusal | undefined {
+  inputRejection(): Rejection | undefined {
     const reader = this.#name === undefined ? undefined : runsInput([this.#name, ...this.#args]);
     return reader === undefined ? undefined : asCode(reader);
   }
 
-  #argumentRefusal(name: string, word: Word): Refusal | undefined {
+  #argumentRejection(name: string, word: Word): Rejection | undefined {
     if (runsArguments.has(name)) return { message: asCode(name).message, advice: useVariable };
     if (takesNames.has(name)) return asName(name);
-    if (declares.has(name)) return this.#declarationRefusal(name, word);
+    if (declarationCommands.has(name)) return this.#declarationRejection(name, word);
     const previous = this.#args.at(-1) ?? "";
     if ((name === "printf" && previous === "-v") || (tests.has(name) && /^-[vR]$/.test(previous))) {
       return asName(`${name} ${previous}`);
@@ -112,7 +112,7 @@ export class ShellCommand {
     return runner === undefined ? undefined : asCode(runner);
   }
 
-  #declarationRefusal(name: string, { text }: Word): Refusal | undefined {
+  #declarationRejection(name: string, { text }: Word): Rejection | undefined {
     if (!text.includes("=")) return asName(name);
     const option = this.#args.find((each) => /^-[A-Za-z]*[in]/.test(each));
     if (option === undefined) return undefined;
@@ -124,15 +124,15 @@ export class ShellCommand {
 }
 
 /** The rejection of an expression at the start of a command. */
-export const asCommand: Refusal = {
+export const asCommand: Rejection = {
   message: "an expression cannot be used as a command name",
   advice:
     "Put the command in the script itself, for example: if [ EXPRESSION = true ]. The value of an expression is always a single word and never runs as code.",
 };
 
-const startRefusal = ({ text }: Word): Refusal | undefined => (text === "" ? asCommand : undefined);
+const startRejection = ({ text }: Word): Rejection | undefined => (text === "" ? asCommand : undefined);
 
-export function asCode(reader: string): Refusal {
+export function asCode(reader: string): Rejection {
   return {
     interpreter: reader,
     message: `${reader} would run the value as code`,
@@ -140,7 +140,7 @@ export function asCode(reader: string): Refusal {
   };
 }
 
-export function asName(command: string): Refusal {
+export function asName(command: string): Rejection {
   return {
     message: `${command} treats the value as a variable name, which allows command injection`,
     advice: "Use a literal variable name.",

@@ -1,7 +1,7 @@
-import { type Placement, type Refusal, ScriptParseError } from "./placement.ts";
+import { type Placement, type Rejection, ScriptParseError } from "./placement.ts";
 import type { ShellCommand } from "./shell-command.ts";
-import { refusals, shellPlacements } from "./shell-placements.ts";
-import { ignoring, ShellWords } from "./shell-words.ts";
+import { rejections, shellPlacements } from "./shell-placements.ts";
+import { discardingSink, ShellWords } from "./shell-words.ts";
 
 /** A here-document that `<<` has introduced. Its text starts on the next line. */
 export interface HereDocument {
@@ -20,7 +20,7 @@ export interface HereDocument {
 type Extent = Readonly<Record<"offset" | "start" | "end", number>> & {
   readonly delimiter: string;
   /** Set if the command reads the here-document as code. */
-  readonly refusal: Refusal | undefined;
+  readonly rejection: Rejection | undefined;
 };
 
 /** Returns the here-document with a quoted delimiter that caused an expression to be rejected. */
@@ -39,7 +39,7 @@ export abstract class ShellDocuments extends ShellWords {
     const start = this.at;
     let delimiter = "";
     while (!this.done && !/[\s;&|<>()]/.test(this.char)) {
-      if (this.spanAt()) throw new ScriptParseError(this.at, refusals.delimiter.message, refusals.delimiter.advice);
+      if (this.spanAt()) throw new ScriptParseError(this.at, rejections.delimiter.message, rejections.delimiter.advice);
       if (this.char === "'" || this.char === '"') delimiter += this.readQuotedDelimiter(this.char);
       else {
         if (this.char === "\\") this.at++;
@@ -53,7 +53,7 @@ export abstract class ShellDocuments extends ShellWords {
   private readQuotedDelimiter(quote: string): string {
     const start = ++this.at;
     while (!this.done && this.char !== quote) {
-      if (this.spanAt()) throw new ScriptParseError(this.at, refusals.delimiter.message, refusals.delimiter.advice);
+      if (this.spanAt()) throw new ScriptParseError(this.at, rejections.delimiter.message, rejections.delimiter.advice);
       this.at++;
     }
     return this.text.slice(start, this.at++);
@@ -62,19 +62,19 @@ export abstract class ShellDocuments extends ShellWords {
   /** Reads the text of a here-document, from the start of its first line to the end of its last. */
   protected readDocument(document: HereDocument): void {
     const { bodyEnd, next } = this.endOf(document);
-    const refusal = document.command.inputRefusal();
+    const rejection = document.command.inputRejection();
     if (document.quoted) {
       const placement = {
-        ...refusals.quotedDocument,
-        document: { offset: document.offset, start: this.at, end: bodyEnd, delimiter: document.delimiter, refusal },
+        ...rejections.quotedDocument,
+        document: { offset: document.offset, start: this.at, end: bodyEnd, delimiter: document.delimiter, rejection },
       };
       this.placeUntil(bodyEnd, placement);
     } else {
       const outerEnd = this.end;
       this.end = bodyEnd;
       while (!this.done) {
-        if (this.spanAt()) this.place(refusal ?? shellPlacements.double);
-        else this.readExpanded(ignoring());
+        if (this.spanAt()) this.place(rejection ?? shellPlacements.double);
+        else this.readExpanded(discardingSink());
       }
       this.end = outerEnd;
     }
@@ -94,6 +94,6 @@ export abstract class ShellDocuments extends ShellWords {
       joined = !quoted && /(^|[^\\])(\\\\)*\\$/.test(raw) ? line.slice(0, -1) : "";
       lineStart = lineEnd + 1;
     }
-    return this.lost(`the here-document is missing its closing line ${delimiter}`, offset);
+    return this.fail(`the here-document is missing its closing line ${delimiter}`, offset);
   }
 }

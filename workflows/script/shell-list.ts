@@ -1,4 +1,4 @@
-import type { Refusal } from "./placement.ts";
+import type { Rejection } from "./placement.ts";
 import { ShellCommand, type Word } from "./shell-command.ts";
 import type { HereDocument } from "./shell-documents.ts";
 import type { WordSink } from "./shell-words.ts";
@@ -29,15 +29,15 @@ export class ShellList implements WordSink {
     return this.documents.length === 0 && this.#cases.length === 0;
   }
 
-  grow(text: string, quoted: boolean): void {
+  append(text: string, quoted: boolean): void {
     this.#word ??= { text: "", quoted: false };
     this.#word.text += text;
     this.#word.quoted ||= quoted;
   }
 
-  refusal(): Refusal | undefined {
+  rejection(): Rejection | undefined {
     // A case pattern is only compared, whatever it contains.
-    return this.inPattern ? undefined : this.command.refusal(this.#word ?? { text: "", quoted: false });
+    return this.inPattern ? undefined : this.command.rejection(this.#word ?? { text: "", quoted: false });
   }
 
   /** Discards the current word, which was not part of the command. */

@@ -1,4 +1,4 @@
-import type { Placement, Refusal } from "./placement.ts";
+import type { Placement, Rejection } from "./placement.ts";
 
 /** How to reference the variable in each quoting context of a shell script. */
 export const shellPlacements = {
@@ -9,7 +9,7 @@ export const shellPlacements = {
 } as const satisfies Readonly<Record<string, Placement>>;
 
 /** Why an expression is not allowed in a shell context, regardless of the command. */
-export const refusals = {
+export const rejections = {
   arithmetic: {
     message: "the shell evaluates this value as arithmetic, which allows command injection",
     advice: "Assign the value to a shell variable, check that it is a number, and then use the variable.",
@@ -43,4 +43,4 @@ export const refusals = {
     message: "the expression is preceded by a dollar sign",
     advice: "Use \\$ for a literal dollar sign.",
   },
-} as const satisfies Readonly<Record<string, Refusal>>;
+} as const satisfies Readonly<Record<string, Rejection>>;

@@ -38,8 +38,8 @@ export function runsNextWord(words: readonly string[]): string | undefined {
     const at = words.findLastIndex((word) => program.test(nameOf(word)));
     if (at < 0) continue;
     const following = words.slice(at + 1);
-    const given = anywhere ? following.slice(-1) : following.every(isOption) ? following : [];
-    const found = given.find((word) => flag.test(word));
+    const candidates = anywhere ? following.slice(-1) : following.every(isOption) ? following : [];
+    const found = candidates.find((word) => flag.test(word));
     if (found !== undefined) return `${nameOf(words[at] ?? "")} ${found}`;
   }
   return sshCommand(words) === undefined ? undefined : "the remote shell of ssh";

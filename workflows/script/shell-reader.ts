@@ -1,12 +1,12 @@
 import type { Placement } from "./placement.ts";
-import { filled, type ShellCommand, type Word } from "./shell-command.ts";
+import { valuePlaceholder, type ShellCommand, type Word } from "./shell-command.ts";
 import { ShellDocuments } from "./shell-documents.ts";
 import { ShellList } from "./shell-list.ts";
-import { refusals, shellPlacements } from "./shell-placements.ts";
+import { rejections, shellPlacements } from "./shell-placements.ts";
 import type { Site } from "./shell-values.ts";
 import type { WordSink } from "./shell-words.ts";
 
-const calculates = new Set(["-eq", "-ne", "-lt", "-le", "-gt", "-ge"]);
+const arithmeticOperators = new Set(["-eq", "-ne", "-lt", "-le", "-gt", "-ge"]);
 
 /** Parses enough of a shell script to know how each expression is quoted and which command it belongs to. */
 export class ShellReader extends ShellDocuments {
@@ -52,8 +52,8 @@ export class ShellReader extends ShellDocuments {
     while (!this.done) {
       const { char } = this;
       if (this.spanAt()) {
-        this.place(list.refusal() ?? shellPlacements.unquoted);
-        list.grow(filled, true);
+        this.place(list.rejection() ?? shellPlacements.unquoted);
+        list.append(valuePlaceholder, true);
       } else if (char === " " || char === "\t" || char === "\r") {
         this.at++;
         this.#finishWord(list);
@@ -70,9 +70,9 @@ export class ShellReader extends ShellDocuments {
       else this.readPiece(list);
     }
     list.endCommand();
-    if (opened !== undefined) this.lost("this parenthesis is not closed", opened);
+    if (opened !== undefined) this.fail("this parenthesis is not closed", opened);
     const [open] = list.documents;
-    if (open !== undefined) this.lost(`the here-document is missing its closing line ${open.delimiter}`, open.offset);
+    if (open !== undefined) this.fail(`the here-document is missing its closing line ${open.delimiter}`, open.offset);
   }
 
   /** Reads a closing parenthesis. Returns true if it ends the list, and false if it ends a case pattern. */
@@ -80,7 +80,7 @@ export class ShellReader extends ShellDocuments {
     this.#finishWord(list);
     const endsList = !list.closePattern();
     if (endsList && (opened === undefined || !list.complete)) {
-      this.lost("this closing parenthesis has no matching opening parenthesis");
+      this.fail("this closing parenthesis has no matching opening parenthesis");
     }
     this.at++;
     return endsList;
@@ -95,7 +95,7 @@ export class ShellReader extends ShellDocuments {
     list.endCommand();
     const outer = this.#lists.slice(0, -1);
     if (outer.some(({ documents }) => documents.length > 0))
-      this.lost("a here-document begins in the middle of another command");
+      this.fail("a here-document begins in the middle of another command");
     this.#isInText = true;
     for (const document of list.documents.splice(0)) this.readDocument(document);
     this.#isInText = false;
@@ -115,23 +115,23 @@ export class ShellReader extends ShellDocuments {
     if (word === undefined && list.inPattern) this.at++;
     else if (word === undefined && this.startsWith("((") && (list.command.atStart || list.command.command === "for")) {
       this.readArithmetic("((");
-      list.grow(filled, true);
+      list.append(valuePlaceholder, true);
     } else if (word === undefined && list.command.atStart) {
       this.at++;
       this.readList(start);
-      list.grow(filled, true);
+      list.append(valuePlaceholder, true);
     } else if (word !== undefined && /[=@?*+!]$/.test(word)) {
       this.at++;
       const outer = this.#wordListDepth;
       this.#wordListDepth = this.#lists.length;
       this.#readWords(start, word.endsWith("=") ? "array" : "pattern");
       this.#wordListDepth = outer;
-      list.grow(filled, true);
+      list.append(valuePlaceholder, true);
     } else if (/^\(\s*\)/.test(this.text.slice(start, start + 64))) {
       // `name ()` defines a function, whose body is a command.
       this.at = this.text.indexOf(")", start) + 1;
       list.endCommand();
-    } else this.lost("unexpected parenthesis");
+    } else this.fail("unexpected parenthesis");
   }
 
   #readRedirection(list: ShellList): void {
@@ -141,7 +141,7 @@ export class ShellReader extends ShellDocuments {
       const start = this.at;
       this.at += 2;
       this.readList(start);
-      list.grow(filled, true);
+      list.append(valuePlaceholder, true);
     } else if (this.startsWith("<<<")) {
       this.at += 3;
       list.command.redirect("text");
@@ -157,19 +157,19 @@ export class ShellReader extends ShellDocuments {
   #readWords(opened: number, kind: "array" | "pattern"): void {
     let text = "";
     const sink: WordSink = {
-      grow: (more) => {
+      append: (more) => {
         text += more;
       },
-      refusal: () => (kind === "array" && /^\[[^\]]*$/.test(text) ? refusals.arithmetic : undefined),
+      rejection: () => (kind === "array" && /^\[[^\]]*$/.test(text) ? rejections.arithmetic : undefined),
     };
     while (this.char !== ")") {
-      if (this.done) this.lost("this parenthesis is not closed", opened);
+      if (this.done) this.fail("this parenthesis is not closed", opened);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? shellPlacements.unquoted);
-        text += filled;
+        this.place(sink.rejection() ?? shellPlacements.unquoted);
+        text += valuePlaceholder;
       } else if (this.char === "(") {
         this.#readWords(this.at++, "pattern");
-        text += filled;
+        text += valuePlaceholder;
       } else if (/\s/.test(this.char)) {
         text = "";
         this.at++;
@@ -185,25 +185,25 @@ export class ShellReader extends ShellDocuments {
     const first = this.placements.length;
     let word: Word = { text: "", quoted: false };
     const sink: WordSink = {
-      grow: (text, quoted) => {
+      append: (text, quoted) => {
         word = { text: word.text + text, quoted: word.quoted || quoted };
       },
-      refusal: () => command.refusal(word),
+      rejection: () => command.rejection(word),
     };
     for (;;) {
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? shellPlacements.unquoted);
-        sink.grow(filled, true);
+        this.place(sink.rejection() ?? shellPlacements.unquoted);
+        sink.append(valuePlaceholder, true);
       } else if (this.done || /[\s;&|<>()]/.test(this.char)) {
         if (word.text === "]]" && !word.quoted) break;
-        if (this.done) this.lost("this [[ is not closed", start);
+        if (this.done) this.fail("this [[ is not closed", start);
         if (word.text !== "" || word.quoted) command.add(word);
         word = { text: "", quoted: false };
         this.at++;
       } else if (this.char === "#" && word.text === "" && !word.quoted) this.readComment();
       else this.readPiece(sink);
     }
-    if (!command.args.some((text) => calculates.has(text))) return;
-    for (let index = first; index < this.placements.length; index++) this.placements[index] = refusals.calculatedTest;
+    if (!command.args.some((text) => arithmeticOperators.has(text))) return;
+    for (let index = first; index < this.placements.length; index++) this.placements[index] = rejections.calculatedTest;
   }
 }

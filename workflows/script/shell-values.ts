@@ -2,9 +2,9 @@
  * Checks a value against its position in a shell script. Quoting keeps the shell from parsing a value, but some commands interpret their
  * arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not an assignment.
  */
-import type { Placement, Refusal } from "./placement.ts";
+import type { Placement, Rejection } from "./placement.ts";
 import { reachesArithmetic } from "./shell-arithmetic.ts";
-import { asCode, asName, assignment, declares, filled, type ShellCommand, tests } from "./shell-command.ts";
+import { asCode, asName, assignment, declarationCommands, valuePlaceholder, type ShellCommand, tests } from "./shell-command.ts";
 import { findRunsProgram, isOptionOrAssignment, programName, type Role, roleOfNextWord } from "./shell-launchers.ts";
 import { runsNextWord } from "./shell-programs.ts";
 
@@ -35,13 +35,13 @@ export const namesProgram = (site: Site): boolean =>
  *
  * @param words the value as one word, or the words that it is split into
  */
-export function checkValue(site: Site, words: readonly string[]): Refusal | undefined {
+export function checkValue(site: Site, words: readonly string[]): Rejection | undefined {
   if (site.kind !== "command") return undefined;
   const command = site.command.copy();
   for (const [index, word] of words.entries()) {
     const before = index === 0 ? site.before : "";
     const problem =
-      (index > 0 ? command.refusal({ text: "", quoted: true }) : undefined) ??
+      (index > 0 ? command.rejection({ text: "", quoted: true }) : undefined) ??
       (command.isRedirected ? undefined : checkWord(roleAt({ command }), before, before + word));
     if (problem !== undefined) return problem;
     command.add({ text: before + word, quoted: true });
@@ -52,14 +52,14 @@ export function checkValue(site: Site, words: readonly string[]): Refusal | unde
 const arithmetic = /\(\(|\[\[.*\s-(eq|ne|[lg][te])\s|\b(let|(declare|local|typeset) -i)\s/;
 
 const advice = "Pass the value through env, and check it before you use it.";
-const inArithmetic: Refusal = {
+const inArithmetic: Rejection = {
   message: "it contains a command that bash would run if the script used the variable in arithmetic",
   advice,
 };
-const inOtherDirectory: Refusal = { message: "it would select a program in another directory", advice };
+const inOtherDirectory: Rejection = { message: "it would select a program in another directory", advice };
 
 /** Returns why a value might run code through the variable that it is assigned to, or through the path of a program. */
-export function checkIndirectUse({ kind, command, before }: Site, value: string, script: string): Refusal | undefined {
+export function checkIndirectUse({ kind, command, before }: Site, value: string, script: string): Rejection | undefined {
   if (kind !== "command") return undefined;
   if (assignment.test(before)) return arithmetic.test(script) && substitutesInIndex(value) ? inArithmetic : undefined;
   return command.atStart && !command.isRedirected && addsParentSegment(before, value) ? inOtherDirectory : undefined;
@@ -75,11 +75,11 @@ export function checkCertainUse(
   words: readonly string[],
   script: string,
   isUntrusted: boolean,
-): Refusal | undefined {
+): Rejection | undefined {
   const { kind, command, before } = site;
   if (kind !== "command" || command.isRedirected) return undefined;
   if (assignment.test(before)) {
-    const setsVariable = command.atStart || declares.has(command.command ?? "");
+    const setsVariable = command.atStart || declarationCommands.has(command.command ?? "");
     const name = before.replace(/\W.*/s, "");
     const runs = setsVariable && substitutesInIndex(words.join(" ")) && reachesArithmetic(script, name);
     return runs ? inArithmetic : undefined;
@@ -90,7 +90,7 @@ export function checkCertainUse(
 
 function addsParentSegment(before: string, value: string): boolean {
   // An earlier value or variable might end in a slash.
-  const prefix = before.includes(filled) || before.includes("$") ? "" : (before.split("/").at(-1) ?? "");
+  const prefix = before.includes(valuePlaceholder) || before.includes("$") ? "" : (before.split("/").at(-1) ?? "");
   return (
     value.includes("..") &&
     `${prefix}${value}`
@@ -103,7 +103,7 @@ function addsParentSegment(before: string, value: string): boolean {
 const substitutesInIndex = (value: string): boolean =>
   (value.match(/\w\[[^\]]*/g) ?? []).some((index) => /\$\(|`/.test(index));
 
-function checkWord(role: Role, before: string, word: string): Refusal | undefined {
+function checkWord(role: Role, before: string, word: string): Rejection | undefined {
   if (role.kind === "operand") return before === "" && word.startsWith("-") ? asOption(role.launcher) : undefined;
   if (role.kind === "program") {
     if (before === "") return asProgram(role.launcher);
@@ -113,9 +113,9 @@ function checkWord(role: Role, before: string, word: string): Refusal | undefine
   const name = programName(program);
   if (name === "printf" && args.length === 0 && word.startsWith("-v")) return asName("printf -v");
   // An earlier value or variable might be -v.
-  if (tests.has(name) && args.at(-1)?.includes(filled) && hasCommandInIndex(word)) return asName(`${name} -v`);
+  if (tests.has(name) && args.at(-1)?.includes(valuePlaceholder) && hasCommandInIndex(word)) return asName(`${name} -v`);
   // `declare -a list="(...)"` parses the string as the elements of an array.
-  if (declares.has(name) && /^[^=]*=\(.*[$`(]/s.test(word)) return asCode(name);
+  if (declarationCommands.has(name) && /^[^=]*=\(.*[$`(]/s.test(word)) return asCode(name);
   if (before !== "") return undefined;
   if (name === "find" && findRunsProgram.test(word)) return asOption("find");
   const flags = [word, word.slice(0, 2), word.split("=", 1)[0] ?? ""].filter((flag) => flag.startsWith("-"));
@@ -123,12 +123,12 @@ function checkWord(role: Role, before: string, word: string): Refusal | undefine
   return interpreter === undefined ? undefined : asCode(interpreter);
 }
 
-const asProgram = (launcher: string): Refusal => ({
+const asProgram = (launcher: string): Rejection => ({
   message: `${launcher} would run a word of the value as a program`,
   advice: "Write the program's name in the script, and put the expression in double quotes.",
 });
 
-const asOption = (program: string): Refusal => ({
+const asOption = (program: string): Rejection => ({
   message: `${program} would read the value as an option that can run another program`,
   advice: "Check the value before you use it, and put the expression in double quotes.",
 });

@@ -1,21 +1,21 @@
 import type { Span } from "../expressions/template.ts";
-import { Cursor, type Refusal, ScriptParseError } from "./placement.ts";
-import { filled } from "./shell-command.ts";
-import { refusals, shellPlacements } from "./shell-placements.ts";
+import { Cursor, type Rejection, ScriptParseError } from "./placement.ts";
+import { valuePlaceholder } from "./shell-command.ts";
+import { rejections, shellPlacements } from "./shell-placements.ts";
 
 export type Dialect = "bash" | "sh";
 
 /** Receives the pieces of a word as they are read. */
 export interface WordSink {
   /** @param quoted whether the piece is quoted or substituted, so that the word is not a reserved word */
-  grow(text: string, quoted: boolean): void;
+  append(text: string, quoted: boolean): void;
   /** Returns why an expression is not allowed at the current end of the word. */
-  refusal(): Refusal | undefined;
+  rejection(): Rejection | undefined;
 }
 
 /** Returns a sink that discards the word, for callers that only need to find its end. */
-export function ignoring(refusal?: Refusal): WordSink {
-  return { grow: () => {}, refusal: () => refusal };
+export function discardingSink(rejection?: Rejection): WordSink {
+  return { append: () => {}, rejection: () => rejection };
 }
 
 /** Reads the pieces of words: quotes, expansions, substitutions. */
@@ -42,7 +42,7 @@ export abstract class ShellWords extends Cursor {
     else if (char === "`") this.readBackticks(sink);
     else if (char === "$") this.readDollar(sink, false);
     else {
-      sink.grow(char, false);
+      sink.append(char, false);
       this.at++;
     }
   }
@@ -54,15 +54,15 @@ export abstract class ShellWords extends Cursor {
     else if (char === "$") this.readDollar(sink, true);
     else if (char === "`") this.readBackticks(sink);
     else {
-      sink.grow(char, true);
+      sink.append(char, true);
       this.at++;
     }
   }
 
   private readEscape(sink: WordSink): void {
-    if (this.spanAt(this.at + 1)) this.refuseNext(refusals.backslash);
+    if (this.spanAt(this.at + 1)) this.rejectNext(rejections.backslash);
     else {
-      sink.grow(this.text.slice(this.at + 1, this.at + 2), true);
+      sink.append(this.text.slice(this.at + 1, this.at + 2), true);
       this.at += 2;
     }
   }
@@ -74,13 +74,13 @@ export abstract class ShellWords extends Cursor {
       this.readDouble(sink);
     } else {
       this.readExpansion(inDoubleQuotes);
-      sink.grow(filled, true);
+      sink.append(valuePlaceholder, true);
     }
   }
 
   private readExpansion(inDoubleQuotes: boolean): void {
     const start = this.at;
-    if (this.spanAt(start + 1)) this.refuseNext(refusals.dollar);
+    if (this.spanAt(start + 1)) this.rejectNext(rejections.dollar);
     else if (this.startsWith("$((")) this.readArithmetic("$((");
     else if (this.startsWith("$(")) {
       this.at += 2;
@@ -93,13 +93,13 @@ export abstract class ShellWords extends Cursor {
 
   private readSingle(sink: WordSink): void {
     const start = this.at++;
-    sink.grow("", true);
+    sink.append("", true);
     while (this.char !== "'") {
-      if (this.done) this.lost("this single quote is not closed", start);
+      if (this.done) this.fail("this single quote is not closed", start);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? shellPlacements.single);
-        sink.grow(filled, true);
-      } else sink.grow(this.text[this.at++] ?? "", true);
+        this.place(sink.rejection() ?? shellPlacements.single);
+        sink.append(valuePlaceholder, true);
+      } else sink.append(this.text[this.at++] ?? "", true);
     }
     this.at++;
   }
@@ -112,26 +112,26 @@ export abstract class ShellWords extends Cursor {
       throw new ScriptParseError(start, "$'...' means different things in different shells", advice);
     }
     this.at += 2;
-    sink.grow("", true);
+    sink.append("", true);
     while (this.char !== "'") {
-      if (this.done) this.lost("this single quote is not closed", start);
+      if (this.done) this.fail("this single quote is not closed", start);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? shellPlacements.dollarSingle);
-        sink.grow(filled, true);
+        this.place(sink.rejection() ?? shellPlacements.dollarSingle);
+        sink.append(valuePlaceholder, true);
       } else if (this.char === "\\") this.readEscape(sink);
-      else sink.grow(this.text[this.at++] ?? "", true);
+      else sink.append(this.text[this.at++] ?? "", true);
     }
     this.at++;
   }
 
   private readDouble(sink: WordSink): void {
     const start = this.at++;
-    sink.grow("", true);
+    sink.append("", true);
     while (this.char !== '"') {
-      if (this.done) this.lost("this double quote is not closed", start);
+      if (this.done) this.fail("this double quote is not closed", start);
       if (this.spanAt()) {
-        this.place(sink.refusal() ?? shellPlacements.double);
-        sink.grow(filled, true);
+        this.place(sink.rejection() ?? shellPlacements.double);
+        sink.append(valuePlaceholder, true);
       } else this.readExpanded(sink);
     }
     this.at++;
@@ -140,13 +140,13 @@ export abstract class ShellWords extends Cursor {
   private readBackticks(sink: WordSink): void {
     const start = this.at++;
     while (this.char !== "`") {
-      if (this.done) this.lost("this backtick is not closed", start);
-      if (this.spanAt()) this.place(refusals.backticks);
+      if (this.done) this.fail("this backtick is not closed", start);
+      if (this.spanAt()) this.place(rejections.backticks);
       else if (this.char === "\\" && !this.spanAt(this.at + 1)) this.at += 2;
       else this.at++;
     }
     this.at++;
-    sink.grow(filled, true);
+    sink.append(valuePlaceholder, true);
   }
 
   /** Reads `((...))` or `$((...))`. It does not guess if the text could also be a nested subshell. */
@@ -154,8 +154,8 @@ export abstract class ShellWords extends Cursor {
     const start = this.at;
     this.at += opening.length;
     for (let depth = 0; ; ) {
-      if (this.done) this.lost("this arithmetic expression is not closed", start);
-      if (this.spanAt()) this.place(refusals.arithmetic);
+      if (this.done) this.fail("this arithmetic expression is not closed", start);
+      if (this.spanAt()) this.place(rejections.arithmetic);
       else if (this.char === "(") {
         depth++;
         this.at++;
@@ -168,7 +168,7 @@ export abstract class ShellWords extends Cursor {
       } else if (this.char === ")") {
         const advice = "If you meant a subshell, put a space between the two parentheses.";
         throw new ScriptParseError(start, `${opening} is ambiguous: it can start arithmetic or a subshell`, advice);
-      } else this.readPiece(ignoring(refusals.arithmetic));
+      } else this.readPiece(discardingSink(rejections.arithmetic));
     }
   }
 
@@ -177,10 +177,10 @@ export abstract class ShellWords extends Cursor {
     const start = this.at;
     this.at += 2;
     for (let depth = 1; depth > 0; ) {
-      if (this.done) this.lost("this arithmetic expression is not closed", start);
-      if (this.spanAt()) this.place(refusals.arithmetic);
+      if (this.done) this.fail("this arithmetic expression is not closed", start);
+      if (this.spanAt()) this.place(rejections.arithmetic);
       else if (this.char === "[" || this.char === "]") depth += this.text[this.at++] === "[" ? 1 : -1;
-      else this.readPiece(ignoring(refusals.arithmetic));
+      else this.readPiece(discardingSink(rejections.arithmetic));
     }
   }
 
@@ -194,10 +194,10 @@ export abstract class ShellWords extends Cursor {
     const takesPattern = parameterWithPattern.test(this.text.slice(this.at, this.at + 256));
     const singleQuotes = this.dialect === "bash" || !inDoubleQuotes || takesPattern;
     while (this.char !== "}") {
-      if (this.done) this.lost("this brace is not closed", start);
-      if (this.spanAt()) this.place(refusals.parameter);
+      if (this.done) this.fail("this brace is not closed", start);
+      if (this.spanAt()) this.place(rejections.parameter);
       else if (this.char === "'" && !singleQuotes) this.at++;
-      else this.readPiece(ignoring(refusals.parameter));
+      else this.readPiece(discardingSink(rejections.parameter));
     }
     this.at++;
   }
@@ -208,12 +208,12 @@ export abstract class ShellWords extends Cursor {
   }
 
   /** Rejects the expression that starts after this character. */
-  private refuseNext(refusal: Refusal): void {
+  private rejectNext(rejection: Rejection): void {
     this.at++;
-    this.place(refusal);
+    this.place(rejection);
   }
 
-  protected lost(message: string, offset = this.at): never {
+  protected fail(message: string, offset = this.at): never {
     const advice = "Fix the syntax at this position. A script that contains expressions must be parsable.";
     throw new ScriptParseError(offset, message, advice);
   }

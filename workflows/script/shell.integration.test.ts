@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { expectPrinted, hostileValues, refusals, runSource } from "../testing/programs.ts";
+import { expectPrinted, hostileValues, rejections, runSource } from "../testing/programs.ts";
 
 const same = (value: string) => value;
 const withoutLastNewlines = (value: string) => value.replace(/\n+$/, "");
@@ -137,7 +137,7 @@ const asName = /as a variable name/;
 const asCode = /would run the value as code/;
 
 /** Positions at which a value would become code or could not be substituted. */
-const refused: Record<string, { script: string; want: RegExp }> = {
+const rejected: Record<string, { script: string; want: RegExp }> = {
   "as the command": { script: "@ --version", want: /an expression cannot be used as a command name/ },
   "as the command, quoted": { script: 'if "@"; then true; fi', want: /an expression cannot be used as a command name/ },
   "as the command behind a prefix": { script: "exec @", want: /an expression cannot be used as a command name/ },
@@ -198,8 +198,8 @@ const refused: Record<string, { script: string; want: RegExp }> = {
   },
 };
 
-test.each(Object.entries(refused))("refused: %s", (_, { script, want }) => {
-  expect(refusals("bash", script)).toEqual([expect.stringMatching(want)]);
+test.each(Object.entries(rejected))("refused: %s", (_, { script, want }) => {
+  expect(rejections("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 
 /** Scripts that cannot be parsed with certainty. They are rejected for their syntax, not for the expression's position. */
@@ -228,15 +228,15 @@ const notFollowed: Record<string, { script: string; want: RegExp }> = {
 };
 
 test.each(Object.entries(notFollowed))("refused: %s", (_, { script, want }) => {
-  expect(refusals("bash", script)).toEqual([expect.stringMatching(want)]);
+  expect(rejections("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 
 test("quotes that shells parse differently are rejected for sh", () => {
-  expect(refusals("sh", "echo $'it\\'s' @")).toEqual([expect.stringMatching(/different things in different shells/)]);
+  expect(rejections("sh", "echo $'it\\'s' @")).toEqual([expect.stringMatching(/different things in different shells/)]);
 });
 
 test("every misplaced expression is reported", () => {
-  expect(refusals("bash", "eval @\necho @\nlet @")).toEqual([
+  expect(rejections("bash", "eval @\necho @\nlet @")).toEqual([
     expect.stringMatching(/^1:6: eval/),
     expect.stringMatching(/^3:5: let/),
   ]);
@@ -287,11 +287,11 @@ test("each value arrives unchanged at any nesting", () => {
 test("a script of the largest size is read in time", () => {
   const script = `${'x=1 # it\'s\necho \'@\' "$(echo "@")"\n'.repeat(30)}${"echo a b c 'd' \"e $f\" $(g)\n".repeat(8000)}`;
   expect(script.length).toBeGreaterThan(200_000);
-  expect(refusals("bash", script)).toEqual([]);
+  expect(rejections("bash", script)).toEqual([]);
 });
 
 test("deep nesting is rejected without a crash", () => {
-  expect(refusals("bash", `echo ${"$(".repeat(50_000)} @`)).toEqual([
+  expect(rejections("bash", `echo ${"$(".repeat(50_000)} @`)).toEqual([
     expect.stringMatching(/nested too deeply|not closed/),
   ]);
 });

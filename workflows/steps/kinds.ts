@@ -42,12 +42,12 @@ export function stepKind<W extends Work>(work: W): CompiledKind<W> {
 /** Compiles what a step does. */
 export function compileWork(spec: StepSpec & Pick<PlainStep, "task">, context: StepCompileContext): CompiledWork<Work> {
   const { path } = context;
-  const [field, ...more] = fields.filter((key) => spec[key] !== undefined);
+  const [field, ...otherFields] = fields.filter((key) => spec[key] !== undefined);
   const advice = "Specify exactly one of run, uses and suspend.";
   if (field === undefined)
     return { work: noScript, errors: [required(path, `step "${spec.name}" does nothing`, advice)] };
-  if (more.length > 0) {
-    const message = `step "${spec.name}" cannot combine ${listOf([field, ...more])}`;
+  if (otherFields.length > 0) {
+    const message = `step "${spec.name}" cannot combine ${listOf([field, ...otherFields])}`;
     return { work: noScript, errors: [invalid(path, message, advice)] };
   }
   const { rejectedFields, compile } = byField[field];

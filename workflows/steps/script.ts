@@ -32,9 +32,9 @@ export const scriptStep: StepKind<ScriptWork> = {
 function compileRun({ run: text = "", shell }: StepSpec, context: StepCompileContext): CompiledWork<ScriptWork> {
   const { path: step, scopes, runtime } = context;
   const path = under(step, "run");
-  const known = shells.find((name) => name === shell);
+  const knownShell = shells.find((name) => name === shell);
   const errors: FieldError[] = [];
-  if (shell !== undefined && known === undefined) {
+  if (shell !== undefined && knownShell === undefined) {
     const advice = `Use one of ${listOf(shells)}, or start the script with a #! line to run another program.`;
     errors.push(invalid(under(step, "shell"), `unknown shell "${shell}"`, advice));
   }
@@ -42,14 +42,14 @@ function compileRun({ run: text = "", shell }: StepSpec, context: StepCompileCon
     const advice = "Remove either shell or the #! line.";
     errors.push(invalid(under(step, "shell"), "the script already selects its interpreter with a #! line", advice));
   }
-  const shellPart = known === undefined ? {} : { shell: known };
+  const shellPart = knownShell === undefined ? {} : { shell: knownShell };
   // Most scripts have no expressions, and then no scope is needed.
   if (!text.includes("${{")) return { work: { kind: "run", run: { text, expressions: [] }, ...shellPart }, errors };
   const { template, errors: problems } = compileTemplate(text, scopes.rest, path, "anywhere");
   errors.push(...problems);
-  const language = known ?? languageOf(text, runtime);
+  const language = knownShell ?? languageOf(text, runtime);
   if (problems.length === 0 && language !== undefined) {
-    const script = compileScript(template, language, path, { shell: known });
+    const script = compileScript(template, language, path, { shell: knownShell });
     if (!script.ok) errors.push(...script.errors);
   }
   return { work: { kind: "run", run: template, ...shellPart }, errors };

@@ -4,7 +4,7 @@ import type { Finding } from "#workflows/github/file/model.ts";
 import { parseAction, parseWorkflow } from "#workflows/github/file/parse.ts";
 import { originOf, parseReference } from "#workflows/github/file/references.ts";
 
-export interface Imported {
+export interface ImportResult {
   /** The Workflows by name. The first file becomes the Workflow `ci`. */
   readonly specs: Readonly<Record<string, WorkflowSpec>>;
   /** One line for each finding: `error jobs.a.uses: ...`. */
@@ -20,7 +20,7 @@ export function importGithub(
   text: string,
   files: Readonly<Record<string, string>> = {},
   options: Partial<ConvertOptions> = {},
-): Imported {
+): ImportResult {
   const specs: Record<string, WorkflowSpec> = {};
   const findings: Finding[] = [];
   const { onlyJobs, ...shared } = options;

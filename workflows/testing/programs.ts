@@ -48,7 +48,7 @@ for name in $NAMES; do
 done`;
 
 /** The result of running a source once for each value. */
-export interface Ran {
+export interface ProgramResult {
   /** What it printed for each value. */
   readonly printed: readonly string[];
   readonly stderr: string;
@@ -57,7 +57,7 @@ export interface Ran {
 }
 
 /** Runs a source with the real program, once for each value in the variable `KRT_EXPR_1`, in an empty directory. */
-export function runSource(language: Exclude<Language, "other">, source: string, values: readonly string[]): Ran {
+export function runSource(language: Exclude<Language, "other">, source: string, values: readonly string[]): ProgramResult {
   const directory = mkdtempSync(join(tmpdir(), "krt-script-"));
   try {
     const { stdout, stderr } = spawnSync("bash", ["--norc", "-c", driver], {
@@ -94,12 +94,12 @@ export function expectPrinted(
 ): void {
   const result = compileScript(templateOf(text), language, "run");
   if (!result.ok) throw new Error(formatErrors(result.errors));
-  const ran = runSource(language, result.script.source, values);
-  expect(ran).toEqual({ printed: values.map(want), stderr: "", files: [] });
+  const programResult = runSource(language, result.script.source, values);
+  expect(programResult).toEqual({ printed: values.map(want), stderr: "", files: [] });
 }
 
 /** Returns the messages with which the script is rejected. */
-export function refusals(language: Language, text: string): string[] {
+export function rejections(language: Language, text: string): string[] {
   const result = compileScript(templateOf(text), language, "run");
   return result.ok ? [] : result.errors.map((error) => error.message);
 }

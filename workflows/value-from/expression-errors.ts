@@ -27,8 +27,8 @@ export function valueFromErrors(
 }
 
 function stepErrors({ if: condition, continueOnError, env, work, path }: StepPlan, outer: Names): FieldError[] {
-  const own = namesAfter(env, outer);
-  if (outer.size === 0 && own.size === 0) return [];
+  const visibleNames = namesAfter(env, outer);
+  if (outer.size === 0 && visibleNames.size === 0) return [];
   const flag = typeof continueOnError === "boolean" ? [] : [continueOnError.expression];
   const evaluatedIn = (template: Template): readonly Expression[] => {
     if (work.kind === "run" && template === work.run) return template.expressions.filter((each) => !variableOf(each));
@@ -39,8 +39,8 @@ function stepErrors({ if: condition, continueOnError, env, work, path }: StepPla
     ...[...env].flatMap(([name, value]) =>
       aliasOf(value) ? [] : readErrors(value.expressions, outer, under(path, "env", name)),
     ),
-    ...readErrors(flag, own, under(path, "continue-on-error")),
-    ...readErrors(stepKind(work).templates(work).flatMap(evaluatedIn), own, path),
+    ...readErrors(flag, visibleNames, under(path, "continue-on-error")),
+    ...readErrors(stepKind(work).templates(work).flatMap(evaluatedIn), visibleNames, path),
   ];
 }
 
@@ -62,8 +62,8 @@ function variableOf({ tree, references }: Expression): string | undefined {
 
 /** Returns NAME if the whole string is the expression `env.NAME`. */
 function aliasOf({ text, expressions }: Template): string | undefined {
-  const whole = expressions.find(({ start, end }) => end - start === text.length);
-  return whole && variableOf(whole);
+  const soleExpression = expressions.find(({ start, end }) => end - start === text.length);
+  return soleExpression && variableOf(soleExpression);
 }
 
 function readErrors(expressions: readonly Expression[], names: Names, path: string): FieldError[] {

@@ -48,8 +48,8 @@ export function referencesOfJob(job: JobPlan, workflowEnv: EnvPlan): Reference[]
 
 /** Sets the `maskedKeys` of a job, and adds any problems to `errors`. */
 export function withMaskedKeys(job: JobPlan, workflowEnv: EnvPlan, errors: FieldError[]): JobPlan {
-  const all = variablesOf(job, workflowEnv).flatMap(({ valueFrom }) => valueFrom.secretKeyRef ?? []);
-  const keys = new Map(all.map(({ name, key }) => [`${name}/${key}`, { name, key }]));
+  const secretRefs = variablesOf(job, workflowEnv).flatMap(({ valueFrom }) => valueFrom.secretKeyRef ?? []);
+  const keys = new Map(secretRefs.map(({ name, key }) => [`${name}/${key}`, { name, key }]));
   if (keys.size > maxMaskedKeys) {
     const message = `the job reads ${keys.size} keys of Secrets, but the limit is ${maxMaskedKeys}`;
     errors.push(tooLong(job.path, message, "Split the job."));

@@ -220,7 +220,7 @@ test.each(Object.entries(failures))("%s fails when it runs", (source, message) =
   expect(() => program.run([value, new Optional(undefined)])).toThrow(message);
 });
 
-const refused: Record<string, string> = {
+const rejected: Record<string, string> = {
   "": "1:1: syntax error: unexpected end of expression",
   "1 +": "1:4: syntax error: unexpected end of expression",
   "(1": "expected ')'",
@@ -270,7 +270,7 @@ const refused: Record<string, string> = {
   "self.phase ==\n  self.nope": "2:7: undefined field 'nope'",
 };
 
-test.each(Object.entries(refused))("%j is rejected at load time", (source, message) => {
+test.each(Object.entries(rejected))("%j is rejected at load time", (source, message) => {
   expect(() => compileCel(source, variables)).toThrow(CelCompileError);
   expect(() => compileCel(source, variables)).toThrow(message);
 });

@@ -59,14 +59,14 @@ export function call(
   target: Code | undefined,
   args: readonly Code[],
 ): Code {
-  const all = target === undefined ? args : [target, ...args];
+  const operands = target === undefined ? args : [target, ...args];
   const table = target === undefined ? globals : methods;
-  const key = `${name}/${all.length}`;
+  const key = `${name}/${operands.length}`;
   const build = Object.hasOwn(table, key) ? table[key] : undefined;
-  const code = build?.(scope, offset, all);
+  const code = build?.(scope, offset, operands);
   if (code !== undefined) return code;
-  const known = Object.keys(table).some((candidate) => candidate.startsWith(`${name}/`));
-  if (!known) {
+  const isKnown = Object.keys(table).some((candidate) => candidate.startsWith(`${name}/`));
+  if (!isKnown) {
     const supported = [
       ...new Set([...Object.keys(globals), ...Object.keys(methods)].map((entry) => entry.split("/")[0])),
     ];
@@ -75,7 +75,7 @@ export function call(
       `undeclared reference to '${name}': the functions supported here are ${supported.join(", ")}`,
     );
   }
-  const types = all.map(({ type }) => describeType(type));
+  const types = operands.map(({ type }) => describeType(type));
   const signature = target === undefined ? `(${types.join(", ")})` : `${types[0]}.(${types.slice(1).join(", ")})`;
   throw scope.fail(offset, `found no matching overload for '${name}' applied to '${signature}'`);
 }

@@ -84,12 +84,12 @@ export function tokenize(source: string): Token[] {
 }
 
 function readNumber(source: string, start: number, digits: string): Token {
-  const following = source[start + digits.length] ?? "";
-  if (following === "u" || following === "U") {
+  const nextChar = source[start + digits.length] ?? "";
+  if (nextChar === "u" || nextChar === "U") {
     throw new CelCompileError(source, start, "unsigned integers are not supported; omit the 'u'");
   }
-  if (/[A-Za-z0-9_]/.test(following))
-    throw new CelCompileError(source, start, `malformed number near ${digits}${following}`);
+  if (/[A-Za-z0-9_]/.test(nextChar))
+    throw new CelCompileError(source, start, `malformed number near ${digits}${nextChar}`);
   const value = Number(digits);
   if (!/^(?:0[xX][0-9a-fA-F]+|\d+)$/.test(digits)) return { kind: "double", value, offset: start };
   if (!Number.isSafeInteger(value)) {

@@ -42,7 +42,7 @@ export function loop(scope: Scope, { offset, macro, range, slot, item, filter, b
   if (condition !== undefined && condition.type.kind !== "bool" && condition.type.kind !== "dyn") {
     throw scope.fail(offset, `${macro}() needs a condition of type bool, found '${describeType(condition.type)}'`);
   }
-  const each = (frame: Frame, visit: (item: unknown) => boolean): void => {
+  const forEachItem = (frame: Frame, visit: (item: unknown) => boolean): void => {
     for (const value of rangeOf(range.run(frame))) {
       frame[slot] = value;
       if (!visit(value)) return;
@@ -52,11 +52,11 @@ export function loop(scope: Scope, { offset, macro, range, slot, item, filter, b
   switch (macro) {
     case "all":
     case "exists":
-      return code(bool, (frame) => quantify(macro === "exists", body, frame, each));
+      return code(bool, (frame) => quantify(macro === "exists", body, frame, forEachItem));
     case "exists_one":
       return code(bool, (frame) => {
         let count = 0;
-        each(frame, () => {
+        forEachItem(frame, () => {
           if (isTrue(body, frame)) count += 1;
           return true;
         });
@@ -65,7 +65,7 @@ export function loop(scope: Scope, { offset, macro, range, slot, item, filter, b
     case "filter":
       return code(listOf(item), (frame) => {
         const kept: unknown[] = [];
-        each(frame, (value) => {
+        forEachItem(frame, (value) => {
           if (isTrue(body, frame)) kept.push(value);
           return true;
         });
@@ -74,7 +74,7 @@ export function loop(scope: Scope, { offset, macro, range, slot, item, filter, b
     case "map":
       return code(listOf(body.type), (frame) => {
         const results: unknown[] = [];
-        each(frame, () => {
+        forEachItem(frame, () => {
           if (filter === undefined || isTrue(filter, frame)) results.push(body.run(frame));
           return true;
         });
@@ -90,11 +90,11 @@ function quantify(
   decisive: boolean,
   body: Code,
   frame: Frame,
-  each: (frame: Frame, visit: (item: unknown) => boolean) => void,
+  forEachItem: (frame: Frame, visit: (item: unknown) => boolean) => void,
 ): boolean {
   let failure: CelError | undefined;
   let decided = false;
-  each(frame, () => {
+  forEachItem(frame, () => {
     const result = attempt(body, frame);
     if (result instanceof CelError) failure ??= result;
     else if (result === decisive) decided = true;

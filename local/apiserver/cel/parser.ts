@@ -187,11 +187,11 @@ class Parser {
     const args = this.#list(")");
     if (!macros.has(name)) return { kind: "call", name, target, args, offset };
     const [variable, ...bodies] = args;
-    const most = name === "map" ? 2 : 1;
-    if (variable === undefined || bodies.length < 1 || bodies.length > most) {
+    const maxBodies = name === "map" ? 2 : 1;
+    if (variable === undefined || bodies.length < 1 || bodies.length > maxBodies) {
       throw this.#fail(
         offset,
-        `the macro ${name}() takes a variable and ${most === 1 ? "one expression" : "one or two expressions"}`,
+        `the macro ${name}() takes a variable and ${maxBodies === 1 ? "one expression" : "one or two expressions"}`,
       );
     }
     if (variable.kind !== "identifier")

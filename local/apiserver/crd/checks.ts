@@ -157,13 +157,13 @@ function junctorChecks({ allOf, anyOf, oneOf, not }: Junctors): Check[] {
     validateNode(node, value, undefined, at, found);
     return found;
   };
-  const blame = (at: string, what: string): FieldError => invalid(noField, "", `${JSON.stringify(at)} must ${what}`);
+  const junctorError = (at: string, what: string): FieldError => invalid(noField, "", `${JSON.stringify(at)} must ${what}`);
 
   if (anyOf.length > 0) {
     checks.push((value, at, errors) => {
       const results = anyOf.map((node) => errorsOf(node, value, at));
       if (results.some((found) => found.length === 0)) return;
-      errors.push(blame(at, "validate at least one schema (anyOf)"), ...closest(results));
+      errors.push(junctorError(at, "validate at least one schema (anyOf)"), ...closest(results));
     });
   }
   if (oneOf.length > 0) {
@@ -173,7 +173,7 @@ function junctorChecks({ allOf, anyOf, oneOf, not }: Junctors): Check[] {
       if (valid === 1) return;
       const found = valid === 0 ? "Found none valid" : `Found ${valid} valid alternatives`;
       errors.push(
-        blame(at, `validate one and only one schema (oneOf). ${found}`),
+        junctorError(at, `validate one and only one schema (oneOf). ${found}`),
         ...(valid === 0 ? closest(results) : []),
       );
     });
@@ -182,13 +182,13 @@ function junctorChecks({ allOf, anyOf, oneOf, not }: Junctors): Check[] {
     checks.push((value, at, errors) => {
       const found = allOf.flatMap((node) => errorsOf(node, value, at));
       if (found.length === 0) return;
-      const all = allOf.every((node) => errorsOf(node, value, at).length > 0);
-      errors.push(...found, blame(at, `validate all the schemas (allOf)${all ? ". None validated" : ""}`));
+      const allFail = allOf.every((node) => errorsOf(node, value, at).length > 0);
+      errors.push(...found, junctorError(at, `validate all the schemas (allOf)${allFail ? ". None validated" : ""}`));
     });
   }
   if (not !== undefined) {
     checks.push((value, at, errors) => {
-      if (errorsOf(not, value, at).length === 0) errors.push(blame(at, "not validate the schema (not)"));
+      if (errorsOf(not, value, at).length === 0) errors.push(junctorError(at, "not validate the schema (not)"));
     });
   }
   return checks;

@@ -11,7 +11,7 @@ const specOf = (...rules: NonNullable<SchemaSource["x-kubernetes-validations"]>)
   "x-kubernetes-validations": rules,
 });
 
-const refused: Record<string, { crd: CustomResourceDefinition; problem: string }> = {
+const rejected: Record<string, { crd: CustomResourceDefinition; problem: string }> = {
   "a node without a type": {
     crd: withSpec({ properties: {} }),
     problem: "openAPIV3Schema.properties[spec].type: Required value",
@@ -113,7 +113,7 @@ const refused: Record<string, { crd: CustomResourceDefinition; problem: string }
   },
 };
 
-test.each(Object.entries(refused))("fails to load %s", (_, { crd, problem }) => {
+test.each(Object.entries(rejected))("fails to load %s", (_, { crd, problem }) => {
   expect(() => loadCustomKinds([crd])).toThrow(problem);
 });
 
@@ -124,7 +124,7 @@ function withVersion(change: Partial<CustomResourceDefinition["spec"]["versions"
   return { ...crd, spec: { ...crd.spec, versions: [{ ...version, ...change }] } };
 }
 
-const refusedVersions: Record<string, { crd: CustomResourceDefinition; problem: string }> = {
+const rejectedVersions: Record<string, { crd: CustomResourceDefinition; problem: string }> = {
   "a selectable field that does not exist": {
     crd: withVersion({ selectableFields: [{ jsonPath: ".spec.nope" }] }),
     problem: 'Invalid value: ".spec.nope"',
@@ -141,7 +141,7 @@ const refusedVersions: Record<string, { crd: CustomResourceDefinition; problem: 
   "no storage version": { crd: withVersion({ storage: false }), problem: "exactly one version must have storage" },
 };
 
-test.each(Object.entries(refusedVersions))("fails to load %s", (_, { crd, problem }) => {
+test.each(Object.entries(rejectedVersions))("fails to load %s", (_, { crd, problem }) => {
   expect(() => loadCustomKinds([crd])).toThrow(problem);
 });
 

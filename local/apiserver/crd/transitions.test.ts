@@ -42,7 +42,7 @@ async function inPhase(...path: Widget["status"][]) {
   return { api, object, server };
 }
 
-const refusedText = (phase: string): string =>
+const rejectionMessage = (phase: string): string =>
   `Widget.example.com "a" is invalid: status: Invalid value: "object": phase cannot become ${phase}`;
 
 test("a new object is Pending, regardless of the submitted status", async () => {
@@ -63,22 +63,22 @@ const failed = { phase: "Failed", attempt: 1 };
 const table: Record<string, { path: Widget["status"][]; to: unknown; want: "ok" | string }> = {
   "along an edge": { path: [running], to: failed, want: "ok" },
   "staying where it is": { path: [running], to: { ...running, note: "x" }, want: "ok" },
-  "against the edges": { path: [running], to: { phase: "Pending", attempt: 1 }, want: refusedText("Pending") },
+  "against the edges": { path: [running], to: { phase: "Pending", attempt: 1 }, want: rejectionMessage("Pending") },
   "out of an end without a new attempt": {
     path: [running, failed],
     to: { phase: "Pending", attempt: 1 },
-    want: refusedText("Pending"),
+    want: rejectionMessage("Pending"),
   },
   "out of an end with a new attempt": { path: [running, failed], to: { phase: "Pending", attempt: 2 }, want: "ok" },
   "out of an end with two new attempts": {
     path: [running, failed],
     to: { phase: "Pending", attempt: 3 },
-    want: refusedText("Pending"),
+    want: rejectionMessage("Pending"),
   },
   "out of an end to a place that no edge reopens": {
     path: [running, failed],
     to: { phase: "Running", attempt: 2 },
-    want: refusedText("Running"),
+    want: rejectionMessage("Running"),
   },
   "a phase that does not exist": {
     path: [],
@@ -112,15 +112,15 @@ test("dropping the phase does not get around the rule", async () => {
 test("status: null becomes the default, which the rule checks like any other value", async () => {
   const { api, object } = await inPhase(running);
   const put = api.update({ ...object, status: null as unknown as Widget["status"] & object }, "status");
-  expect((await refusal(put)).message).toBe(refusedText("Pending"));
+  expect((await refusal(put)).message).toBe(rejectionMessage("Pending"));
   const patch = api.patch(ref, { status: null }, { subresource: "status" });
-  expect((await refusal(patch)).message).toBe(refusedText("Pending"));
+  expect((await refusal(patch)).message).toBe(rejectionMessage("Pending"));
 });
 
 test("leaving the status out is the same as null", async () => {
   const { api, object } = await inPhase(running);
   const { status: _, ...rest } = object;
-  expect((await refusal(api.update(rest, "status"))).message).toBe(refusedText("Pending"));
+  expect((await refusal(api.update(rest, "status"))).message).toBe(rejectionMessage("Pending"));
 });
 
 test("a message cannot use an optional old value and falls back", async () => {
@@ -142,8 +142,8 @@ test("a message cannot use an optional old value and falls back", async () => {
     },
   };
   const api = setup({ crds: [widgetCrd(withOld)] }).client.of(widgets);
-  const made = await api.create({ metadata: { ...ref } });
-  const first = await api.update({ ...made, status: { phase: "A" } }, "status");
+  const created = await api.create({ metadata: { ...ref } });
+  const first = await api.update({ ...created, status: { phase: "A" } }, "status");
   const error = await refusal(api.update({ ...first, status: { phase: "B" } }, "status"));
   expect(error.message).toBe('Widget.example.com "a" is invalid: status: Invalid value: "object": phase is fixed');
 });

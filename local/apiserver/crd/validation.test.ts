@@ -26,7 +26,7 @@ interface Case {
   readonly causes?: { reason: string; field: string; message: string }[];
 }
 
-const refused: Record<string, Case> = {
+const rejected: Record<string, Case> = {
   "a wrong type": {
     schema: object({ n: { type: "integer" } }),
     spec: { n: "x" },
@@ -370,7 +370,7 @@ const refused: Record<string, Case> = {
   },
 };
 
-test.each(Object.entries(refused))("refuses %s", async (_, { schema, spec, message, causes }) => {
+test.each(Object.entries(rejected))("refuses %s", async (_, { schema, spec, message, causes }) => {
   const error = await refusal(create(schema, spec));
   expect(error.message).toBe(`Widget.example.com "a" is invalid: ${message}`);
   expect(error.status).toMatchObject({
@@ -516,12 +516,12 @@ test("in a write to /status, message paths are relative to the status, but field
     ],
   });
   const api = client.of(widgets);
-  const made = await api.create({ metadata: { name: "a", namespace: "default" } });
-  const wrong = await refusal(api.update({ ...made, status: { n: "x", set: ["a", "a"] } }, "status"));
-  expect(wrong.message).toBe(
+  const created = await api.create({ metadata: { name: "a", namespace: "default" } });
+  const error = await refusal(api.update({ ...created, status: { n: "x", set: ["a", "a"] } }, "status"));
+  expect(error.message).toBe(
     'Widget.example.com "a" is invalid: [status.phase: Required value, status.n: Invalid value: "string": n in body must be of type integer: "string", status.set[1]: Duplicate value: "a"]',
   );
-  const type = await refusal(api.update({ ...made, status: [] as unknown as Widget["status"] & object }, "status"));
+  const type = await refusal(api.update({ ...created, status: [] as unknown as Widget["status"] & object }, "status"));
   expect(type.message).toContain('status: Invalid value: "array"');
 });
 

@@ -48,14 +48,14 @@ export function aggregatedDiscovery(groups: readonly Group[], form: string): obj
   };
 }
 
-function aggregated(group: string, version: string, whole: ApiResource, all: readonly ApiResource[]): object {
-  const { name, namespaced, singularName, verbs, shortNames, categories } = whole;
-  const responseKind = (one: ApiResource) => ({
-    group: one.group ?? group,
-    version: one.version ?? version,
-    kind: one.kind,
+function aggregated(group: string, version: string, mainResource: ApiResource, siblings: readonly ApiResource[]): object {
+  const { name, namespaced, singularName, verbs, shortNames, categories } = mainResource;
+  const responseKind = (entry: ApiResource) => ({
+    group: entry.group ?? group,
+    version: entry.version ?? version,
+    kind: entry.kind,
   });
-  const parts = all.filter((one) => one.name.startsWith(`${name}/`));
+  const parts = siblings.filter((entry) => entry.name.startsWith(`${name}/`));
   const subresources = parts.map((part) => ({
     subresource: part.name.slice(name.length + 1),
     responseKind: responseKind(part),
@@ -63,7 +63,7 @@ function aggregated(group: string, version: string, whole: ApiResource, all: rea
   }));
   return {
     resource: name,
-    responseKind: responseKind(whole),
+    responseKind: responseKind(mainResource),
     scope: namespaced ? "Namespaced" : "Cluster",
     singularResource: singularName,
     verbs,

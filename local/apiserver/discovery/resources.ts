@@ -49,7 +49,7 @@ export function groupVersion(group: string, version: string): string {
 
 function resourcesOf(kind: Kind): ApiResource[] {
   const { plural, singular, namespaced, shortNames, categories } = kind;
-  const whole: ApiResource = {
+  const mainResource: ApiResource = {
     name: plural,
     singularName: singular,
     namespaced,
@@ -65,5 +65,5 @@ function resourcesOf(kind: Kind): ApiResource[] {
     ...(body ?? { kind: kind.kind }),
     verbs,
   }));
-  return [whole, ...parts];
+  return [mainResource, ...parts];
 }

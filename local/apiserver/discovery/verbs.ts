@@ -3,12 +3,12 @@ import { isReview } from "#apiserver/kinds/access-review.ts";
 
 /** The verbs that each kind supports. This is the single source for discovery and for the operations in OpenAPI documents. */
 
-const everything = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"] as const;
+const allVerbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"] as const;
 
 /** Verbs of the objects of a kind, in alphabetical order. */
 export function verbsOf(kind: Kind): readonly string[] {
   if (isReview(kind)) return ["create"];
-  return kind.resource === "namespaces" ? everything.filter((verb) => verb !== "deletecollection") : everything;
+  return kind.resource === "namespaces" ? allVerbs.filter((verb) => verb !== "deletecollection") : allVerbs;
 }
 
 /** A subresource as discovery describes it. */

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseAccept, wantedForm } from "./accept.ts";
+import { parseAccept, negotiateFormat } from "./accept.ts";
 
 const table = { kind: "Table", apiVersion: "meta.k8s.io/v1" };
 
@@ -27,7 +27,7 @@ test.each([
   ["an unknown form before JSON", "application/json;as=Graph;v=v1;g=meta.k8s.io,application/json", { format: "json" }],
   ["the more wanted of two", "application/json;q=0.5, application/yaml;q=0.9", { format: "yaml" }],
 ])("serves a client that accepts %s", (_sentence, header, expected) => {
-  expect(wantedForm(header)).toEqual(expected);
+  expect(negotiateFormat(header)).toEqual(expected);
 });
 
 test.each([
@@ -36,7 +36,7 @@ test.each([
   "application/json;as=Graph;v=v1;g=meta.k8s.io",
   "application/json;q=0",
 ])("lists the supported types to a client that only accepts %s", (header) => {
-  expect(() => wantedForm(header)).toThrow(
+  expect(() => negotiateFormat(header)).toThrow(
     expect.objectContaining({ code: 406, message: expect.stringContaining("application/json, application/yaml") }),
   );
 });

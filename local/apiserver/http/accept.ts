@@ -28,7 +28,7 @@ export function parseAccept(header: string | undefined): readonly MediaRange[] {
 }
 
 /** The response format that a client requested. */
-export interface Wanted {
+export interface AcceptedFormat {
   readonly format: "json" | "yaml";
   /** The kind to convert objects to. If it is absent, they are not converted. */
   readonly as?: { readonly kind: "Table" | "PartialObjectMetadata"; readonly apiVersion: string };
@@ -37,7 +37,7 @@ export interface Wanted {
 /** The types that objects can be written in. */
 export const objectTypes = ["application/json", "application/yaml"];
 
-const formats: Readonly<Record<string, Wanted["format"]>> = {
+const formats: Readonly<Record<string, AcceptedFormat["format"]>> = {
   "application/json": "json",
   "application/yaml": "yaml",
   "application/*": "json",
@@ -51,7 +51,7 @@ const metaVersions = new Set(["v1", "v1beta1"]);
  *
  * @throws StatusError 406 if the client accepts no supported format
  */
-export function wantedForm(header: string | undefined): Wanted {
+export function negotiateFormat(header: string | undefined): AcceptedFormat {
   for (const { type, parameters } of parseAccept(header)) {
     const format = formats[type];
     if (format === undefined) continue;

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { readBody } from "./body.ts";
 
-const refused: Record<string, { type: string; body: string; expectedMessage: RegExp }> = {
+const rejected: Record<string, { type: string; body: string; expectedMessage: RegExp }> = {
   "a number beyond every double": {
     type: "application/json",
     body: '{"a": [1, 1e999]}',
@@ -44,7 +44,7 @@ const refused: Record<string, { type: string; body: string; expectedMessage: Reg
   },
 };
 
-test.each(Object.entries(refused))("rejects %s instead of storing it as null", (_, { type, body, expectedMessage }) => {
+test.each(Object.entries(rejected))("rejects %s instead of storing it as null", (_, { type, body, expectedMessage }) => {
   const error = expect.objectContaining({ code: 400, message: expect.stringMatching(expectedMessage) });
   expect(() => readBody("POST", Buffer.from(body), type)).toThrow(error);
 });

@@ -56,7 +56,7 @@ function readJson(text: string): Body {
     const value = finite(JSON.parse(text) as unknown, text);
     return { value, duplicates: () => duplicateFields(offsets()).map(duplicateText), offsets };
   } catch (error) {
-    throw badRequest(`the body is not valid JSON: ${whyOf(error)}`);
+    throw badRequest(`the body is not valid JSON: ${reasonOf(error)}`);
   }
 }
 
@@ -75,7 +75,7 @@ function readYaml(text: string): Body {
   const lineCounter = new LineCounter();
   const document = parseYaml(text, lineCounter);
   const problem = document.errors.find(({ code }) => code !== "DUPLICATE_KEY");
-  if (problem !== undefined) throw noYaml(`${problem.message} at line ${lineCounter.linePos(problem.pos[0]).line}`);
+  if (problem !== undefined) throw invalidYaml(`${problem.message} at line ${lineCounter.linePos(problem.pos[0]).line}`);
   const duplicates = document.errors.map(({ pos }) => {
     const { line } = lineCounter.linePos(pos[0]);
     const key = /^\s*["']?([^"':]+)/.exec(text.slice(pos[0]))?.[1]?.trim() ?? "";
@@ -85,7 +85,7 @@ function readYaml(text: string): Body {
   try {
     return { value: finite(document.toJS(), text), duplicates: () => duplicates };
   } catch (error) {
-    throw noYaml(error);
+    throw invalidYaml(error);
   }
 }
 
@@ -96,11 +96,11 @@ function parseYaml(text: string, lineCounter: LineCounter) {
     // errors there are.
     return parseDocument(text, { strict: true, uniqueKeys: true, stringKeys: true, prettyErrors: false, lineCounter });
   } catch (error) {
-    throw noYaml(error);
+    throw invalidYaml(error);
   }
 }
 
-const noYaml = (error: unknown): StatusError => badRequest(`the body is not valid YAML: ${whyOf(error)}`);
+const invalidYaml = (error: unknown): StatusError => badRequest(`the body is not valid YAML: ${reasonOf(error)}`);
 
 /** Matches numbers that may not be finite, either because they overflow a double or because they are a YAML keyword. */
 const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;
@@ -112,11 +112,11 @@ const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;
  */
 function finite(value: unknown, text: string): unknown {
   const rest = maybeInfinite.test(text) ? [value] : [];
-  for (let one = rest.pop(); one !== undefined; one = rest.pop()) {
-    if (typeof one === "number" && !Number.isFinite(one)) throw new RangeError(`the number ${one} is out of range`);
-    if (typeof one === "object" && one !== null) for (const member of Object.values(one)) rest.push(member ?? null);
+  for (let current = rest.pop(); current !== undefined; current = rest.pop()) {
+    if (typeof current === "number" && !Number.isFinite(current)) throw new RangeError(`the number ${current} is out of range`);
+    if (typeof current === "object" && current !== null) for (const member of Object.values(current)) rest.push(member ?? null);
   }
   return value;
 }
 
-const whyOf = (error: unknown): string => errorMessage(error);
+const reasonOf = (error: unknown): string => errorMessage(error);

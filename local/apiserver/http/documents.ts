@@ -47,11 +47,11 @@ export function documentRoutes(
   openApi: OpenApi,
   extensions: Readonly<Record<string, ApiHandler>>,
 ): (request: HttpRequest) => Promise<HttpAnswer> {
-  const own = groupsOf(kinds);
-  let known: Promise<readonly Group[]> | undefined;
+  const builtInGroups = groupsOf(kinds);
+  let cachedGroups: Promise<readonly Group[]> | undefined;
   const allGroups = async (): Promise<readonly Group[]> => {
-    known ??= extensionGroups(extensions);
-    return [...own, ...(await known)];
+    cachedGroups ??= extensionGroups(extensions);
+    return [...builtInGroups, ...(await cachedGroups)];
   };
 
   return async (request) => {
@@ -59,8 +59,8 @@ export function documentRoutes(
     if (isHealth(path)) return textAnswer(200, "ok");
     if (path === "/version") return jsonAnswer(200, version);
     if (path === "/openapi/v3") return jsonAnswer(200, openApi.index());
-    if (path.startsWith("/openapi/v3/")) return openApiAnswer(openApi, path.slice("/openapi/v3/".length));
-    if (path === "/openapi/v2") return openApiV2Answer(request.headers.accept);
+    if (path.startsWith("/openapi/v3/")) return openApiResponse(openApi, path.slice("/openapi/v3/".length));
+    if (path === "/openapi/v2") return openApiV2Response(request.headers.accept);
     const groups = await allGroups();
     if (path === "/")
       return jsonAnswer(200, rootPaths(groups, [...healthPaths, "/openapi/v2", "/openapi/v3", "/version"]));
@@ -68,14 +68,14 @@ export function documentRoutes(
   };
 }
 
-function openApiV2Answer(accept = ""): HttpAnswer {
+function openApiV2Response(accept = ""): HttpAnswer {
   if (!accept.includes("+protobuf")) return jsonAnswer(200, openApiV2.json);
   // Clients request this type with an @, which is invalid in a media type. Like Kubernetes, respond without it.
   const type = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
   return { code: 200, headers: { "content-type": type }, body: openApiV2.protobuf };
 }
 
-function openApiAnswer(openApi: OpenApi, key: string): HttpAnswer {
+function openApiResponse(openApi: OpenApi, key: string): HttpAnswer {
   const document = openApi.document(key);
   if (document === undefined)
     throw noSuchResource(`OpenAPI document ${key} not found; /openapi/v3 lists the documents`);
@@ -91,8 +91,8 @@ function openApiAnswer(openApi: OpenApi, key: string): HttpAnswer {
 function discovery(request: HttpRequest, path: string, groups: readonly Group[]): HttpAnswer {
   const named = groups.filter(({ name }) => name !== "");
   const core = groups.filter(({ name }) => name === "");
-  const [, root, first, second, ...beyond] = path.split("/");
-  if ((root !== "api" && root !== "apis") || beyond.length > 0 || (root === "api" && second !== undefined)) {
+  const [, root, first, second, ...extraSegments] = path.split("/");
+  if ((root !== "api" && root !== "apis") || extraSegments.length > 0 || (root === "api" && second !== undefined)) {
     throw noSuchResource(`nothing is served at ${request.path}; / lists the available paths`);
   }
   if (first === undefined) {

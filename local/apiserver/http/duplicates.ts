@@ -10,13 +10,13 @@ export function memberOffsets(text: string): ReadonlyMap<string, readonly number
   let at = 0;
 
   /**
-   * @param isAgain whether the enclosing object already had this member. An object that is itself duplicated counts as two
+   * @param isDuplicate whether the enclosing object already had this member. An object that is itself duplicated counts as two
    * objects.
    */
-  const note = (path: string, isAgain: boolean) => {
+  const note = (path: string, isDuplicate: boolean) => {
     const offsets = found.get(path);
     if (offsets === undefined) found.set(path, [at]);
-    else if (isAgain) offsets.push(at);
+    else if (isDuplicate) offsets.push(at);
   };
 
   const skipSpace = () => {
@@ -75,9 +75,9 @@ export function memberOffsets(text: string): ReadonlyMap<string, readonly number
 
 /** Returns the paths of duplicate members, once each, in the order in which the duplicates appear. */
 export function duplicateFields(offsets: ReadonlyMap<string, readonly number[]>): string[] {
-  const seenAgain = ([, all]: readonly [string, readonly number[]]) => all[1] ?? 0;
+  const secondOffset = ([, occurrences]: readonly [string, readonly number[]]) => occurrences[1] ?? 0;
   return [...offsets]
-    .filter(([, all]) => all.length > 1)
-    .sort((a, b) => seenAgain(a) - seenAgain(b))
+    .filter(([, occurrences]) => occurrences.length > 1)
+    .sort((a, b) => secondOffset(a) - secondOffset(b))
     .map(([path]) => path);
 }

@@ -8,7 +8,7 @@ import { mergePatch, setOwn } from "#util/json-edit.ts";
 import { type Body, duplicateText } from "./body.ts";
 
 /** A body without the fields that its kind does not have, and the warnings about them. */
-export interface Checked {
+export interface FieldCheckResult {
   readonly body: unknown;
   readonly warnings: readonly string[];
 }
@@ -26,15 +26,15 @@ export function checkFields(
   method: string,
   body: Body,
   fieldValidation: string | undefined,
-): Checked {
+): FieldCheckResult {
   const mode = readFieldValidation(fieldValidation, optionsOf[method] ?? "UpdateOptions");
   const { value } = body;
   const unknown: string[] = [];
-  const isLookedInto = !kind.custom && isObject(value);
-  const known = isLookedInto ? prune(models, { form: "model", name: modelOf(kind) }, value, "", unknown) : value;
-  if (mode === "Ignore") return { body: known, warnings: [] };
+  const isInspected = !kind.custom && isObject(value);
+  const pruned = isInspected ? prune(models, { form: "model", name: modelOf(kind) }, value, "", unknown) : value;
+  if (mode === "Ignore") return { body: pruned, warnings: [] };
   const duplicates = body.duplicates();
-  if (mode === "Warn") return { body: known, warnings: inOrder(kind, method, body, duplicates, unknown) };
+  if (mode === "Warn") return { body: pruned, warnings: inOrder(kind, method, body, duplicates, unknown) };
   // If there are only unknown fields, they are rejected where they are detected.
   if (kind.custom && duplicates.length > 0 && isObject(value)) {
     // A merge patch has the same shape as its object. Members that it deletes do not count as fields.
@@ -43,18 +43,18 @@ export function checkFields(
     unknown.push(...decodeObject(kind, object).unknown);
   }
   if (duplicates.length + unknown.length === 0 || (kind.custom && duplicates.length === 0)) {
-    return { body: known, warnings: [] };
+    return { body: pruned, warnings: [] };
   }
-  const text = `strict decoding error: ${inOrder(kind, method, body, together(duplicates), unknown).join(", ")}`;
+  const text = `strict decoding error: ${inOrder(kind, method, body, combineDuplicates(duplicates), unknown).join(", ")}`;
   throw method === "PATCH"
     ? invalidPatch([invalid("patch", JSON.stringify(value), text)])
     : badRequest(`${decodingContext(kind)}${text}`);
 }
 
 /** The YAML decoder reports all of its lines in one error, while the JSON decoder reports each field. */
-function together(duplicates: readonly string[]): readonly string[] {
+function combineDuplicates(duplicates: readonly string[]): readonly string[] {
   const isYaml = duplicates.length > 0 && duplicates.every((text) => text.startsWith("line "));
-  return isYaml ? [`yaml: unmarshal errors:\n${duplicates.map((one) => `  ${one}`).join("\n")}`] : duplicates;
+  return isYaml ? [`yaml: unmarshal errors:\n${duplicates.map((duplicate) => `  ${duplicate}`).join("\n")}`] : duplicates;
 }
 
 /**
@@ -69,14 +69,14 @@ function inOrder(
   unknown: readonly string[],
 ): readonly string[] {
   const unknownText = (path: string) => `unknown field ${JSON.stringify(path)}`;
-  const all = [...duplicates, ...unknown.map(unknownText)];
-  if (kind.custom || method === "PATCH" || offsets === undefined || all.length < 2) return all;
+  const messages = [...duplicates, ...unknown.map(unknownText)];
+  if (kind.custom || method === "PATCH" || offsets === undefined || messages.length < 2) return messages;
   const found = new Map<string, number>();
   for (const [path, [first = 0, second = first]] of offsets()) {
     found.set(duplicateText(path), second);
     found.set(unknownText(path), first);
   }
-  return all.sort((a, b) => (found.get(a) ?? 0) - (found.get(b) ?? 0));
+  return messages.sort((a, b) => (found.get(a) ?? 0) - (found.get(b) ?? 0));
 }
 
 /** The Kubernetes name of each method's options type. */

@@ -67,8 +67,8 @@ test("rejects requests without the token, except for health and version", async 
 
 test("rejects impersonation", async () => {
   const { send } = start();
-  const answer = await send("GET", widgets, undefined, { "impersonate-user": "bob" });
-  expect(json(answer)).toMatchObject({ code: 403, message: expect.stringContaining("impersonation is not supported") });
+  const response = await send("GET", widgets, undefined, { "impersonate-user": "bob" });
+  expect(json(response)).toMatchObject({ code: 403, message: expect.stringContaining("impersonation is not supported") });
 });
 
 test("verbs return the same status codes as the real server", async () => {
@@ -109,9 +109,9 @@ test("the error for an unknown path suggests where to look", async () => {
 test("accepts and returns YAML", async () => {
   const { send } = start();
   const yaml = "apiVersion: example.com/v1\nkind: Widget\nmetadata: {name: a}\nspec: {size: 3}\n";
-  const made = await send("POST", widgets, yaml, { "content-type": "application/yaml", accept: "application/yaml" });
-  expect(made).toMatchObject({ code: 201, headers: { "content-type": "application/yaml" } });
-  expect(parse(made.body as string)).toMatchObject({ kind: "Widget", spec: { size: 3 } });
+  const created = await send("POST", widgets, yaml, { "content-type": "application/yaml", accept: "application/yaml" });
+  expect(created).toMatchObject({ code: 201, headers: { "content-type": "application/yaml" } });
+  expect(parse(created.body as string)).toMatchObject({ kind: "Widget", spec: { size: 3 } });
   const broken = await send("POST", widgets, "a: b: c", { "content-type": "application/yaml" });
   expect(json(broken)).toMatchObject({ code: 400, message: expect.stringContaining("the body is not valid YAML") });
 });
@@ -120,8 +120,8 @@ test("objects and lists are shown as tables with the columns of their definition
   const { send, clock } = start();
   await send("POST", widgets, widget("a", { size: 1, color: "red" }));
   await clock.advance(90_000);
-  const one = json(await send("GET", `${widgets}/a`, undefined, table)) as Record<string, unknown>;
-  expect(one).toMatchObject({
+  const single = json(await send("GET", `${widgets}/a`, undefined, table)) as Record<string, unknown>;
+  expect(single).toMatchObject({
     kind: "Table",
     apiVersion: "meta.k8s.io/v1",
     metadata: { resourceVersion: expect.stringMatching(/^\d+$/) },
@@ -154,11 +154,11 @@ test.each([
 ])("rows contain what includeObject=%s specifies", async (include, object) => {
   const { send } = start();
   await send("POST", widgets, widget("a"));
-  const answer = json(await send("GET", `${widgets}?includeObject=${include}`, undefined, table)) as {
+  const response = json(await send("GET", `${widgets}?includeObject=${include}`, undefined, table)) as {
     rows: { object: unknown }[];
   };
-  if (object === null) expect(answer.rows[0]?.object).toBeNull();
-  else expect(answer.rows[0]?.object).toMatchObject(object);
+  if (object === null) expect(response.rows[0]?.object).toBeNull();
+  else expect(response.rows[0]?.object).toMatchObject(object);
 });
 
 test("rejects an unknown includeObject", async () => {
@@ -175,9 +175,9 @@ test("returns only metadata on request", async () => {
   const { send } = start();
   await send("POST", widgets, widget("a"));
   const partial = (kind: string) => ({ accept: `application/json;as=${kind};v=v1;g=meta.k8s.io` });
-  const one = json(await send("GET", `${widgets}/a`, undefined, partial("PartialObjectMetadata")));
-  expect(one).toMatchObject({ kind: "PartialObjectMetadata", metadata: { name: "a" } });
-  expect(one).not.toHaveProperty("spec");
+  const single = json(await send("GET", `${widgets}/a`, undefined, partial("PartialObjectMetadata")));
+  expect(single).toMatchObject({ kind: "PartialObjectMetadata", metadata: { name: "a" } });
+  expect(single).not.toHaveProperty("spec");
   const list = json(await send("GET", widgets, undefined, partial("PartialObjectMetadataList")));
   expect(list).toMatchObject({
     kind: "PartialObjectMetadataList",
@@ -188,8 +188,8 @@ test("returns only metadata on request", async () => {
 test("a watch of tables sends the columns once", async () => {
   const { send } = start();
   await send("POST", widgets, widget("a"));
-  const answer = await send("GET", `${widgets}?watch=true`, undefined, table);
-  const lines = (answer.body as AsyncIterable<string>)[Symbol.asyncIterator]();
+  const response = await send("GET", `${widgets}?watch=true`, undefined, table);
+  const lines = (response.body as AsyncIterable<string>)[Symbol.asyncIterator]();
   const event = async () => JSON.parse((await lines.next()).value as string) as { type: string; object: object };
   expect(await event()).toMatchObject({
     type: "ADDED",
@@ -248,12 +248,12 @@ test("every discovery endpoint lists the same resources", async () => {
   const aggregated = {
     accept: "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json",
   };
-  const answer = await send("GET", "/apis", undefined, aggregated);
-  expect(answer.headers["content-type"]).toBe("application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList");
+  const response = await send("GET", "/apis", undefined, aggregated);
+  expect(response.headers["content-type"]).toBe("application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList");
   type Aggregated = {
     items: { metadata: { name: string }; versions: { version: string; resources: { resource: string }[] }[] }[];
   };
-  const { items } = json(answer) as Aggregated;
+  const { items } = json(response) as Aggregated;
   const groups = json(await send("GET", "/apis")) as { groups: { name: string }[] };
   expect(groups.groups.map(({ name }) => name)).toEqual(items.map(({ metadata }) => metadata.name));
   for (const { metadata, versions } of items) {
@@ -293,8 +293,8 @@ test("a custom kind is discovered with its short names, categories and subresour
 test("OpenAPI documents are found through their index", async () => {
   const { send } = start();
   const index = json(await send("GET", "/openapi/v3")) as { paths: Record<string, { serverRelativeURL: string }> };
-  const answer = await send("GET", index.paths["apis/example.com/v1"]?.serverRelativeURL ?? "");
-  expect(json(answer)).toMatchObject({ components: { schemas: { "com.example.v1.Widget": { type: "object" } } } });
+  const response = await send("GET", index.paths["apis/example.com/v1"]?.serverRelativeURL ?? "");
+  expect(json(response)).toMatchObject({ components: { schemas: { "com.example.v1.Widget": { type: "object" } } } });
   expect((await send("GET", "/openapi/v3/apis/none/v1")).code).toBe(404);
 });
 
@@ -367,7 +367,7 @@ test("reports duplicate and unknown fields together, in the order of a real API 
     'unknown field "spec.containers[0].zap"',
     'duplicate field "spec.nodeName"',
   ];
-  const messageOf = (answer: HttpAnswer) => (json(answer) as { message: string }).message;
+  const messageOf = (response: HttpAnswer) => (json(response) as { message: string }).message;
   const strict = `fieldValidation=Strict&dryRun=All`;
   expect(messageOf(await send("POST", `${pods}?${strict}`, pod))).toBe(
     `Pod in version "v1" cannot be handled as a Pod: strict decoding error: ${inOrder.join(", ")}`,
@@ -400,9 +400,9 @@ test("a patch of a custom object reports duplicate and unknown fields, as a crea
   );
   const twice = '{"metadata":{"labels":{"a":null},"foo":1},"spec":{"size":1,"size":2},"nope":1,"gone":null}';
   const merge = { "content-type": "application/merge-patch+json" };
-  const refused = await send("PATCH", `${widgets}/w?fieldValidation=Strict`, twice, merge);
-  expect(refused.code).toBe(422);
-  const { message } = json(refused) as { message: string };
+  const rejected = await send("PATCH", `${widgets}/w?fieldValidation=Strict`, twice, merge);
+  expect(rejected.code).toBe(422);
+  const { message } = json(rejected) as { message: string };
   expect(message).toContain(
     'strict decoding error: duplicate field "spec.size", unknown field "metadata.foo", unknown field "nope"',
   );
@@ -425,9 +425,9 @@ test("rejects or reports duplicate fields with the JSON or YAML decoder's messag
   const yaml = { "content-type": "application/yaml" };
   const text =
     "apiVersion: example.com/v1\nkind: Widget\nmetadata:\n  name: w\n  name: x\nspec:\n  size: 1\n  size: 2\n";
-  const refused = await send("POST", `${widgets}?fieldValidation=Strict&dryRun=All`, text, yaml);
-  expect(json(refused)).toMatchObject({ code: 400 });
-  expect(json(refused)).toHaveProperty(
+  const rejected = await send("POST", `${widgets}?fieldValidation=Strict&dryRun=All`, text, yaml);
+  expect(json(rejected)).toMatchObject({ code: 400 });
+  expect(json(rejected)).toHaveProperty(
     "message",
     expect.stringContaining(
       'strict decoding error: yaml: unmarshal errors:\n  line 5: key "name" already set in map\n  line 8: key "size" already set in map',

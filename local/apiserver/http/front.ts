@@ -8,12 +8,12 @@ import { parseRoute, type Route } from "#apiserver/routes.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
 import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { wantedForm } from "./accept.ts";
+import { negotiateFormat } from "./accept.ts";
 import { readBody } from "./body.ts";
 import { documentRoutes, isPublic } from "./documents.ts";
 import { checkFields } from "./field-check.ts";
 import { gather } from "./gather.ts";
-import { refuseImpersonation } from "./impersonation.ts";
+import { rejectImpersonation } from "./impersonation.ts";
 import { type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, statusAnswer } from "./message.ts";
 import { representation } from "./representation.ts";
 
@@ -55,7 +55,7 @@ export function createFront(options: FrontOptions): HttpHandler {
 
   return async (request) => {
     try {
-      return await answer(request);
+      return await respond(request);
     } catch (error) {
       if (error instanceof TransportError) throw error;
       if (error instanceof StatusError) return statusAnswer(error.status, error.retryAfterMs);
@@ -63,13 +63,13 @@ export function createFront(options: FrontOptions): HttpHandler {
     }
   };
 
-  async function answer(request: HttpRequest): Promise<HttpAnswer> {
+  async function respond(request: HttpRequest): Promise<HttpAnswer> {
     if (!isPublic(request.path) && !options.authorized(request.headers.authorization)) {
       throw new StatusError(failure(401, "Unauthorized", "Unauthorized"));
     }
-    refuseImpersonation(request);
+    rejectImpersonation(request);
     const extension = extensionAt(extensions, request.path);
-    if (extension !== undefined) return beside(extension, request);
+    if (extension !== undefined) return serveExtension(extension, request);
     const route = parseRoute(request.path);
     if (route === undefined) return document(request);
     const kind = api.registry.byPlural(route.group, route.version, route.plural);
@@ -82,10 +82,10 @@ export function createFront(options: FrontOptions): HttpHandler {
     return documents(request);
   }
 
-  async function beside(extension: Extension, request: HttpRequest): Promise<HttpAnswer> {
+  async function serveExtension(extension: Extension, request: HttpRequest): Promise<HttpAnswer> {
     const { path, query, signal } = request;
     const { body, contentType } = readRequest(request, undefined);
-    const asked = {
+    const apiRequest = {
       method: verbMethod(request.method),
       path,
       query,
@@ -94,27 +94,27 @@ export function createFront(options: FrontOptions): HttpHandler {
       accept: request.headers.accept ?? "*/*",
     };
     if (isTrue(query.follow)) {
-      const batches = await extension.lines(asked);
+      const batches = await extension.lines(apiRequest);
       const headers = { "content-type": "application/x-ndjson" };
       return { code: 200, headers, body: gather(lines(batches, (batch) => `${batch.join("\n")}\n`)) };
     }
-    const response = await extension.handle({ ...asked, ...(body === undefined ? {} : { body }) });
-    const warning = extension.warningFor?.(asked, response);
+    const response = await extension.handle({ ...apiRequest, ...(body === undefined ? {} : { body }) });
+    const warning = extension.warningFor?.(apiRequest, response);
     const plain = jsonAnswer(200, response);
     return warning ? { ...plain, headers: { ...plain.headers, warning: [`299 - ${quoted(warning)}`] } } : plain;
   }
 
   async function resource(request: HttpRequest, kind: Kind | undefined): Promise<HttpAnswer> {
     const { path, query, signal } = request;
-    const form = representation(wantedForm(request.headers.accept), kind, query, () => clock.now());
+    const form = representation(negotiateFormat(request.headers.accept), kind, query, () => clock.now());
     const base = { method: verbMethod(request.method), path, query, signal };
     if (request.method === "GET" && isTrue(query.watch)) {
       const events = (await api.as(options.user).watch(base)) as AsyncIterable<WatchEvent<StoredObject>>;
       return { code: 200, headers: { "content-type": "application/json" }, body: settledLines(events, form.line) };
     }
     const { body, contentType, warnings } = readRequest(request, kind);
-    const asked: ApiRequest = { ...base, contentType, ...(body === undefined ? {} : { body }) };
-    const done = await api.execute(asked, options.user);
+    const apiRequest: ApiRequest = { ...base, contentType, ...(body === undefined ? {} : { body }) };
+    const done = await api.execute(apiRequest, options.user);
     await api.settled();
     const texts = [...warnings, ...done.warnings].map((text) => `299 - ${quoted(text)}`);
     return {

@@ -11,7 +11,7 @@ async function all(pieces: AsyncIterable<string>): Promise<string[]> {
 test("joins chunks that are available together, and sends later chunks separately", async () => {
   async function* source() {
     for (let n = 0; n < 100; n++) yield `${n};`;
-    for (let turns = 0; turns < 5; turns++) await turn();
+    for (let ticks = 0; ticks < 5; ticks++) await turn();
     yield "later";
   }
   const joined = await all(gather(source()));

@@ -1,5 +1,5 @@
 /** The number of characters at which a joined chunk is large enough. */
-const enough = 64 * 1024;
+const flushBytes = 64 * 1024;
 
 /**
  * Joins chunks that are available at the same time. A busy source needs one write for many chunks, while a quiet source is
@@ -13,10 +13,10 @@ export async function* gather(pieces: AsyncIterable<string>): AsyncGenerator<str
       const first = await next;
       if (first.done) return;
       let text = first.value;
-      const over = turn();
+      const tickEnded = nextTick();
       for (;;) {
         next = iterator.next();
-        const result = text.length < enough ? await Promise.race([next, over]) : undefined;
+        const result = text.length < flushBytes ? await Promise.race([next, tickEnded]) : undefined;
         if (result === undefined) break;
         if (result.done) {
           yield text;
@@ -33,4 +33,4 @@ export async function* gather(pieces: AsyncIterable<string>): AsyncGenerator<str
   }
 }
 
-const turn = () => new Promise<undefined>((resolve) => setImmediate(() => resolve(undefined)));
+const nextTick = () => new Promise<undefined>((resolve) => setImmediate(() => resolve(undefined)));

@@ -31,8 +31,8 @@ async function call(path: string, options?: Call): Promise<{ code: number; text:
   return { code: incoming.statusCode ?? 0, text, incoming };
 }
 
-const echo: HttpHandler = async ({ signal, body, ...asked }) =>
-  jsonAnswer(201, { ...asked, body: body.toString("latin1"), aborted: signal.aborted });
+const echo: HttpHandler = async ({ signal, body, ...fields }) =>
+  jsonAnswer(201, { ...fields, body: body.toString("latin1"), aborted: signal.aborted });
 
 test("does not read the body of a request without the token, so it cannot use up the user's memory", async () => {
   listener = await listen(echo, { authorized: (authorization) => authorization === "Bearer right" });
@@ -49,9 +49,9 @@ test("does not read the body of a request without the token, so it cannot use up
 test("a request arrives with method, path, query, headers and body", async () => {
   listener = await listen(echo);
   const headers = { "content-type": "text/x", "x-two": "2" };
-  const answer = await call("/a%2Fb/c?limit=5&watch", { method: "PATCH", body: "t\u00e4xt", headers });
-  expect(answer.code).toBe(201);
-  expect(JSON.parse(answer.text)).toMatchObject({
+  const response = await call("/a%2Fb/c?limit=5&watch", { method: "PATCH", body: "t\u00e4xt", headers });
+  expect(response.code).toBe(201);
+  expect(JSON.parse(response.text)).toMatchObject({
     method: "PATCH",
     path: "/a%2Fb/c",
     query: { limit: "5", watch: "" },
@@ -67,9 +67,9 @@ test("rejects an oversized body before it is handled", async () => {
     handled++;
     return jsonAnswer(200, {});
   });
-  const answer = await call("/x", { method: "POST", body: "a".repeat(3 * 1024 * 1024 + 1) });
-  expect(answer.code).toBe(413);
-  expect(JSON.parse(answer.text)).toMatchObject({ kind: "Status", reason: "RequestEntityTooLarge" });
+  const response = await call("/x", { method: "POST", body: "a".repeat(3 * 1024 * 1024 + 1) });
+  expect(response.code).toBe(413);
+  expect(JSON.parse(response.text)).toMatchObject({ kind: "Status", reason: "RequestEntityTooLarge" });
   expect(handled).toBe(0);
 });
 

@@ -89,29 +89,29 @@ async function serve(
   response: ServerResponse,
   bodyBudget: ByteBudget | undefined,
 ): Promise<void> {
-  const gone = new AbortController();
-  response.on("close", () => gone.abort());
+  const disconnect = new AbortController();
+  response.on("close", () => disconnect.abort());
   const share = bodyBudget?.open();
   response.on("close", () => share?.free());
   const body = share === undefined ? Buffer.alloc(0) : await readBody(incoming, share);
   if (body === "no room") {
     const message = "too many large requests are in progress; try again in a moment";
-    return send(statusAnswer(failure(429, "TooManyRequests", message), 1000), response, gone.signal);
+    return send(statusAnswer(failure(429, "TooManyRequests", message), 1000), response, disconnect.signal);
   }
   if (body === undefined) {
     const message = `Request entity too large: limit is ${maxBodyBytes}`;
-    return send(statusAnswer(failure(413, "RequestEntityTooLarge", message)), response, gone.signal);
+    return send(statusAnswer(failure(413, "RequestEntityTooLarge", message)), response, disconnect.signal);
   }
   const url = new URL(incoming.url ?? "/", "http://localhost");
-  const answer = await handler({
+  const result = await handler({
     method: incoming.method ?? "GET",
     path: url.pathname,
     query: Object.fromEntries(url.searchParams),
     headers: headersOf(incoming),
     body,
-    signal: gone.signal,
+    signal: disconnect.signal,
   });
-  await send(answer, response, gone.signal);
+  await send(result, response, disconnect.signal);
 }
 
 function headersOf({ headers }: IncomingMessage): Record<string, string | undefined> {
@@ -135,8 +135,8 @@ async function readBody(incoming: IncomingMessage, share: BodyShare): Promise<Bu
   return Buffer.concat(chunks);
 }
 
-async function send(answer: HttpAnswer, response: ServerResponse, gone: AbortSignal): Promise<void> {
-  const { code, headers, body } = answer;
+async function send(result: HttpAnswer, response: ServerResponse, disconnect: AbortSignal): Promise<void> {
+  const { code, headers, body } = result;
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
   if (typeof body === "string") {
     response.writeHead(code);
@@ -147,7 +147,7 @@ async function send(answer: HttpAnswer, response: ServerResponse, gone: AbortSig
   response.flushHeaders();
   // A slow client applies backpressure to the source, and a client that disconnects ends it.
   for await (const piece of body) {
-    if (gone.aborted) break;
+    if (disconnect.aborted) break;
     if (!response.write(piece)) await drained(response);
   }
   response.end();

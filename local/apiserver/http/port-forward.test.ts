@@ -67,7 +67,7 @@ const connect = (token: string) =>
   });
 
 /** Resolves when a number has not changed for a while. */
-async function standsStill(number: () => number): Promise<void> {
+async function waitUntilStable(number: () => number): Promise<void> {
   let before = -1;
   const changed = () => {
     const last = before;
@@ -120,7 +120,7 @@ test("a slow reader applies backpressure to the program instead of filling memor
   };
   const connection = await forwardPort(transport, pod, 80);
   await new Promise((resolve) => connection.once("readable", resolve));
-  await standsStill(() => written);
+  await waitUntilStable(() => written);
   expect(written).toBeLessThan(30_000_000);
   connection.destroy();
 });
@@ -136,7 +136,7 @@ test("a slow program applies backpressure to the writer", async () => {
   };
   connection.on("drain", more);
   more();
-  await standsStill(() => accepted);
+  await waitUntilStable(() => accepted);
   expect(accepted).toBeLessThan(30_000_000);
   connection.destroy();
 });
@@ -158,11 +158,11 @@ test("closing the server closes its connections", async () => {
 });
 
 test("a caller that aborts closes the connection", async () => {
-  const leaving = new AbortController();
-  const connection = await forwardPort(transport, pod, 80, leaving.signal);
+  const abortController = new AbortController();
+  const connection = await forwardPort(transport, pod, 80, abortController.signal);
   connection.on("error", () => {});
   await expect.poll(() => connections.size).toBe(1);
-  leaving.abort();
+  abortController.abort();
   await expect.poll(() => connections.size).toBe(0);
 });
 
@@ -180,11 +180,11 @@ test("over TLS the server must be the one that the kubeconfig names", async () =
       logger: silentLogger,
     });
   const trusted = connectWith(tls.cert);
-  const wrong = connectWith(other.cert);
+  const untrusted = connectWith(other.cert);
   serve = (socket) => socket.end("hello");
   expect((await buffer(await forwardPort(trusted, pod, 80))).toString()).toBe("hello");
-  await expect(forwardPort(wrong, pod, 80)).rejects.toMatchObject({ name: "TransportError" });
-  await Promise.all([trusted.close(), wrong.close(), secure.close()]);
+  await expect(forwardPort(untrusted, pod, 80)).rejects.toMatchObject({ name: "TransportError" });
+  await Promise.all([trusted.close(), untrusted.close(), secure.close()]);
 });
 
 test("tries a renewed token before reporting a rejection", async () => {
@@ -200,7 +200,7 @@ test("tries a renewed token before reporting a rejection", async () => {
   await renewing.close();
 });
 
-const refusals: Record<string, { open: () => Promise<unknown>; code: number; expectedMessage: string }> = {
+const rejections: Record<string, { open: () => Promise<unknown>; code: number; expectedMessage: string }> = {
   "without the token": {
     open: () => forwardPort(connect("wrong"), pod, 80),
     code: 401,
@@ -218,7 +218,7 @@ const refusals: Record<string, { open: () => Promise<unknown>; code: number; exp
   },
 };
 
-test.each(Object.entries(refusals))("refused: %s", async (_, { open, code, expectedMessage }) => {
+test.each(Object.entries(rejections))("refused: %s", async (_, { open, code, expectedMessage }) => {
   await expect(open()).rejects.toMatchObject({
     name: "StatusError",
     code,
@@ -234,7 +234,7 @@ const upgrades: Record<string, { upgrade: string; protocol?: string; path?: stri
 
 test.each(Object.entries(upgrades))("rejects with a Status: %s", async (_, { upgrade, protocol, code, ...rest }) => {
   const to = rest.path ?? "/api/v1/namespaces/default/pods/runtime-1/portforward?ports=80";
-  const answer = await new Promise<{ code: number | undefined; text: string }>((resolve, reject) => {
+  const response = await new Promise<{ code: number | undefined; text: string }>((resolve, reject) => {
     const headers = {
       authorization: "Bearer t",
       connection: "Upgrade",
@@ -251,8 +251,8 @@ test.each(Object.entries(upgrades))("rejects with a Status: %s", async (_, { upg
     outgoing.on("error", reject);
     outgoing.end();
   });
-  expect(answer.code).toBe(code);
-  expect(JSON.parse(answer.text)).toMatchObject({ kind: "Status", code });
+  expect(response.code).toBe(code);
+  expect(JSON.parse(response.text)).toMatchObject({ kind: "Status", code });
 });
 
 test("a transport without a network connection reports an error", async () => {

@@ -49,7 +49,7 @@ async function accept(options: PortForwardOptions, { path, query, incoming }: Up
       failure(404, "NotFound", `${path} does not support connection upgrades; only pods/portforward does`),
     );
   }
-  const offered = (incoming.headers["sec-websocket-protocol"] ?? "").split(",").map((one) => one.trim());
+  const offered = (incoming.headers["sec-websocket-protocol"] ?? "").split(",").map((item) => item.trim());
   if (incoming.headers.upgrade?.toLowerCase() !== "websocket" || !offered.includes(protocol)) {
     const message = `the local cluster forwards ports over WebSocket with ${protocol} only: use krt, or connect to the process`;
     throw new StatusError(failure(400, "BadRequest", message));

@@ -29,16 +29,16 @@ export type OnExchange = (exchange: Exchange) => void;
 /** Wraps a handler so that a listener sees each exchange. */
 export function recordHttp(handler: HttpHandler, onExchange: OnExchange): HttpHandler {
   return async (request) => {
-    const answer = await handler(request);
-    onExchange({ request: httpRequest(request), answer: httpAnswer(answer) });
-    return answer;
+    const response = await handler(request);
+    onExchange({ request: httpRequest(request), answer: httpResponse(response) });
+    return response;
   };
 }
 
 /** Wraps an in-process API so that a listener sees each exchange. */
 export function recordApi(api: ApiHandler, onExchange: OnExchange): ApiHandler {
-  const recordExchange = (request: ApiRequest, answer: Exchange["answer"]) =>
-    onExchange({ request: apiRequest(request), answer });
+  const recordExchange = (request: ApiRequest, response: Exchange["answer"]) =>
+    onExchange({ request: apiRequest(request), answer: response });
   const failed = (request: ApiRequest, error: unknown): never => {
     if (error instanceof StatusError) recordExchange(request, { code: error.code, body: error.status });
     throw error;
@@ -86,7 +86,7 @@ function bodyOf(method: string, body: Buffer, contentType: string): unknown {
   }
 }
 
-function httpAnswer({ code, headers, body }: HttpAnswer): Exchange["answer"] {
+function httpResponse({ code, headers, body }: HttpAnswer): Exchange["answer"] {
   const { "content-type": contentType, warning } = headers;
   return {
     code,
@@ -97,11 +97,11 @@ function httpAnswer({ code, headers, body }: HttpAnswer): Exchange["answer"] {
 }
 
 function apiRequest({ method, path, query = {}, body, contentType, accept }: ApiRequest): Exchange["request"] {
-  const given = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
+  const parameters = Object.entries(query).filter((pair): pair is [string, string] => pair[1] !== undefined);
   return {
     method,
     path,
-    query: Object.fromEntries(given),
+    query: Object.fromEntries(parameters),
     ...(accept === undefined ? {} : { accept }),
     ...(body === undefined ? {} : { contentType: contentType ?? "application/json", body }),
   };

@@ -3,7 +3,7 @@ import type { WatchEvent } from "#api/meta.ts";
 import type { Kind, StoredObject } from "#apiserver/index.ts";
 import { isObject } from "#apiserver/json.ts";
 import { partialOf, readIncludeObject, tableOf } from "#apiserver/table/table.ts";
-import type { Wanted } from "./accept.ts";
+import type { AcceptedFormat } from "./accept.ts";
 
 /** Converts API server responses to the format that a client requested. */
 export interface Representation {
@@ -22,7 +22,7 @@ export interface Representation {
  * @throws StatusError 400 for an unknown `includeObject`
  */
 export function representation(
-  wanted: Wanted,
+  wanted: AcceptedFormat,
   kind: Kind | undefined,
   query: Readonly<Record<string, string>>,
   now: () => number,
@@ -31,8 +31,8 @@ export function representation(
   const include = readIncludeObject(query.includeObject);
   let headers = true;
 
-  const table = (objects: readonly StoredObject[], metadata: Record<string, unknown>, of: Kind) =>
-    tableOf(of, objects, metadata, { apiVersion: as?.apiVersion ?? "", include, headers, now: now() });
+  const table = (objects: readonly StoredObject[], metadata: Record<string, unknown>, objectKind: Kind) =>
+    tableOf(objectKind, objects, metadata, { apiVersion: as?.apiVersion ?? "", include, headers, now: now() });
 
   const transformed = (body: unknown): unknown => {
     if (as === undefined || kind === undefined || !isObject(body)) return body;

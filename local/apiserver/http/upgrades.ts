@@ -2,7 +2,7 @@ import { type IncomingMessage, type Server, STATUS_CODES } from "node:http";
 import type { Duplex } from "node:stream";
 import { failure, StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { refuseImpersonation } from "./impersonation.ts";
+import { rejectImpersonation } from "./impersonation.ts";
 import { statusAnswer } from "./message.ts";
 
 /** A request to upgrade the protocol, for example to WebSocket. */
@@ -29,16 +29,16 @@ export function serveUpgrades(server: Server, upgrades: Upgrades | undefined): v
     socket.on("error", () => socket.destroy());
     const { pathname, searchParams } = new URL(incoming.url ?? "/", "http://localhost");
     try {
-      refuseImpersonation(incoming);
+      rejectImpersonation(incoming);
       await upgrades.upgrade({ path: pathname, query: searchParams, incoming, head }, socket);
     } catch (error) {
-      refuse(socket, error);
+      reject(socket, error);
     }
   });
 }
 
 /** Responds to a rejected upgrade request. */
-function refuse(socket: Duplex, error: unknown): void {
+function reject(socket: Duplex, error: unknown): void {
   const message = errorMessage(error);
   const status = error instanceof StatusError ? error.status : failure(500, "InternalError", message);
   const body = String(statusAnswer(status).body);

@@ -1,6 +1,6 @@
 import { copyBody } from "../decode.ts";
 import { isObject } from "../json.ts";
-import type { Answer, Kind, VerbRequest } from "../types.ts";
+import type { VerbResponse, Kind, VerbRequest } from "../types.ts";
 import { defineKind } from "./define.ts";
 
 /**
@@ -31,7 +31,7 @@ export function isReview({ group }: Pick<Kind, "group">): boolean {
 }
 
 /** Answers a review by allowing the request. */
-export function review(request: VerbRequest): Answer {
+export function review(request: VerbRequest): VerbResponse {
   const body = copyBody(request.body);
   const { kind, apiVersion } = request.target.kind;
   return {

@@ -57,7 +57,7 @@ function validateType({ type, data }: Draft): FieldError[] {
 }
 
 /** A key is also the name of a file in a volume. */
-function wrongKey(key: string): string | undefined {
+function keyProblem(key: string): string | undefined {
   if (!dataKey.test(key)) {
     return "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
   }
@@ -79,8 +79,8 @@ function validateData(draft: Draft, members: readonly string[]): FieldError[] {
     const isText = member === "data" && members.length > 1;
     for (const value of Object.values(data)) bytes += Buffer.byteLength(value, isText ? "utf8" : "base64");
     for (const key of Object.keys(data)) {
-      const wrong = wrongKey(key);
-      if (wrong !== undefined) errors.push(invalid(`${member}[${key}]`, key, wrong));
+      const problem = keyProblem(key);
+      if (problem !== undefined) errors.push(invalid(`${member}[${key}]`, key, problem));
       if (seen.has(key)) errors.push(duplicate(`${member}[${key}]`, key));
       seen.add(key);
     }

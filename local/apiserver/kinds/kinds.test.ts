@@ -190,8 +190,8 @@ test("stringData of a Secret becomes data in base64", async () => {
 
 test("data is a map of strings with valid keys", async () => {
   const { client } = setup();
-  const wrong = { a: 1 } as unknown as Record<string, string>;
-  expect((await refusal(client.of(configMaps).create({ metadata: at("c"), data: wrong }))).message).toContain(
+  const invalidData = { a: 1 } as unknown as Record<string, string>;
+  expect((await refusal(client.of(configMaps).create({ metadata: at("c"), data: invalidData }))).message).toContain(
     "data: Invalid value",
   );
   expect((await refusal(client.of(configMaps).create({ metadata: at("c"), data: { "a/b": "x" } }))).message).toContain(
@@ -203,7 +203,7 @@ test("data is a map of strings with valid keys", async () => {
   ).toContain('binaryData[a]: Duplicate value: "a"');
 });
 
-const refusedSecrets: Record<string, { object: Partial<Secret>; expectedMessage: string }> = {
+const rejectedSecrets: Record<string, { object: Partial<Secret>; expectedMessage: string }> = {
   "a key that would be a directory": {
     object: { data: { "..": "eA==" } },
     expectedMessage: "data[..]: Invalid value: \"..\": must not be '..'",
@@ -226,7 +226,7 @@ const refusedSecrets: Record<string, { object: Partial<Secret>; expectedMessage:
   },
 };
 
-test.each(Object.entries(refusedSecrets))("rejects a Secret: %s", async (_, { object, expectedMessage }) => {
+test.each(Object.entries(rejectedSecrets))("rejects a Secret: %s", async (_, { object, expectedMessage }) => {
   const creating = setup()
     .client.of(secrets)
     .create({ metadata: at("s"), ...object });
@@ -375,12 +375,12 @@ test.each([
 
 test("access reviews allow everything and store nothing", async () => {
   const { server } = setup();
-  const answer = await server.execute({
+  const response = await server.execute({
     method: "POST",
     path: "/apis/authorization.k8s.io/v1/subjectaccessreviews",
     body: { apiVersion: "authorization.k8s.io/v1", kind: "SubjectAccessReview", spec: { user: "u" } },
   });
-  expect(answer).toMatchObject({ code: 201, body: { spec: { user: "u" }, status: { allowed: true } } });
+  expect(response).toMatchObject({ code: 201, body: { spec: { user: "u" }, status: { allowed: true } } });
   const error = await refusal(
     server.handle({ method: "GET", path: "/apis/authorization.k8s.io/v1/subjectaccessreviews" }),
   );

@@ -47,12 +47,12 @@ export const pod = defineKind({
 });
 
 /** Returns a Pod's grace period in seconds. A Pod only gets one if it is on a node and has not finished. */
-function gracePeriod(object: StoredObject, asked: number | undefined): number {
+function gracePeriod(object: StoredObject, requested: number | undefined): number {
   const spec = object.spec as JsonObject | undefined;
   const phase = getPath(object, ["status", "phase"]);
   if (!spec?.nodeName || phase === "Failed" || phase === "Succeeded") return 0;
-  const own = spec.terminationGracePeriodSeconds;
-  const period = asked ?? (typeof own === "number" ? own : 0);
+  const specified = spec.terminationGracePeriodSeconds;
+  const period = requested ?? (typeof specified === "number" ? specified : 0);
   return period < 0 ? 1 : period;
 }
 

@@ -30,11 +30,11 @@ export const replicaSet = defineKind({
 });
 
 function withDefaults(spec: unknown): unknown {
-  const given = isObject(spec) ? spec : {};
-  const template = isObject(given.template) ? given.template : undefined;
-  if (template === undefined) return { replicas: 1, ...given };
+  const fields = isObject(spec) ? spec : {};
+  const template = isObject(fields.template) ? fields.template : undefined;
+  if (template === undefined) return { replicas: 1, ...fields };
   const podSpec = { ...podDefaults, ...(isObject(template.spec) ? template.spec : {}) };
-  return { replicas: 1, ...given, template: { ...template, spec: podSpec } };
+  return { replicas: 1, ...fields, template: { ...template, spec: podSpec } };
 }
 
 function validate(draft: Draft, old: StoredObject | undefined): FieldError[] {

@@ -42,7 +42,7 @@ export function addKind(components: Components, kind: Kind, models: Models): str
 }
 
 function customSchema(source: SchemaSource, metadata: string): Schema {
-  const { metadata: own, ...properties } = source.properties ?? {};
+  const { metadata: metadataSchema, ...properties } = source.properties ?? {};
   return {
     ...source,
     properties: {
@@ -53,7 +53,7 @@ function customSchema(source: SchemaSource, metadata: string): Schema {
       },
       kind: source.properties?.kind ?? { type: "string", description: "Kind of this object." },
       metadata: {
-        description: own?.description ?? "Standard object metadata, such as the name and labels.",
+        description: metadataSchema?.description ?? "Standard object metadata, such as the name and labels.",
         allOf: [ref(metadata)],
       },
     },
@@ -68,12 +68,12 @@ function customSchema(source: SchemaSource, metadata: string): Schema {
  */
 export function addModel(components: Components, name: string, models: Models, merge: MergeNode | undefined): string {
   const component = componentName(name);
-  const known = components.get(component);
-  if (known !== undefined && merge === undefined) return component;
+  const existing = components.get(component);
+  if (existing !== undefined && merge === undefined) return component;
   const model = models.get(name);
   if (model === undefined) throw new Error(`the client library has no model ${name}`);
-  const properties: Record<string, Schema> = (known?.properties as Record<string, Schema> | undefined) ?? {};
-  if (known === undefined) {
+  const properties: Record<string, Schema> = (existing?.properties as Record<string, Schema> | undefined) ?? {};
+  if (existing === undefined) {
     const required = [...model.fields.values()].filter((field) => field.required).map((field) => field.name);
     components.set(component, {
       description: model.description,
@@ -84,7 +84,7 @@ export function addModel(components: Components, name: string, models: Models, m
   }
   for (const field of model.fields.values()) {
     const below = merge?.members?.[field.name];
-    if (known !== undefined && below === undefined) continue;
+    if (existing !== undefined && below === undefined) continue;
     properties[field.name] = fieldSchema(components, field, models, below);
   }
   return component;

@@ -30,14 +30,14 @@ export function createOpenApi(kinds: readonly Kind[], models: Models, extensions
     ...[...members].map(([key, listed]) => [key, () => documentOf(listed, models)] as const),
     ...Object.values(extensions).flatMap(({ openApi = {} }) => Object.entries(openApi)),
   ]);
-  const made = new Map<string, Document>();
+  const cache = new Map<string, Document>();
   const document = (key: string): Document | undefined => {
-    const found = made.get(key);
+    const found = cache.get(key);
     const build = builders.get(key);
     if (found !== undefined || build === undefined) return found;
     const text = JSON.stringify(build());
     const fresh = { text, hash: createHash("sha256").update(text).digest("hex").slice(0, 32).toUpperCase() };
-    made.set(key, fresh);
+    cache.set(key, fresh);
     return fresh;
   };
   return {

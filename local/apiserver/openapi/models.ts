@@ -35,14 +35,14 @@ export interface Models {
 
 /** Models from their declarations. */
 export function createModels(source: ModelSource): Models {
-  const known = new Map<string, Model | undefined>();
+  const cache = new Map<string, Model | undefined>();
   return {
     get(name) {
-      if (!known.has(name)) {
+      if (!cache.has(name)) {
         const text = source(name);
-        known.set(name, text === undefined ? undefined : parseModel(name, text));
+        cache.set(name, text === undefined ? undefined : parseModel(name, text));
       }
-      return known.get(name);
+      return cache.get(name);
     },
   };
 }
@@ -62,12 +62,12 @@ export function parseModel(name: string, text: string): Model {
   if (match === null) throw new Error(`the declaration of ${name} cannot be read`);
   const [, comment = "", body = ""] = match;
   const fields = new Map<string, Field>();
-  for (const [, about = "", written = "", optional = "", type = ""] of body.matchAll(fieldPattern)) {
+  for (const [, fieldComment = "", written = "", optional = "", type = ""] of body.matchAll(fieldPattern)) {
     const field = written.replace(/^_/, ""); // reserved words get an underscore in front
     fields.set(field, {
       name: field,
       required: optional === "",
-      description: commentText(about),
+      description: commentText(fieldComment),
       type: parseType(name, type.replace(/\s+/g, " ").trim()),
     });
   }
@@ -95,8 +95,8 @@ const simple: Readonly<Record<string, FieldType>> = {
 };
 
 function parseType(model: string, text: string): FieldType {
-  const known = simple[text];
-  if (known !== undefined) return known;
+  const simpleType = simple[text];
+  if (simpleType !== undefined) return simpleType;
   const array = /^Array<(.+)>$/.exec(text)?.[1];
   if (array !== undefined) return { form: "array", items: parseType(model, array) };
   const values = /^\{ \[key: string\]: (.+); \}$/.exec(text)?.[1];

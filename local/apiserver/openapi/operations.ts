@@ -47,20 +47,20 @@ export function pathsOf(kind: Kind, component: string): Paths {
   const root = kind.group === "" ? `/api/${kind.version}` : `/apis/${kind.group}/${kind.version}`;
   const collection = `${root}/${kind.namespaced ? "namespaces/{namespace}/" : ""}${kind.plural}`;
   const verbs = new Set(verbsOf(kind));
-  const operation = (action: string, more: Schema = {}): Schema => ({
+  const operation = (action: string, extraFields: Schema = {}): Schema => ({
     "x-kubernetes-action": action,
     "x-kubernetes-group-version-kind": { group: kind.group, version: kind.version, kind: kind.kind },
     responses: { 200: { description: "OK", content: json(ref(component)) } },
-    ...more,
+    ...extraFields,
   });
-  const whole = { requestBody: { content: json(ref(component)) } };
+  const objectBody = { requestBody: { content: json(ref(component)) } };
   const patch = operation("patch", { parameters: writing, requestBody: { content: patchContent(kind) } });
   const list = { responses: { 200: { description: "OK", content: json(listSchema(component)) } }, parameters: listing };
 
   const paths: Paths = {
     [collection]: pick({
       get: verbs.has("list") && operation("list", list),
-      post: verbs.has("create") && operation("post", { ...whole, parameters: writing }),
+      post: verbs.has("create") && operation("post", { ...objectBody, parameters: writing }),
       delete: verbs.has("deletecollection") && operation("deletecollection", { parameters: [...listing, ...deleting] }),
       parameters: pathParameters(kind, false),
     }),
@@ -70,7 +70,7 @@ export function pathsOf(kind: Kind, component: string): Paths {
   const object = `${collection}/{name}`;
   paths[object] = pick({
     get: operation("get"),
-    put: operation("put", { ...whole, parameters: writing }),
+    put: operation("put", { ...objectBody, parameters: writing }),
     patch,
     delete: operation("delete", { parameters: deleting }),
     parameters: pathParameters(kind, true),
@@ -80,7 +80,7 @@ export function pathsOf(kind: Kind, component: string): Paths {
     if (body !== undefined) continue;
     paths[`${object}/${name}`] = pick({
       get: allowed.includes("get") && operation("get"),
-      put: allowed.includes("update") && operation("put", { ...whole, parameters: writing }),
+      put: allowed.includes("update") && operation("put", { ...objectBody, parameters: writing }),
       patch: allowed.includes("patch") && patch,
       parameters: pathParameters(kind, true),
     });

@@ -185,8 +185,8 @@ test("add, remove and replace at any existing path match mutating a copy", () =>
   const operation = fc.constantFrom("add", "remove", "replace" as const);
   fc.assert(
     fc.property(json, operation, fc.nat(), json, (document, op, pick, value) => {
-      const all = pointers(document);
-      const path = all[pick % all.length] ?? "";
+      const allPointers = pointers(document);
+      const path = allPointers[pick % allPointers.length] ?? "";
       if (path === "" && op === "remove") return;
       const patch = (op === "remove" ? { op, path } : { op, path, value }) as Operation;
       const before = JSON.stringify(document);

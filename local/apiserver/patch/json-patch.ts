@@ -136,35 +136,35 @@ function lookup(document: unknown, path: readonly string[]): { exists: boolean; 
 function edit(
   target: unknown,
   path: readonly string[],
-  how: "add" | "replace" | "remove",
+  mode: "add" | "replace" | "remove",
   pointer: string,
   value: unknown,
 ): unknown {
   const [key, ...rest] = path;
   if (key === undefined) {
-    if (how === "remove") throw new PatchApplyError("the whole document cannot be removed");
+    if (mode === "remove") throw new PatchApplyError("the whole document cannot be removed");
     return value;
   }
   if (Array.isArray(target)) {
     const last = rest.length === 0;
     const index =
-      last && how === "add" && key === "-"
+      last && mode === "add" && key === "-"
         ? target.length
-        : arrayIndex(key, target.length - (last && how === "add" ? 0 : 1));
+        : arrayIndex(key, target.length - (last && mode === "add" ? 0 : 1));
     if (index === undefined) throw missing(pointer);
     const copy = [...target];
-    if (!last) copy[index] = edit(target[index], rest, how, pointer, value);
-    else if (how === "add") copy.splice(index, 0, value);
-    else if (how === "replace") copy[index] = value;
+    if (!last) copy[index] = edit(target[index], rest, mode, pointer, value);
+    else if (mode === "add") copy.splice(index, 0, value);
+    else if (mode === "replace") copy[index] = value;
     else copy.splice(index, 1);
     return copy;
   }
   if (!isObject(target)) throw missing(pointer);
   const exists = Object.hasOwn(target, key);
-  if (!exists && (rest.length > 0 || how !== "add")) throw missing(pointer);
+  if (!exists && (rest.length > 0 || mode !== "add")) throw missing(pointer);
   const copy = { ...target };
-  if (rest.length > 0) setOwn(copy, key, edit(getOwn(target, key), rest, how, pointer, value));
-  else if (how === "remove") delete copy[key];
+  if (rest.length > 0) setOwn(copy, key, edit(getOwn(target, key), rest, mode, pointer, value));
+  else if (mode === "remove") delete copy[key];
   else setOwn(copy, key, value);
   return copy;
 }

@@ -50,7 +50,7 @@ function mergeObject(current: JsonObject, patch: JsonObject, node: MergeNode | u
 function retained(current: JsonObject, patch: JsonObject): JsonObject {
   const keys = getOwn(patch, retainKeys);
   const result: JsonObject = {};
-  if (keys !== undefined && !isTexts(keys)) throw new PatchSyntaxError(`${retainKeys} must be a list of names`);
+  if (keys !== undefined && !isStringArray(keys)) throw new PatchSyntaxError(`${retainKeys} must be a list of names`);
   for (const name of Object.keys(current)) {
     if (keys === undefined || keys.includes(name)) setOwn(result, name, current[name]);
   }
@@ -86,7 +86,7 @@ function applyListDirective(result: JsonObject, key: string, patch: JsonObject, 
       setOwn(
         result,
         name,
-        old.filter((item) => !value.some((gone) => jsonEqual(gone, item))),
+        old.filter((item) => !value.some((removed) => jsonEqual(removed, item))),
       );
   } else if (key.startsWith(orderPrefix)) {
     const name = key.slice(orderPrefix.length);
@@ -150,7 +150,7 @@ function readOrder(value: unknown, name: string): readonly unknown[] {
   return value;
 }
 
-const isTexts = (value: unknown): value is readonly string[] =>
+const isStringArray = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((item) => typeof item === "string");
 
 /** Converts a patch value to an object value, by removing directives and nulls that delete nothing. */

@@ -10,9 +10,9 @@ export function selects(selector: unknown, labels: unknown): boolean {
   if (!isStringMap(matchLabels) || !Array.isArray(matchExpressions)) return false;
   const wanted = Object.entries(matchLabels);
   if (wanted.length === 0 && matchExpressions.length === 0) return false;
-  const own = isStringMap(labels) ? labels : {};
-  if (!wanted.every(([key, value]) => Object.hasOwn(own, key) && own[key] === value)) return false;
-  return matchExpressions.every((expression: unknown) => isObject(expression) && selectsExpression(expression, own));
+  const objectLabels = isStringMap(labels) ? labels : {};
+  if (!wanted.every(([key, value]) => Object.hasOwn(objectLabels, key) && objectLabels[key] === value)) return false;
+  return matchExpressions.every((expression: unknown) => isObject(expression) && selectsExpression(expression, objectLabels));
 }
 
 function selectsExpression(

@@ -41,8 +41,8 @@ test("another process holds its lock until it exits, however it exits", async ()
   });
   await once(child.stdout, "data");
   expect(stateHolder(directory)).toBe(child.pid);
-  const refused = expect.objectContaining({ name: StateInUseError.name, pid: child.pid });
-  expect(() => lockState(directory)).toThrow(refused);
+  const rejected = expect.objectContaining({ name: StateInUseError.name, pid: child.pid });
+  expect(() => lockState(directory)).toThrow(rejected);
   child.kill("SIGKILL");
   await once(child, "exit");
   expect(stateHolder(directory)).toBeUndefined();

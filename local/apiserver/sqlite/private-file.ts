@@ -1,7 +1,7 @@
 import { chmodSync, closeSync, openSync } from "node:fs";
 
 /** The companion files of a database. SQLite creates them with the database's mode (findCreateFileMode in os_unix.c). */
-const besides = ["-wal", "-shm", "-journal"];
+const companionSuffixes = ["-wal", "-shm", "-journal"];
 
 /**
  * Creates the database file before SQLite does, because SQLite would make it world-readable. An existing file and its companion
@@ -16,7 +16,7 @@ export function keepPrivate(file: string): void {
     if (!isErrno(error, "EEXIST")) throw error;
     chmodSync(file, 0o600);
   }
-  for (const end of besides) {
+  for (const end of companionSuffixes) {
     try {
       chmodSync(file + end, 0o600);
     } catch (error) {

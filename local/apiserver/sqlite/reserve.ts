@@ -24,7 +24,7 @@ const pauseMs = 1000;
 /** Creates a reserve backed by a file of zeros. If the file already exists, this process can release it when the disk is full. */
 export function fileReserve(file: string, clock: Clock): Reserve {
   let cancel: Cancel | undefined;
-  const isThere = () => statSync(file, { throwIfNoEntry: false })?.size === sizeBytes;
+  const isAllocated = () => statSync(file, { throwIfNoEntry: false })?.size === sizeBytes;
   const hasSpaceFor = (bytes: number) => {
     const { bavail, bsize } = statfsSync(dirname(file));
     return bavail * bsize >= bytes;
@@ -32,7 +32,7 @@ export function fileReserve(file: string, clock: Clock): Reserve {
   const release = () => rmSync(file, { force: true });
 
   const take = (): boolean => {
-    if (isThere()) return true;
+    if (isAllocated()) return true;
     // With less free space, refilling would take back the space that was just released.
     if (!hasSpaceFor(2 * sizeBytes)) return false;
     try {

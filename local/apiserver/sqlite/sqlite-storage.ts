@@ -80,12 +80,12 @@ export function createSqliteStorage({ database, watchHistory, soon, reserve }: S
     }
   };
 
-  const change = (one: Change): void => {
+  const change = (entry: Change): void => {
     if (pending === undefined) {
       pending = { ...Promise.withResolvers<void>(), changes: [] };
       soon(commit);
     }
-    pending.changes.push(one);
+    pending.changes.push(entry);
   };
 
   waitForSpace();

@@ -18,22 +18,22 @@ export const eventForm: TableForm = {
     column("Name", "Name of the Event.", { format: "name", wide: true }),
   ],
   cells(event, now) {
-    const about = getPath(event, ["involvedObject"]) ?? getPath(event, ["regarding"]);
-    const kind = text(about, "kind").toLowerCase();
-    const name = text(about, "name");
-    const either = (core: string, other: string) => text(event, core) || text(event, other);
-    const first = either("firstTimestamp", "deprecatedFirstTimestamp") || text(event, "eventTime");
-    const last = text(event, "series.lastObservedTime") || either("lastTimestamp", "deprecatedLastTimestamp") || first;
+    const involvedObject = getPath(event, ["involvedObject"]) ?? getPath(event, ["regarding"]);
+    const kind = text(involvedObject, "kind").toLowerCase();
+    const name = text(involvedObject, "name");
+    const eitherField = (core: string, other: string) => text(event, core) || text(event, other);
+    const first = eitherField("firstTimestamp", "deprecatedFirstTimestamp") || text(event, "eventTime");
+    const last = text(event, "series.lastObservedTime") || eitherField("lastTimestamp", "deprecatedLastTimestamp") || first;
     const count = number(event, "series.count") || number(event, "count") || number(event, "deprecatedCount") || 1;
     return [
       age(last, now),
       text(event, "type"),
       text(event, "reason"),
       name === "" ? kind : `${kind}/${name}`,
-      text(about, "fieldPath"),
+      text(involvedObject, "fieldPath"),
       [
-        either("source.component", "deprecatedSource.component") || either("reportingComponent", "reportingController"),
-        either("source.host", "deprecatedSource.host") || text(event, "reportingInstance"),
+        eitherField("source.component", "deprecatedSource.component") || eitherField("reportingComponent", "reportingController"),
+        eitherField("source.host", "deprecatedSource.host") || text(event, "reportingInstance"),
       ]
         .filter((part) => part !== "")
         .join(", "),

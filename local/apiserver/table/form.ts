@@ -34,14 +34,14 @@ export interface TableForm {
 export function column(
   name: string,
   description: string,
-  more: { readonly type?: TableColumn["type"]; readonly format?: string; readonly wide?: true } = {},
+  overrides: { readonly type?: TableColumn["type"]; readonly format?: string; readonly wide?: true } = {},
 ): TableColumn {
   return {
     name,
-    type: more.type ?? "string",
-    format: more.format ?? "",
+    type: overrides.type ?? "string",
+    format: overrides.format ?? "",
     description,
-    priority: more.wide === true ? 1 : 0,
+    priority: overrides.wide === true ? 1 : 0,
   };
 }
 

@@ -2,11 +2,11 @@ import { type Context, timestamp } from "../context.ts";
 import { copyBody } from "../decode.ts";
 import { badRequest, conflict } from "../errors.ts";
 import { getPath, isObject } from "../json.ts";
-import type { Answer, Draft, StoredObject, VerbRequest } from "../types.ts";
+import type { VerbResponse, Draft, StoredObject, VerbRequest } from "../types.ts";
 import { mutate } from "./update.ts";
 
 /** POST to `pods/NAME/binding`: puts a Pod on a node, once. */
-export async function bind(context: Context, request: VerbRequest): Promise<Answer> {
+export async function bind(context: Context, request: VerbRequest): Promise<VerbResponse> {
   const body = copyBody(request.body);
   const node = getPath(body, ["target", "name"]);
   if (typeof node !== "string" || node === "") throw badRequest("target.name: Required value: the node to bind to");

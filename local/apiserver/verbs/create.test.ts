@@ -41,7 +41,7 @@ test("the same name in another namespace is another object", async () => {
 
 test("ignores submitted values for fields that the server owns", async () => {
   const { server } = setup();
-  const answer = await post(
+  const response = await post(
     server,
     body(
       {
@@ -57,8 +57,8 @@ test("ignores submitted values for fields that the server owns", async () => {
       { status: { phase: "Ready" } },
     ),
   );
-  expect(answer.code).toBe(201);
-  expect(answer.body).toEqual({
+  expect(response.code).toBe(201);
+  expect(response.body).toEqual({
     apiVersion: "example.com/v1",
     kind: "Widget",
     metadata: {
@@ -98,7 +98,7 @@ test("the request fails if every generated name is taken", async () => {
   });
 });
 
-const unreadable: Record<string, { value: unknown; code: number; message: string | RegExp }> = {
+const malformed: Record<string, { value: unknown; code: number; message: string | RegExp }> = {
   "no object": { value: "x", code: 400, message: /the object provided is unrecognized/ },
   nothing: { value: undefined, code: 400, message: /the object provided is unrecognized/ },
   "an object without a kind": {
@@ -155,7 +155,7 @@ const unreadable: Record<string, { value: unknown; code: number; message: string
   },
 };
 
-test.each(Object.entries(unreadable))("refuses %s", async (_, { value, code, message }) => {
+test.each(Object.entries(malformed))("refuses %s", async (_, { value, code, message }) => {
   const error = await refusal(post(setup().server, value));
   expect(error.code).toBe(code);
   if (typeof message === "string") expect(error.message).toBe(message);
@@ -252,14 +252,14 @@ test("fieldValidation=Strict rejects unknown members", async () => {
 
 test.each([undefined, "Warn"])("fieldValidation=%s drops and reports them", async (fieldValidation) => {
   const { server } = setup({ crds: [strict] });
-  const answer = await post(server, typos, { fieldValidation });
-  expect(answer.warnings).toEqual([
+  const response = await post(server, typos, { fieldValidation });
+  expect(response.warnings).toEqual([
     'unknown field "metadata.lables"',
     'unknown field "extra"',
     'unknown field "spec.b"',
   ]);
-  expect(answer.body).toMatchObject({ spec: { a: "x" } });
-  expect(answer.body).not.toHaveProperty("extra");
+  expect(response.body).toMatchObject({ spec: { a: "x" } });
+  expect(response.body).not.toHaveProperty("extra");
 });
 
 test("fieldValidation=Ignore drops them silently", async () => {
@@ -282,8 +282,8 @@ test("fieldValidation rejects any other value", async () => {
 
 test("a dry run checks everything and stores nothing", async () => {
   const { server, client } = setup();
-  const answer = await post(server, body({ name: "a" }), { dryRun: "All" });
-  expect(answer.body).toMatchObject({ metadata: { name: "a" } });
+  const response = await post(server, body({ name: "a" }), { dryRun: "All" });
+  expect(response.body).toMatchObject({ metadata: { name: "a" } });
   expect((await client.of(widgets).list({ namespace: "default" })).items).toEqual([]);
   expect((await refusal(post(server, body({ name: "A" }), { dryRun: "All" }))).code).toBe(422);
 });

@@ -4,18 +4,18 @@ import { type Context, timestamp } from "../context.ts";
 import { checkUnknown, copyBody, decodeObject, decodingContext, readFieldValidation } from "../decode.ts";
 import { alreadyExists, badRequest, methodNotAllowed, namespaceTerminating, noFreeName, notFound } from "../errors.ts";
 import { validateMetadata } from "../metadata.ts";
-import type { Answer, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
-import { admitWrite, applyMutation, encode, isDryRun, refuseInvalid } from "./prepare.ts";
+import type { VerbResponse, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
+import { admitWrite, applyMutation, encode, isDryRun, rejectInvalid } from "./prepare.ts";
 
 /** The alphabet for generated names. It has no vowels, to avoid forming words (k8s.io/apimachinery util/rand). */
 const suffixAlphabet = "bcdfghjklmnpqrstvwxz2456789";
 const suffixLength = 5;
 const maxGeneratedName = 63;
 /** How many times a name is generated before the request fails, as on the real server. */
-const maxDraws = 8;
+const maxNameAttempts = 8;
 
 /** POST to a collection. */
-export async function create(context: Context, request: VerbRequest): Promise<Answer> {
+export async function create(context: Context, request: VerbRequest): Promise<VerbResponse> {
   const { target } = request;
   const { kind, namespace } = target;
   if (kind.namespaced && namespace === "") throw methodNotAllowed();
@@ -31,11 +31,11 @@ export async function create(context: Context, request: VerbRequest): Promise<An
 
   applyMutation(context, request, draft, undefined, warnings);
   const { generateName } = draft.metadata;
-  const draws = draft.metadata.name === "" && generateName !== undefined ? maxDraws : 0;
+  const draws = draft.metadata.name === "" && generateName !== undefined ? maxNameAttempts : 0;
   if (draws > 0) draft.metadata.name = drawName(context, kind, namespace, generateName ?? "");
   prepareCreate(context, kind, draft);
   const { name } = draft.metadata;
-  refuseInvalid(target, name, [...validateMetadata(kind, draft), ...kind.validate(draft, undefined, undefined)]);
+  rejectInvalid(target, name, [...validateMetadata(kind, draft), ...kind.validate(draft, undefined, undefined)]);
   kind.complete?.(draft);
 
   const pending = admitWrite(context, request, "CREATE", { object: draft, oldObject: undefined }, warnings);
@@ -76,7 +76,7 @@ export function checkNamespace(context: Context, kind: Kind, namespace: string, 
 
 function drawName(context: Context, kind: Kind, namespace: string, base: string): string {
   let name = generateName(context.random, base);
-  for (let draw = 1; draw < maxDraws; draw++) {
+  for (let draw = 1; draw < maxNameAttempts; draw++) {
     if (context.storage.get({ resource: kind.resource, namespace, name }) === undefined) break;
     name = generateName(context.random, base);
   }

@@ -6,14 +6,14 @@ const ref = { name: "a", namespace: "default" };
 const path = "/apis/example.com/v1/namespaces/default/widgets/a";
 const podPath = "/api/v1/namespaces/default/pods/p";
 
-async function one(metadata: Partial<Widget["metadata"]> = {}) {
-  const made = setup();
-  const api = made.client.of(widgets);
-  return { ...made, api, object: await api.create(widget("a", {}, metadata)) };
+async function withWidget(metadata: Partial<Widget["metadata"]> = {}) {
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
+  return { ...fixture, api, object: await api.create(widget("a", {}, metadata)) };
 }
 
 test("deleting returns a Status that names the deleted object", async () => {
-  const { server, object } = await one();
+  const { server, object } = await withWidget();
   expect(await server.handle({ method: "DELETE", path })).toEqual({
     kind: "Status",
     apiVersion: "v1",
@@ -24,16 +24,16 @@ test("deleting returns a Status that names the deleted object", async () => {
 });
 
 test("a missing object cannot be deleted", async () => {
-  const { api } = await one();
+  const { api } = await withWidget();
   await api.delete(ref);
   expect((await refusal(api.delete(ref))).code).toBe(404);
 });
 
 test("a finalizer keeps the object until it is removed", async () => {
-  const { api, clock, server } = await one({ finalizers: ["example.com/x", "example.com/y"] });
+  const { api, clock, server } = await withWidget({ finalizers: ["example.com/x", "example.com/y"] });
   clock.advance(10_000);
-  const answer = (await server.handle({ method: "DELETE", path })) as Widget;
-  expect(answer).toMatchObject({
+  const response = (await server.handle({ method: "DELETE", path })) as Widget;
+  expect(response).toMatchObject({
     kind: "Widget",
     metadata: { deletionTimestamp: "2026-01-01T00:00:10Z", deletionGracePeriodSeconds: 0, generation: 2 },
   });
@@ -44,7 +44,7 @@ test("a finalizer keeps the object until it is removed", async () => {
 });
 
 test("deleting again changes nothing", async () => {
-  const { api, clock } = await one({ finalizers: ["example.com/x"] });
+  const { api, clock } = await withWidget({ finalizers: ["example.com/x"] });
   await api.delete(ref);
   const first = await api.get(ref);
   clock.advance(60_000);
@@ -53,7 +53,7 @@ test("deleting again changes nothing", async () => {
 });
 
 test("a terminating object accepts no new finalizers", async () => {
-  const { api } = await one({ finalizers: ["example.com/x"] });
+  const { api } = await withWidget({ finalizers: ["example.com/x"] });
   await api.delete(ref);
   const error = await refusal(api.patch(ref, { metadata: { finalizers: ["example.com/x", "example.com/z"] } }));
   expect(error.message).toBe(
@@ -62,16 +62,16 @@ test("a terminating object accepts no new finalizers", async () => {
 });
 
 test("the last finalizer can be removed in a PUT that also changes other fields", async () => {
-  const { api } = await one({ finalizers: ["example.com/x"] });
+  const { api } = await withWidget({ finalizers: ["example.com/x"] });
   await api.delete(ref);
-  const leaving = await api.get(ref);
-  const gone = await api.update({ ...leaving, metadata: { ...leaving.metadata, finalizers: [] }, spec: { size: 3 } });
-  expect(gone.spec).toEqual({ size: 3 });
+  const terminating = await api.get(ref);
+  const deleted = await api.update({ ...terminating, metadata: { ...terminating.metadata, finalizers: [] }, spec: { size: 3 } });
+  expect(deleted.spec).toEqual({ size: 3 });
   expect((await refusal(api.get(ref))).code).toBe(404);
 });
 
 test("preconditions protect against deleting another object or another version", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const { uid, resourceVersion = "" } = object.metadata;
   const wrongUid = await refusal(api.delete(ref, { preconditions: { uid: "other" } }));
   expect(wrongUid.status).toMatchObject({
@@ -88,7 +88,7 @@ test("preconditions protect against deleting another object or another version",
 });
 
 test("a deletion has its own resource version", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const events = await api.watch({ namespace: "default", resourceVersion: object.metadata.resourceVersion });
   await api.delete(ref);
   const [event] = await take(events, 1);
@@ -114,25 +114,25 @@ test("a Pod without a node is removed immediately", async () => {
 });
 
 test("a Pod on a node gets its grace period and stays until it is deleted with none", async () => {
-  const made = setup();
-  const api = made.client.of(pods);
-  await onNode(made, { terminationGracePeriodSeconds: 45 });
+  const fixture = setup();
+  const api = fixture.client.of(pods);
+  await onNode(fixture, { terminationGracePeriodSeconds: 45 });
   await api.delete({ name: "p", namespace: "default" });
-  const leaving = await api.get({ name: "p", namespace: "default" });
-  expect(leaving.metadata).toMatchObject({ deletionTimestamp: "2026-01-01T00:00:45Z", deletionGracePeriodSeconds: 45 });
-  const answer = await made.server.handle({ method: "DELETE", path: podPath, body: { gracePeriodSeconds: 0 } });
-  expect(answer).toMatchObject({ kind: "Pod", metadata: { name: "p" } });
+  const terminating = await api.get({ name: "p", namespace: "default" });
+  expect(terminating.metadata).toMatchObject({ deletionTimestamp: "2026-01-01T00:00:45Z", deletionGracePeriodSeconds: 45 });
+  const response = await fixture.server.handle({ method: "DELETE", path: podPath, body: { gracePeriodSeconds: 0 } });
+  expect(response).toMatchObject({ kind: "Pod", metadata: { name: "p" } });
   expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
 });
 
 test("a Pod's grace period defaults to 30 s, can be set, and can only be shortened later", async () => {
-  const made = setup();
-  const api = made.client.of(pods);
+  const fixture = setup();
+  const api = fixture.client.of(pods);
   const at = { name: "p", namespace: "default" };
-  await onNode(made);
+  await onNode(fixture);
   await api.delete(at);
   expect((await api.get(at)).metadata.deletionTimestamp).toBe("2026-01-01T00:00:30Z");
-  made.clock.advance(2000);
+  fixture.clock.advance(2000);
   await api.delete(at, { gracePeriodSeconds: 60 });
   await api.delete(at);
   expect((await api.get(at)).metadata.deletionTimestamp).toBe("2026-01-01T00:00:30Z");
@@ -144,12 +144,12 @@ test("a Pod's grace period defaults to 30 s, can be set, and can only be shorten
 });
 
 test("a grace period that is shortened into the past ends after one more second", async () => {
-  const made = setup();
-  const api = made.client.of(pods);
+  const fixture = setup();
+  const api = fixture.client.of(pods);
   const at = { name: "p", namespace: "default" };
-  await onNode(made);
+  await onNode(fixture);
   await api.delete(at);
-  made.clock.advance(20_000);
+  fixture.clock.advance(20_000);
   await api.delete(at, { gracePeriodSeconds: 10 });
   expect((await api.get(at)).metadata).toMatchObject({
     deletionTimestamp: "2026-01-01T00:00:20Z",
@@ -158,27 +158,27 @@ test("a grace period that is shortened into the past ends after one more second"
 });
 
 test("a negative period counts as one second", async () => {
-  const made = setup();
+  const fixture = setup();
   const at = { name: "p", namespace: "default" };
-  await onNode(made);
-  await made.client.of(pods).delete(at, { gracePeriodSeconds: -5 });
-  expect((await made.client.of(pods).get(at)).metadata.deletionGracePeriodSeconds).toBe(1);
+  await onNode(fixture);
+  await fixture.client.of(pods).delete(at, { gracePeriodSeconds: -5 });
+  expect((await fixture.client.of(pods).get(at)).metadata.deletionGracePeriodSeconds).toBe(1);
 });
 
 test.each(["Succeeded", "Failed"] as const)("a %s Pod gets no grace period", async (phase) => {
-  const made = setup();
-  const api = made.client.of(pods);
-  await onNode(made);
+  const fixture = setup();
+  const api = fixture.client.of(pods);
+  await onNode(fixture);
   await api.patch({ name: "p", namespace: "default" }, { status: { phase } }, { subresource: "status" });
   await api.delete({ name: "p", namespace: "default" });
   expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
 });
 
 test("a Pod with a finalizer survives even a deletion without a grace period", async () => {
-  const made = setup();
-  const api = made.client.of(pods);
+  const fixture = setup();
+  const api = fixture.client.of(pods);
   const at = { name: "p", namespace: "default" };
-  await onNode(made);
+  await onNode(fixture);
   await api.patch(at, { metadata: { finalizers: ["example.com/x"] } });
   await api.delete(at, { gracePeriodSeconds: 0 });
   expect((await api.get(at)).metadata.deletionGracePeriodSeconds).toBe(0);
@@ -187,10 +187,10 @@ test("a Pod with a finalizer survives even a deletion without a grace period", a
 });
 
 test("removing a finalizer during the grace period does not remove the Pod", async () => {
-  const made = setup();
-  const api = made.client.of(pods);
+  const fixture = setup();
+  const api = fixture.client.of(pods);
   const at = { name: "p", namespace: "default" };
-  await onNode(made);
+  await onNode(fixture);
   await api.patch(at, { metadata: { finalizers: ["example.com/x"] } });
   await api.delete(at);
   await api.patch(at, { metadata: { finalizers: null } });
@@ -203,12 +203,12 @@ test("a collection is deleted by selector, each object by its own rules", async 
   await api.create(widget("a", { color: "red" }));
   await api.create(widget("b", { color: "red" }, { finalizers: ["example.com/x"] }));
   await api.create(widget("c", { color: "blue" }));
-  const answer = await server.handle({
+  const response = await server.handle({
     method: "DELETE",
     path: "/apis/example.com/v1/namespaces/default/widgets",
     query: { fieldSelector: "spec.color=red" },
   });
-  expect(answer).toMatchObject({
+  expect(response).toMatchObject({
     kind: "WidgetList",
     items: [{ metadata: { name: "a" } }, { metadata: { name: "b" } }],
   });
@@ -228,21 +228,21 @@ test.each([
   ],
   ["x", 400, "DeleteOptions"],
 ])("rejects invalid options: %j", async (body, code, message) => {
-  const { server } = await one();
+  const { server } = await withWidget();
   const error = await refusal(server.handle({ method: "DELETE", path, body }));
   expect(error.code).toBe(code);
   expect(error.message).toContain(message);
 });
 
 test("options can be passed in the query", async () => {
-  const made = setup();
-  await onNode(made);
-  await made.server.handle({ method: "DELETE", path: podPath, query: { gracePeriodSeconds: "0" } });
-  expect((await made.client.of(pods).list({ namespace: "default" })).items).toEqual([]);
+  const fixture = setup();
+  await onNode(fixture);
+  await fixture.server.handle({ method: "DELETE", path: podPath, query: { gracePeriodSeconds: "0" } });
+  expect((await fixture.client.of(pods).list({ namespace: "default" })).items).toEqual([]);
 });
 
 test("a dry run deletes nothing", async () => {
-  const { server, api, object } = await one();
+  const { server, api, object } = await withWidget();
   await server.handle({ method: "DELETE", path, query: { dryRun: "All" } });
   await server.handle({ method: "DELETE", path, body: { dryRun: ["All"] } }); // as kubectl sends it
   expect(await api.get(ref)).toEqual(object);
@@ -250,16 +250,16 @@ test("a dry run deletes nothing", async () => {
 
 test("a dry run of a collection deletion deletes nothing, and lists the affected objects", async () => {
   const { client, server } = setup();
-  const made = [await client.of(widgets).create(widget("a")), await client.of(widgets).create(widget("b"))];
+  const created = [await client.of(widgets).create(widget("a")), await client.of(widgets).create(widget("b"))];
   const collection = { method: "DELETE" as const, path: "/apis/example.com/v1/namespaces/default/widgets" };
-  const answer = await server.handle({ ...collection, query: { dryRun: "All" } });
-  expect(answer).toMatchObject({ items: [{ metadata: { name: "a" } }, { metadata: { name: "b" } }] });
+  const response = await server.handle({ ...collection, query: { dryRun: "All" } });
+  expect(response).toMatchObject({ items: [{ metadata: { name: "a" } }, { metadata: { name: "b" } }] });
   await server.handle({ ...collection, body: { dryRun: ["All"] } });
-  expect((await client.of(widgets).list({ namespace: "default" })).items).toEqual(made);
+  expect((await client.of(widgets).list({ namespace: "default" })).items).toEqual(created);
 });
 
 test("supports the deprecated option for dependents, and reports if the object still exists", async () => {
-  const { server, api } = await one();
+  const { server, api } = await withWidget();
   await api.patch(ref, { metadata: { finalizers: ["example.com/held"] } });
   const remove = (body: object) => server.execute({ method: "DELETE", path, body });
   expect((await remove({ orphanDependents: false })).code).toBe(202);

@@ -6,7 +6,7 @@ import { badRequest, conflict, forbiddenRequest, invalidOptions } from "../error
 import { notSupported } from "../field-errors.ts";
 import { isObject } from "../json.ts";
 import { compileSelectors } from "../selectors/match.ts";
-import type { Answer, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
+import type { VerbResponse, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
 import { admitWrite, encode, isDryRun } from "./prepare.ts";
 import { find, list } from "./read.ts";
 
@@ -30,7 +30,7 @@ export const orphanFinalizer = "orphan";
 export const foregroundFinalizer = "foregroundDeletion";
 
 /** DELETE of an object. */
-export async function remove(context: Context, request: VerbRequest): Promise<Answer> {
+export async function remove(context: Context, request: VerbRequest): Promise<VerbResponse> {
   const options = readDeleteOptions(request);
   const { target } = request;
   for (;;) {
@@ -44,17 +44,17 @@ export async function remove(context: Context, request: VerbRequest): Promise<An
       if (find(context, target) !== old) continue; // decide again based on the current object
     }
     if (options.dryRun === true) return { code: 200, body: encode(target, old), warnings: [] };
-    const { object, gone } = deleteObject(context, target.kind, old, options);
-    const body = gone && !target.kind.returnsDeleted ? deletedStatus(target.kind, object) : encode(target, object);
-    return { code: !gone && options.respondsAccepted === true ? 202 : 200, body, warnings: [] };
+    const { object, isRemoved } = deleteObject(context, target.kind, old, options);
+    const body = isRemoved && !target.kind.returnsDeleted ? deletedStatus(target.kind, object) : encode(target, object);
+    return { code: !isRemoved && options.respondsAccepted === true ? 202 : 200, body, warnings: [] };
   }
 }
 
 /** DELETE of a collection: every matching object, each by the rules of a single deletion. */
-export async function removeCollection(context: Context, request: VerbRequest): Promise<Answer> {
+export async function removeCollection(context: Context, request: VerbRequest): Promise<VerbResponse> {
   const { target, query } = request;
   const options = readDeleteOptions(request);
-  const answer = list(context, request);
+  const response = list(context, request);
   const match = compileSelectors(target.kind, query.labelSelector, query.fieldSelector);
   const namespace = target.namespace === "" ? undefined : target.namespace;
   for (const old of [...context.storage.list(target.kind.resource, namespace)]) {
@@ -63,7 +63,7 @@ export async function removeCollection(context: Context, request: VerbRequest): 
     const now = context.storage.get(keyOfObject(target.kind.resource, old));
     if (now !== undefined && options.dryRun !== true) deleteObject(context, target.kind, now, options);
   }
-  return answer;
+  return response;
 }
 
 /**
@@ -77,13 +77,13 @@ export function deleteObject(
   kind: Kind,
   old: StoredObject,
   options: DeleteOptions,
-): { readonly object: StoredObject; readonly gone: boolean } {
+): { readonly object: StoredObject; readonly isRemoved: boolean } {
   const now = context.clock.now();
   const draft: Draft = { ...old, metadata: { ...old.metadata } };
   const { metadata } = draft;
 
   const grace = graceOf(kind, old, options);
-  if (grace === "pending") return { object: old, gone: false };
+  if (grace === "pending") return { object: old, isRemoved: false };
   const finalizers = collectionFinalizers(old, options);
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
@@ -102,12 +102,12 @@ export function deleteObject(
   }
 
   const waits = held || (grace ?? 0) > 0;
-  if (!waits && grace === undefined) return { object: context.remove(keyOfObject(kind.resource, old)), gone: true };
+  if (!waits && grace === undefined) return { object: context.remove(keyOfObject(kind.resource, old)), isRemoved: true };
   kind.prepareDelete?.(draft);
-  if (jsonEqual(draft, old)) return { object: old, gone: false };
+  if (jsonEqual(draft, old)) return { object: old, isRemoved: false };
   const stored = context.put(kind.resource, draft);
-  if (waits) return { object: stored, gone: false };
-  return { object: context.remove(keyOfObject(kind.resource, stored)), gone: true };
+  if (waits) return { object: stored, isRemoved: false };
+  return { object: context.remove(keyOfObject(kind.resource, stored)), isRemoved: true };
 }
 
 /**
@@ -141,8 +141,8 @@ function collectionFinalizers(old: StoredObject, options: DeleteOptions): string
 
 /** Shortens the grace period, which is counted from the start of the deletion. The deadline never moves into the past. */
 function shortenGrace({ metadata }: Draft, grace: number, now: number): void {
-  const begun = Date.parse(metadata.deletionTimestamp ?? "") - (metadata.deletionGracePeriodSeconds ?? 0) * 1000;
-  const end = begun + grace * 1000;
+  const requestedAt = Date.parse(metadata.deletionTimestamp ?? "") - (metadata.deletionGracePeriodSeconds ?? 0) * 1000;
+  const end = requestedAt + grace * 1000;
   metadata.deletionTimestamp = timestamp(Math.max(end, now));
   // A period that has already elapsed still leaves a moment to notice the deletion, unless zero was requested.
   metadata.deletionGracePeriodSeconds = end < now && grace !== 0 ? 1 : grace;

@@ -8,22 +8,22 @@ import { refusal, setup, type Widget, widget, widgets } from "../testing/setup.t
 
 const path = "/apis/example.com/v1/namespaces/default/widgets";
 
-async function many(count: number, options = {}) {
-  const made = setup(options);
-  const api = made.client.of(widgets);
+async function withWidgets(count: number, options = {}) {
+  const fixture = setup(options);
+  const api = fixture.client.of(widgets);
   for (let i = 0; i < count; i++)
     await api.create(
       widget(`w${String(i).padStart(3, "0")}`, { color: i % 2 ? "red" : "blue" }, { labels: { n: String(i) } }),
     );
   const page = (query: Record<string, string | undefined>) =>
-    made.server.handle({ method: "GET", path, query }) as Promise<KubeList<Widget>>;
-  return { ...made, api, page };
+    fixture.server.handle({ method: "GET", path, query }) as Promise<KubeList<Widget>>;
+  return { ...fixture, api, page };
 }
 
 const namesOf = ({ items }: KubeList<Widget>): string[] => items.map(({ metadata }) => metadata.name);
 
 test("a list has the kind, the version of its state, and items in order", async () => {
-  const { page } = await many(3);
+  const { page } = await withWidgets(3);
   const list = await page({});
   expect(list).toMatchObject({ kind: "WidgetList", apiVersion: "example.com/v1" });
   expect(namesOf(list)).toEqual(["w000", "w001", "w002"]);
@@ -32,7 +32,7 @@ test("a list has the kind, the version of its state, and items in order", async 
 });
 
 test("pages have no gaps and report how many items remain", async () => {
-  const { page } = await many(7);
+  const { page } = await withWidgets(7);
   const first = await page({ limit: "3" });
   expect(namesOf(first)).toEqual(["w000", "w001", "w002"]);
   expect(first.metadata.remainingItemCount).toBe(4);
@@ -45,7 +45,7 @@ test("pages have no gaps and report how many items remain", async () => {
 });
 
 test("pages show one snapshot, regardless of changes between them", async () => {
-  const { page, api } = await many(6);
+  const { page, api } = await withWidgets(6);
   const first = await page({ limit: "2" });
   await api.delete({ name: "w003", namespace: "default" });
   await api.patch({ name: "w004", namespace: "default" }, { spec: { color: "green" } });
@@ -64,7 +64,7 @@ test("pages over all namespaces continue across namespace boundaries", async () 
   for (const namespace of ["default", "z", "a"]) {
     for (const name of ["one", "two"]) await client.of(widgets).create(widget(name, {}, { namespace }));
   }
-  const seen: string[] = [];
+  const received: string[] = [];
   let token: string | undefined;
   do {
     const page = (await server.handle({
@@ -72,14 +72,14 @@ test("pages over all namespaces continue across namespace boundaries", async () 
       path: "/apis/example.com/v1/widgets",
       query: { limit: "3", continue: token },
     })) as KubeList<Widget>;
-    seen.push(...page.items.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+    received.push(...page.items.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
     token = page.metadata.continue;
   } while (token !== undefined);
-  expect(seen).toEqual(["a/one", "a/two", "default/one", "default/two", "z/one", "z/two"]);
+  expect(received).toEqual(["a/one", "a/two", "default/one", "default/two", "z/one", "z/two"]);
 });
 
 test("an expired page is rejected with a token for continuing inconsistently", async () => {
-  const { page, server, api } = await many(4);
+  const { page, server, api } = await withWidgets(4);
   const first = await page({ limit: "2" });
   await api.delete({ name: "w003", namespace: "default" });
   server.compact();
@@ -91,7 +91,7 @@ test("an expired page is rejected with a token for continuing inconsistently", a
 });
 
 test("reading all pages starts again when the snapshot expires", async () => {
-  const { api, server } = await many(5);
+  const { api, server } = await withWidgets(5);
   let lists = 0;
   server.faults.onRequest = ({ verb }) => {
     lists += 1;
@@ -107,7 +107,7 @@ test("reading all pages starts again when the snapshot expires", async () => {
 });
 
 test("remaining items are not counted under a selector", async () => {
-  const { page } = await many(6);
+  const { page } = await withWidgets(6);
   const list = await page({ limit: "1", fieldSelector: "spec.color=red" });
   expect(namesOf(list)).toEqual(["w001"]);
   expect(list.metadata.continue).toBeDefined();
@@ -134,11 +134,11 @@ const selections: Record<string, { query: Record<string, string>; want: string[]
 };
 
 test.each(Object.entries(selections))("selects by %s", async (_, { query, want }) => {
-  const { page } = await many(4);
+  const { page } = await withWidgets(4);
   expect(namesOf(await page(query))).toEqual(want);
 });
 
-const refused: Record<string, { query: Record<string, string>; code: number; message: string }> = {
+const rejected: Record<string, { query: Record<string, string>; code: number; message: string }> = {
   "a field that the CRD does not select by": {
     query: { fieldSelector: "spec.size=1" },
     code: 400,
@@ -184,8 +184,8 @@ const refused: Record<string, { query: Record<string, string>; code: number; mes
   },
 };
 
-test.each(Object.entries(refused))("refuses %s", async (_, { query, code, message }) => {
-  const { page } = await many(1);
+test.each(Object.entries(rejected))("refuses %s", async (_, { query, code, message }) => {
+  const { page } = await withWidgets(1);
   const error = await refusal(page(query));
   expect(error.code).toBe(code);
   expect(error.message).toContain(message);
@@ -207,7 +207,7 @@ test("built-in kinds select by their own fields, and the error names unknown fie
 });
 
 test("an exact version returns that past state, and any other returns a state at least as new", async () => {
-  const { page, api } = await many(2);
+  const { page, api } = await withWidgets(2);
   const before = await page({});
   await api.create(widget("x"));
   const version = before.metadata.resourceVersion;
@@ -232,7 +232,7 @@ test("items of built-in lists carry no type, as on a real server", async () => {
 
 test("listing a page of 10,000 objects only reads the objects on that page", async () => {
   const storage = createMemoryStorage(10);
-  let looks = 0;
+  let reads = 0;
   const counting: Storage = {
     ...storage,
     // A copy would keep the revision of this moment.
@@ -241,12 +241,12 @@ test("listing a page of 10,000 objects only reads the objects on that page", asy
     },
     *list(...position) {
       for (const object of storage.list(...position)) {
-        looks++;
+        reads++;
         yield object;
       }
     },
   };
-  const { server, page } = await many(0, { storage: counting });
+  const { server, page } = await withWidgets(0, { storage: counting });
   for (let i = 0; i < 10_000; i++) {
     await server.handle({
       method: "POST",
@@ -257,9 +257,9 @@ test("listing a page of 10,000 objects only reads the objects on that page", asy
   let count = 0;
   let token: string | undefined;
   do {
-    looks = 0;
+    reads = 0;
     const list = await page({ limit: "500", continue: token });
-    expect(looks).toBeLessThanOrEqual(501);
+    expect(reads).toBeLessThanOrEqual(501);
     count += list.items.length;
     token = list.metadata.continue;
   } while (token !== undefined);

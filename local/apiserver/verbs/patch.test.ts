@@ -5,10 +5,10 @@ import { refusal, setup, type Widget, widget, widgetCrd, widgets } from "../test
 const ref = { name: "a", namespace: "default" };
 const json = { type: "application/json-patch+json" } as const;
 
-async function one(spec: Widget["spec"] = { size: 1, color: "red" }) {
-  const made = setup();
-  const api = made.client.of(widgets);
-  return { ...made, api, object: await api.create(widget("a", spec, { labels: { x: "1" } })) };
+async function withWidget(spec: Widget["spec"] = { size: 1, color: "red" }) {
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
+  return { ...fixture, api, object: await api.create(widget("a", spec, { labels: { x: "1" } })) };
 }
 
 const merges: Record<string, { patch: object; spec: unknown }> = {
@@ -23,12 +23,12 @@ const merges: Record<string, { patch: object; spec: unknown }> = {
 };
 
 test.each(Object.entries(merges))("a merge patch %s", async (_, { patch, spec }) => {
-  const { api } = await one();
+  const { api } = await withWidget();
   expect((await api.patch(ref, patch)).spec).toEqual(spec);
 });
 
 test("a JSON patch is applied in order", async () => {
-  const { api } = await one();
+  const { api } = await withWidget();
   const patched = await api.patch(
     ref,
     [
@@ -43,7 +43,7 @@ test("a JSON patch is applied in order", async () => {
 });
 
 test("a JSON patch whose test fails is rejected and changes nothing", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const patch = [
     { op: "replace", path: "/spec/size", value: 2 },
     { op: "test", path: "/spec/color", value: "blue" },
@@ -59,7 +59,7 @@ test("a JSON patch whose test fails is rejected and changes nothing", async () =
 });
 
 test("a patch with a version is rejected if the object has a different version", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const { resourceVersion } = object.metadata;
   await api.patch(ref, { metadata: { resourceVersion }, spec: { size: 2 } });
   const error = await refusal(api.patch(ref, { metadata: { resourceVersion }, spec: { size: 3 } }));
@@ -67,13 +67,13 @@ test("a patch with a version is rejected if the object has a different version",
 });
 
 test("patches without a version all take effect, in any order", async () => {
-  const { api } = await one({});
+  const { api } = await withWidget({});
   await Promise.all(Array.from({ length: 10 }, (_, i) => api.patch(ref, { spec: { [`k${i}`]: i } })));
   expect(Object.keys((await api.get(ref)).spec ?? {})).toHaveLength(10);
 });
 
 test("a patch is validated against the schema like any write", async () => {
-  const made = setup({
+  const fixture = setup({
     crds: [
       widgetCrd({
         type: "object",
@@ -81,13 +81,13 @@ test("a patch is validated against the schema like any write", async () => {
       }),
     ],
   });
-  const api = made.client.of(widgets);
+  const api = fixture.client.of(widgets);
   await api.create(widget("a", { size: 1 }));
   expect((await refusal(api.patch(ref, { spec: { size: "x" } }))).message).toContain("must be of type integer");
 });
 
 test("under Strict, a patch with unknown members is rejected with the result it would have", async () => {
-  const made = setup({
+  const fixture = setup({
     crds: [
       widgetCrd({
         type: "object",
@@ -95,9 +95,9 @@ test("under Strict, a patch with unknown members is rejected with the result it 
       }),
     ],
   });
-  await made.client.of(widgets).create(widget("a", { size: 1 }));
+  await fixture.client.of(widgets).create(widget("a", { size: 1 }));
   const error = await refusal(
-    made.server.handle({
+    fixture.server.handle({
       method: "PATCH",
       path: "/apis/example.com/v1/namespaces/default/widgets/a",
       query: { fieldValidation: "Strict" },
@@ -111,7 +111,7 @@ test("under Strict, a patch with unknown members is rejected with the result it 
   );
 });
 
-const refused: Record<string, { type: string; body: unknown; code: number; message: string }> = {
+const rejected: Record<string, { type: string; body: unknown; code: number; message: string }> = {
   "a strategic merge patch": {
     type: "application/strategic-merge-patch+json",
     body: {},
@@ -163,8 +163,8 @@ const refused: Record<string, { type: string; body: unknown; code: number; messa
   },
 };
 
-test.each(Object.entries(refused))("refuses %s", async (_, { type, body, code, message }) => {
-  const { server } = await one();
+test.each(Object.entries(rejected))("refuses %s", async (_, { type, body, code, message }) => {
+  const { server } = await withWidget();
   const error = await refusal(
     server.handle({
       method: "PATCH",
@@ -178,18 +178,18 @@ test.each(Object.entries(refused))("refuses %s", async (_, { type, body, code, m
 });
 
 test("parameters of the media type do not matter", async () => {
-  const { server } = await one();
-  const answer = server.handle({
+  const { server } = await withWidget();
+  const response = server.handle({
     method: "PATCH",
     path: "/apis/example.com/v1/namespaces/default/widgets/a",
     contentType: "application/merge-patch+json; charset=utf-8",
     body: { spec: { size: 4 } },
   });
-  await expect(answer).resolves.toMatchObject({ spec: { size: 4 } });
+  await expect(response).resolves.toMatchObject({ spec: { size: 4 } });
 });
 
 test("a member called __proto__ is harmless", async () => {
-  const { api } = await one();
+  const { api } = await withWidget();
   const patch = JSON.parse('{"spec": {"__proto__": {"polluted": true}}}') as object;
   const patched = await api.patch(ref, patch);
   expect(Object.keys(patched.spec ?? {})).toContain("__proto__");
@@ -198,7 +198,7 @@ test("a member called __proto__ is harmless", async () => {
 });
 
 test("a strategic merge patch merges lists of built-in kinds, and is rejected for custom kinds", async () => {
-  const { client, api } = await one();
+  const { client, api } = await withWidget();
   const type = "application/strategic-merge-patch+json";
   const accounts = client.of(serviceAccounts);
   await accounts.create({ metadata: { name: "b", namespace: "default", finalizers: ["example.com/a"] } });
@@ -213,7 +213,7 @@ test("a strategic merge patch merges lists of built-in kinds, and is rejected fo
 });
 
 test("rejects server-side apply and suggests an alternative", async () => {
-  const { server } = await one();
+  const { server } = await withWidget();
   const path = "/apis/example.com/v1/namespaces/default/widgets/a";
   const contentType = "application/apply-patch+yaml";
   const error = await refusal(server.handle({ method: "PATCH", path, contentType, body: {} }));

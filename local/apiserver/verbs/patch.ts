@@ -2,20 +2,20 @@ import { StatusError } from "#kube/transport.ts";
 import { isObject } from "#util/json.ts";
 import { mergePatch } from "#util/json-edit.ts";
 import type { Context } from "../context.ts";
-import { checkUnknown, copyBody, type Decoded, decodeObject, readFieldValidation } from "../decode.ts";
+import { checkUnknown, copyBody, type DecodedObject, decodeObject, readFieldValidation } from "../decode.ts";
 import { badRequest, invalidPatch, patchRejected, requestTooLarge, unsupportedMediaType } from "../errors.ts";
 import { invalid } from "../field-errors.ts";
 import { applyJsonPatch, PatchApplyError, PatchSyntaxError, parseJsonPatch } from "../patch/json-patch.ts";
 import { mergeNodeOf } from "../patch/merge-keys.ts";
 import { strategicMerge } from "../patch/strategic-merge.ts";
-import type { Answer, Kind, Target, VerbRequest } from "../types.ts";
+import type { VerbResponse, Kind, Target, VerbRequest } from "../types.ts";
 import { encode } from "./prepare.ts";
 import { mutate } from "./update.ts";
 
 type Patch = (current: unknown) => unknown;
 
 /** PATCH of an object or of its status, as merge patch, JSON patch or (built-in kinds) strategic merge patch. */
-export async function patch(context: Context, request: VerbRequest): Promise<Answer> {
+export async function patch(context: Context, request: VerbRequest): Promise<VerbResponse> {
   const { target } = request;
   const mode = readFieldValidation(request.query.fieldValidation, "PatchOptions");
   const apply = readPatch(request);
@@ -93,7 +93,7 @@ export function patchedBody(apply: Patch, current: unknown): unknown {
 }
 
 /** A result that cannot be decoded is reported as an invalid patch, not as a bad request. */
-function decodePatched(kind: Kind, patched: unknown): Decoded {
+function decodePatched(kind: Kind, patched: unknown): DecodedObject {
   try {
     return decodeObject(kind, copyBody(patched));
   } catch (error) {

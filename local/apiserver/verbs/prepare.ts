@@ -15,7 +15,7 @@ export function encode(target: Pick<Target, "kind">, object: StoredObject): Stor
 }
 
 /** @throws StatusError 422 when there are errors. */
-export function refuseInvalid(target: Target, name: string, errors: readonly FieldError[]): void {
+export function rejectInvalid(target: Target, name: string, errors: readonly FieldError[]): void {
   if (errors.length > 0) throw invalidObject(target.kind, name, errors);
 }
 
@@ -47,7 +47,7 @@ export function prepareUpdate(target: Target, draft: Draft, old: StoredObject): 
   if (kind.generation && subresource === undefined && changesSpec(draft, old, kind.subresources.has("status"))) {
     draft.metadata.generation = (old.metadata.generation ?? 0) + 1;
   }
-  refuseInvalid(target, old.metadata.name, [
+  rejectInvalid(target, old.metadata.name, [
     ...validateMetadata(kind, draft),
     ...validateMetadataUpdate(draft, old),
     ...kind.validate(draft, old, subresource),

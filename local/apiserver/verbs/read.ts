@@ -4,12 +4,12 @@ import { forbidden, notSupported } from "../field-errors.ts";
 import { compileSelectors, matchAll } from "../selectors/match.ts";
 import { listAt } from "../snapshot.ts";
 import type { StorageKey } from "../storage.ts";
-import type { Answer, Kind, StoredObject, Target, VerbRequest } from "../types.ts";
+import type { VerbResponse, Kind, StoredObject, Target, VerbRequest } from "../types.ts";
 import { type ContinueToken, decodeContinue, encodeContinue } from "./continue-token.ts";
 import { encode } from "./prepare.ts";
 
 /** GET of an object. */
-export function get(context: Context, request: VerbRequest): Answer {
+export function get(context: Context, request: VerbRequest): VerbResponse {
   return { code: 200, body: encode(request.target, find(context, request.target)), warnings: [] };
 }
 
@@ -22,7 +22,7 @@ export function find(context: Context, target: Target): StoredObject {
 }
 
 /** GET of a collection: everything, or a page of it that belongs to one consistent state. */
-export function list(context: Context, request: VerbRequest): Answer {
+export function list(context: Context, request: VerbRequest): VerbResponse {
   const { target, query } = request;
   const { kind } = target;
   const namespace = kind.namespaced && target.namespace !== "" ? target.namespace : undefined;

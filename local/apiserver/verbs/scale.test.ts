@@ -6,8 +6,8 @@ import { refusal, setup, widgetCrd, widgets } from "../testing/setup.ts";
 const path = "/apis/apps/v1/namespaces/default/replicasets/rs/scale";
 
 async function withSet() {
-  const made = setup();
-  const set = await made.client.of(replicaSets).create({
+  const fixture = setup();
+  const set = await fixture.client.of(replicaSets).create({
     metadata: { name: "rs", namespace: "default" },
     spec: {
       replicas: 2,
@@ -15,7 +15,7 @@ async function withSet() {
       template: { metadata: { labels: { a: "b" } }, spec: { containers: [{ name: "c", image: "i" }] } },
     },
   });
-  return { ...made, set };
+  return { ...fixture, set };
 }
 
 test("the scale of a ReplicaSet is read in the common form", async () => {
@@ -51,13 +51,13 @@ test("a PUT of the scale changes replicas, and with them the generation", async 
 
 test("a patch of the scale needs no version", async () => {
   const { server } = await withSet();
-  const answer = await server.handle({
+  const response = await server.handle({
     method: "PATCH",
     path,
     contentType: "application/merge-patch+json",
     body: { spec: { replicas: 0 } },
   });
-  expect(answer).toMatchObject({ spec: { replicas: 0 } });
+  expect(response).toMatchObject({ spec: { replicas: 0 } });
 });
 
 test("replicas must be a non-negative integer", async () => {
@@ -90,8 +90,8 @@ test("a custom kind scales through the paths of its CRD, under its schema", asyn
   const { client, server } = setup({ crds: [scaled] });
   const at = "/apis/example.com/v1/namespaces/default/widgets/a/scale";
   const api = client.of(widgets);
-  const made = await api.create({ metadata: { name: "a", namespace: "default" }, spec: { count: 1 } });
-  await api.update({ ...made, status: { count: 1, selector: "x=y" } }, "status");
+  const created = await api.create({ metadata: { name: "a", namespace: "default" }, spec: { count: 1 } });
+  await api.update({ ...created, status: { count: 1, selector: "x=y" } }, "status");
   const patch = (replicas: number) =>
     server.handle({
       method: "PATCH",

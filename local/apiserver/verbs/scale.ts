@@ -5,13 +5,13 @@ import { badRequest, invalidObject, methodNotAllowed } from "../errors.ts";
 import { invalid } from "../field-errors.ts";
 import { getPath, isObject, type JsonObject } from "../json.ts";
 import type { Verb } from "../routes.ts";
-import type { Answer, Draft, ScalePaths, StoredObject, Target, VerbRequest } from "../types.ts";
+import type { VerbResponse, Draft, ScalePaths, StoredObject, Target, VerbRequest } from "../types.ts";
 import { patchedBody, readPatch } from "./patch.ts";
 import { find } from "./read.ts";
 import { mutate } from "./update.ts";
 
 /** Serves the scale subresource, which exposes the replicas of any kind as an autoscaling/v1 Scale. */
-export async function scale(context: Context, verb: Verb, request: VerbRequest): Promise<Answer> {
+export async function scale(context: Context, verb: Verb, request: VerbRequest): Promise<VerbResponse> {
   const { target } = request;
   const paths = target.kind.scale;
   if (paths === undefined) throw methodNotAllowed();
@@ -36,9 +36,9 @@ async function write(
   request: VerbRequest,
   paths: ScalePaths,
   compute: (old: StoredObject) => unknown,
-): Promise<Answer> {
-  const whole = { ...request, target: { ...request.target, subresource: undefined } };
-  const answer = await mutate(context, whole, (old) => {
+): Promise<VerbResponse> {
+  const objectRequest = { ...request, target: { ...request.target, subresource: undefined } };
+  const response = await mutate(context, objectRequest, (old) => {
     const body = compute(old);
     const replicas = readReplicas(request.target, body, old);
     const draft: Draft = { ...old, metadata: { ...old.metadata } };
@@ -47,7 +47,7 @@ async function write(
     if (typeof version === "string" && version !== "") draft.metadata.resourceVersion = version;
     return { draft, warnings: [] };
   });
-  return { ...answer, body: scaleOf(answer.body as StoredObject, paths) };
+  return { ...response, body: scaleOf(response.body as StoredObject, paths) };
 }
 
 function readReplicas(target: Target, body: unknown, old: StoredObject): number {

@@ -5,14 +5,14 @@ import { refusal, setup, type Widget, widget, widgets } from "../testing/setup.t
 const ref = { name: "a", namespace: "default" };
 const path = "/apis/example.com/v1/namespaces/default/widgets/a";
 
-async function one(spec: Widget["spec"] = { size: 1 }) {
-  const made = setup();
-  const api = made.client.of(widgets);
-  return { ...made, api, object: await api.create(widget("a", spec)) };
+async function withWidget(spec: Widget["spec"] = { size: 1 }) {
+  const fixture = setup();
+  const api = fixture.client.of(widgets);
+  return { ...fixture, api, object: await api.create(widget("a", spec)) };
 }
 
 test("an object that changed meanwhile is not overwritten", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   await api.update({ ...object, spec: { size: 2 } });
   const error = await refusal(api.update({ ...object, spec: { size: 3 } }));
   expect(error.status).toMatchObject({
@@ -25,7 +25,7 @@ test("an object that changed meanwhile is not overwritten", async () => {
 });
 
 test("exactly one of many writers from the same version wins", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const results = await Promise.allSettled(
     Array.from({ length: 20 }, (_, size) => api.update({ ...object, spec: { size } })),
   );
@@ -33,7 +33,7 @@ test("exactly one of many writers from the same version wins", async () => {
 });
 
 test("a custom object is not overwritten without a version", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const { resourceVersion: _, ...metadata } = object.metadata;
   const error = await refusal(api.update({ ...object, metadata }));
   expect(error.status).toMatchObject({
@@ -56,7 +56,7 @@ test("some built-in kinds may be overwritten without a version, leases may not",
 });
 
 test("a write that changes nothing keeps the version and is seen by no watch", async () => {
-  const { api, object, client } = await one();
+  const { api, object, client } = await withWidget();
   const events = await api.watch({ namespace: "default", resourceVersion: object.metadata.resourceVersion });
   const same = await api.update({ ...object, spec: { ...object.spec } });
   const patched = await api.patch(ref, { spec: { size: 1 } });
@@ -70,7 +70,7 @@ test("a write that changes nothing keeps the version and is seen by no watch", a
 });
 
 test("only changes outside metadata and status increment the generation", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const labelled = await api.update({ ...object, metadata: { ...object.metadata, labels: { a: "b" } } });
   expect(labelled.metadata.generation).toBe(1);
   const status = await api.update({ ...labelled, status: { phase: "Ready" } }, "status");
@@ -82,7 +82,7 @@ test("only changes outside metadata and status increment the generation", async 
 });
 
 test("the status endpoint of a custom object changes nothing but the status", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const written = await api.update(
     {
       ...object,
@@ -138,13 +138,13 @@ const immutable: Record<string, { metadata: object; message: string }> = {
 };
 
 test.each(Object.entries(immutable))("metadata.%s cannot be changed", async (_, { metadata, message }) => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const error = await refusal(api.update({ ...object, metadata: { ...object.metadata, ...metadata } }));
   expect(error.message).toBe(`Widget.example.com "a" is invalid: ${message}`);
 });
 
 test("ignores a changed creationTimestamp, and a changed deletionTimestamp on a terminating object", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const time = "2001-01-01T00:00:00Z";
   const updated = await api.update({
     ...object,
@@ -152,13 +152,13 @@ test("ignores a changed creationTimestamp, and a changed deletionTimestamp on a 
   });
   expect(updated.metadata.creationTimestamp).toBe(object.metadata.creationTimestamp);
   await api.delete(ref);
-  const leaving = await api.get(ref);
-  const kept = await api.update({ ...leaving, metadata: { ...leaving.metadata, deletionTimestamp: time } });
-  expect(kept).toEqual(leaving);
+  const terminating = await api.get(ref);
+  const kept = await api.update({ ...terminating, metadata: { ...terminating.metadata, deletionTimestamp: time } });
+  expect(kept).toEqual(terminating);
 });
 
 test("a different uid is a conflict in a PUT, and an immutable field in a patch", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const put = await refusal(api.update({ ...object, metadata: { ...object.metadata, uid: "other" } }));
   expect(put.status).toMatchObject({ code: 409, reason: "Conflict" });
   expect(put.message).toContain(
@@ -171,7 +171,7 @@ test("a different uid is a conflict in a PUT, and an immutable field in a patch"
 });
 
 test("fields that the server knows can be omitted", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   const { resourceVersion } = object.metadata;
   const updated = await api.update({
     metadata: { ...ref, ...(resourceVersion === undefined ? {} : { resourceVersion }) },
@@ -184,7 +184,7 @@ test("fields that the server knows can be omitted", async () => {
 });
 
 test("name and namespace must match the path", async () => {
-  const { server } = await one();
+  const { server } = await withWidget();
   const put = (metadata: object) =>
     server.handle({ method: "PUT", path, body: { apiVersion: "example.com/v1", kind: "Widget", metadata } });
   expect((await refusal(put({ name: "b" }))).message).toBe(
@@ -197,14 +197,14 @@ test("name and namespace must match the path", async () => {
 });
 
 test("a missing object cannot be updated", async () => {
-  const { api, object } = await one();
+  const { api, object } = await withWidget();
   await api.delete(ref);
   expect((await refusal(api.update(object))).message).toBe('widgets.example.com "a" not found');
   expect((await refusal(api.patch(ref, {}))).code).toBe(404);
 });
 
 test("unchanged parts are stored once", async () => {
-  const { server, api, object } = await one({ list: [{ a: 1 }, { a: 2 }] });
+  const { server, api, object } = await withWidget({ list: [{ a: 1 }, { a: 2 }] });
   const items = async (): Promise<unknown[]> => {
     const { spec = {} } = (await server.handle({ method: "GET", path })) as Widget;
     return spec.list as unknown[];

@@ -1,12 +1,12 @@
 import { type Context, keyOfObject } from "../context.ts";
 import { checkUnknown, copyBody, decodeObject, decodingContext, readFieldValidation } from "../decode.ts";
 import { badRequest, conflict, missingVersion, modified } from "../errors.ts";
-import type { Answer, Draft, StoredObject, Target, VerbRequest } from "../types.ts";
+import type { VerbResponse, Draft, StoredObject, Target, VerbRequest } from "../types.ts";
 import { admitWrite, applyMutation, encode, isDryRun, prepareUpdate } from "./prepare.ts";
 import { find } from "./read.ts";
 
 /** The desired state of an object, computed from its current state. */
-export interface Desired {
+export interface DesiredObject {
   readonly draft: Draft;
   readonly warnings: readonly string[];
 }
@@ -15,7 +15,7 @@ export interface Desired {
 const maxAttempts = 5;
 
 /** PUT of an object or of its status. */
-export async function update(context: Context, request: VerbRequest): Promise<Answer> {
+export async function update(context: Context, request: VerbRequest): Promise<VerbResponse> {
   const { target } = request;
   const { kind, name = "" } = target;
   const mode = readFieldValidation(request.query.fieldValidation, "UpdateOptions");
@@ -37,22 +37,22 @@ function checkIdentity(target: Target, draft: Draft): void {
   if (draft.metadata.name !== name) {
     throw badRequest(`the name of the object (${draft.metadata.name}) does not match the name on the URL (${name})`);
   }
-  const { namespace: given } = draft.metadata;
-  if (namespace !== "" && given !== undefined && given !== namespace) {
+  const { namespace: requested } = draft.metadata;
+  if (namespace !== "" && requested !== undefined && requested !== namespace) {
     throw badRequest(
-      `the namespace of the object (${given}) does not match the namespace on the request (${namespace})`,
+      `the namespace of the object (${requested}) does not match the namespace on the request (${namespace})`,
     );
   }
 }
 
-function uidMismatch(target: Target, name: string, given: string, stored: string) {
+function uidMismatch(target: Target, name: string, requested: string, stored: string) {
   const { kind, namespace } = target;
   const group = kind.group === "" ? "" : `/${kind.group}`;
   const key = `/registry${group}/${kind.plural}/${namespace === "" ? "" : `${namespace}/`}${name}`;
   return conflict(
     kind,
     name,
-    `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${given}, UID in object meta: ${stored}`,
+    `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${requested}, UID in object meta: ${stored}`,
   );
 }
 
@@ -65,8 +65,8 @@ function uidMismatch(target: Target, name: string, given: string, stored: string
 export async function mutate(
   context: Context,
   request: VerbRequest,
-  compute: (old: StoredObject) => Desired,
-): Promise<Answer> {
+  compute: (old: StoredObject) => DesiredObject,
+): Promise<VerbResponse> {
   const { target } = request;
   const dryRun = isDryRun(request.query, "UpdateOptions");
   for (let attempt = 1; ; attempt++) {

@@ -9,15 +9,15 @@ const path = "/apis/example.com/v1/namespaces/default/widgets";
 const ref = { name: "a", namespace: "default" };
 
 function start(options = {}) {
-  const made = setup(options);
+  const fixture = setup(options);
   const open = async (
     query: Record<string, string> = {},
     signal?: AbortSignal,
   ): Promise<AsyncIterator<ServerEvent>> => {
-    const events = await made.server.watch({ method: "GET", path, query, ...(signal === undefined ? {} : { signal }) });
+    const events = await fixture.server.watch({ method: "GET", path, query, ...(signal === undefined ? {} : { signal }) });
     return (events as AsyncIterable<ServerEvent>)[Symbol.asyncIterator]();
   };
-  return { ...made, open, api: made.client.of(widgets) };
+  return { ...fixture, open, api: fixture.client.of(widgets) };
 }
 
 /** Pending calls of `next`. */
@@ -25,18 +25,18 @@ const waiting = new WeakMap<AsyncIterator<ServerEvent>, Promise<IteratorResult<S
 
 /** Returns `TYPE name` for each buffered event, and `end` if the watch has ended. */
 async function drain(events: AsyncIterator<ServerEvent>): Promise<string[]> {
-  const seen: string[] = [];
+  const received: string[] = [];
   for (;;) {
     const nothing = new Promise<undefined>((resolve) => setImmediate(() => resolve(undefined)));
     const next = waiting.get(events) ?? events.next();
     const result = await Promise.race([next, nothing]);
     if (result === undefined) {
       waiting.set(events, next);
-      return seen;
+      return received;
     }
     waiting.delete(events);
-    if (result.done) return [...seen, "end"];
-    seen.push(describe(result.value));
+    if (result.done) return [...received, "end"];
+    received.push(describe(result.value));
   }
 }
 
@@ -86,10 +86,10 @@ test("with a selector, an object is added and deleted as it starts and stops mat
   const left = await api.patch(ref, { spec: { color: "red" } });
   await api.patch(ref, { spec: { size: 2 } });
   await api.delete(ref);
-  const seen = await take({ [Symbol.asyncIterator]: () => events }, 3);
-  expect(seen.map(describe)).toEqual(["ADDED a", "MODIFIED a", "DELETED a"]);
+  const received = await take({ [Symbol.asyncIterator]: () => events }, 3);
+  expect(received.map(describe)).toEqual(["ADDED a", "MODIFIED a", "DELETED a"]);
   // the last matching state, with the version of the change that stopped it matching
-  expect(seen[2]?.object).toMatchObject({
+  expect(received[2]?.object).toMatchObject({
     spec: { color: "blue", size: 1 },
     metadata: { resourceVersion: left.metadata.resourceVersion },
   });
@@ -200,9 +200,9 @@ test("a streamed list ends with a marked bookmark", async () => {
     resourceVersionMatch: "NotOlderThan",
     allowWatchBookmarks: "true",
   });
-  const seen = await take({ [Symbol.asyncIterator]: () => events }, 2);
-  expect(seen.map(describe)).toEqual(["ADDED a", "BOOKMARK"]);
-  expect(seen[1]?.object.metadata).toMatchObject({ annotations: { "k8s.io/initial-events-end": "true" } });
+  const received = await take({ [Symbol.asyncIterator]: () => events }, 2);
+  expect(received.map(describe)).toEqual(["ADDED a", "BOOKMARK"]);
+  expect(received[1]?.object.metadata).toMatchObject({ annotations: { "k8s.io/initial-events-end": "true" } });
   const error = await refusal(open({ sendInitialEvents: "true" }));
   expect(error.message).toContain("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
 });

@@ -11,7 +11,7 @@ export interface StepFacts {
   readonly post: boolean;
   readonly downloads: boolean;
   /** Why the step may fail when it is reached. */
-  readonly obstacle?: { readonly message: string; readonly advice: string } | undefined;
+  readonly blocker?: { readonly message: string; readonly advice: string } | undefined;
 }
 
 export interface ActionSources {
@@ -21,25 +21,25 @@ export interface ActionSources {
   hasProgram?: ((name: string) => boolean) | undefined;
 }
 
-const nothing: StepFacts = { pre: false, post: false, downloads: false };
+const noFacts: StepFacts = { pre: false, post: false, downloads: false };
 
 /** The nesting limit of the step runner, and of GitHub's runner. */
 const maxDepth = 10;
 
 /** Returns a function that inspects steps. It inspects each action only once, however often the action is used. */
 export function stepInspector({ action, hasProgram }: ActionSources): (step: GithubStep, origin?: Origin) => StepFacts {
-  const known = new Map<string, StepFacts & { readonly depth: number }>();
-  const failing = (message: string, advice: string) => ({ ...nothing, depth: 0, obstacle: { message, advice } });
+  const cache = new Map<string, StepFacts & { readonly depth: number }>();
+  const failing = (message: string, advice: string) => ({ ...noFacts, depth: 0, blocker: { message, advice } });
   const tooDeep = failing(
     `composite actions are nested more than ${maxDepth} levels deep`,
     "Check that no action uses itself.",
   );
 
-  function ofStep({ uses, shell, if: condition }: GithubStep, origin?: Origin): StepFacts & { depth: number } {
+  function inspectStep({ uses, shell, if: condition }: GithubStep, origin?: Origin): StepFacts & { depth: number } {
     if (uses !== undefined) {
       const name = resolveAction(uses, origin);
-      if (!known.has(name)) known.set(name, tooDeep).set(name, ofAction(name));
-      return known.get(name) ?? tooDeep;
+      if (!cache.has(name)) cache.set(name, tooDeep).set(name, inspectAction(name));
+      return cache.get(name) ?? tooDeep;
     }
     const [program = ""] = shell?.trim().split(/\s/) ?? [];
     // A step that tests for Windows is skipped elsewhere.
@@ -47,10 +47,10 @@ export function stepInspector({ action, hasProgram }: ActionSources): (step: Git
       /^(pwsh|powershell|cmd)$/.test(program) && hasProgram?.(program) === false && !/windows/i.test(String(condition));
     return isMissing
       ? failing(`the shell ${program} is not installed`, "Install it, or use bash.")
-      : { ...nothing, depth: 0 };
+      : { ...noFacts, depth: 0 };
   }
 
-  function ofAction(uses: string): StepFacts & { depth: number } {
+  function inspectAction(uses: string): StepFacts & { depth: number } {
     const builtin = builtinInfo(uses);
     if (builtin !== undefined) return { pre: false, post: builtin.post, downloads: builtin.downloads, depth: 0 };
     const definition = uses.startsWith("docker://") ? undefined : action(uses);
@@ -61,22 +61,22 @@ export function stepInspector({ action, hasProgram }: ActionSources): (step: Git
       const advice = "Check the name, unless an earlier step creates the action.";
       return { ...failing(`could not read the action ${uses}${why}`, advice), post: true, downloads: true };
     }
-    const inner = definition.steps.map((step) => ofStep(step, originOf(uses)));
+    const inner = definition.steps.map((step) => inspectStep(step, originOf(uses)));
     const depth = definition.using === "composite" ? 1 + Math.max(0, ...inner.map((step) => step.depth)) : 0;
     return {
       // As on GitHub, an action in the workspace has no pre script, because it does not exist before the checkout.
       pre: !uses.startsWith("./") && definition.hasPre,
       post: definition.hasPost || inner.some(({ post }) => post),
       downloads: inner.some(({ downloads }) => downloads),
-      obstacle:
+      blocker:
         depth > maxDepth
-          ? tooDeep.obstacle
-          : (definitionError(definition, uses) ?? inner.find(({ obstacle }) => obstacle)?.obstacle),
+          ? tooDeep.blocker
+          : (definitionError(definition, uses) ?? inner.find(({ blocker }) => blocker)?.blocker),
       depth,
     };
   }
 
-  return ofStep;
+  return inspectStep;
 }
 
 /** Validates an `action.yml` with the same code as the step runner. */

@@ -169,12 +169,12 @@ function headOf(conversion: Conversion, onlyJobs: string[] | undefined): Omit<Wo
   const needsInputs =
     schedule.length === 0 &&
     (/^workflow_(dispatch|call)$/.test(String(eventName)) || !Object.hasOwn(on, String(eventName)));
-  const own = declaredInputs(
+  const ownInputs = declaredInputs(
     workflow,
     (input) => needsInputs && !(isObject(event) && declaredName(event.inputs, input)),
   );
   const calledOverrides = [...called.values()].map(({ spec }) => spec.github?.overrides ?? {});
-  const { inputs, overrides } = overrideInputs(workflow, settings, own.inputs, calledOverrides);
+  const { inputs, overrides } = overrideInputs(workflow, settings, ownInputs.inputs, calledOverrides);
   const outputs = Object.entries(on.workflow_call?.outputs ?? {}).map(([output, { value }]) => [
     output,
     { value: String(value ?? "") },
@@ -183,15 +183,15 @@ function headOf(conversion: Conversion, onlyJobs: string[] | undefined): Omit<Wo
   return present({
     name: clip(name, 256) || undefined,
     on: schedule.length === 0 ? undefined : { schedule },
-    inputs: { ...own.inputs, ...inputs },
+    inputs: { ...ownInputs.inputs, ...inputs },
     outputs: Object.fromEntries(outputs),
     github: present({
       workflow: present({ "run-name": workflow["run-name"], env, defaults, concurrency }),
       events: Object.keys(on),
       path: options.path,
       origin: options.origin,
-      callInputs: own.callInputs,
-      dispatchInputs: own.dispatchInputs,
+      callInputs: ownInputs.callInputs,
+      dispatchInputs: ownInputs.dispatchInputs,
       overrides,
       onlyJobs,
       settings,
@@ -333,8 +333,8 @@ function convertCall(job: GithubJob, uses: string, path: string, conversion: Con
     ...missingSecrets(job.secrets, under(path, "secrets"), conversion),
   );
   const declared = called.workflow.on.workflow_call?.inputs;
-  const given = membersOf(job.with).map(([name, value]) => [declaredName(declared, name) ?? name, value]);
-  return { uses: called.name, github: { with: Object.fromEntries(given) } };
+  const callInputs = membersOf(job.with).map(([name, value]) => [declaredName(declared, name) ?? name, value]);
+  return { uses: called.name, github: { with: Object.fromEntries(callInputs) } };
 }
 
 /** The secrets that a workflow declares for its callers can have other names there, so the calling job is checked instead. */

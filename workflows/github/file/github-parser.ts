@@ -83,7 +83,7 @@ function validate(root: YamlNode, definition: string): Finding[] {
   }
   return context.errors
     .getErrors()
-    .filter(({ rawMessage }) => !falseAlarm.test(rawMessage))
+    .filter(({ rawMessage }) => !falsePositive.test(rawMessage))
     .map(({ rawMessage, range }) => {
       const { path, position } = nodes[(range?.start.line ?? 1) - 1] ?? root;
       return { ...error(path, plain(rawMessage), adviceFor(path)), ...position };
@@ -91,7 +91,7 @@ function validate(root: YamlNode, definition: string): Finding[] {
 }
 
 /** The converters reject expressions in some places where the schema, and GitHub itself, allow them. */
-const falseAlarm = /^Unexpected type '(Basic|Insert)ExpressionToken'/;
+const falsePositive = /^Unexpected type '(Basic|Insert)ExpressionToken'/;
 
 const tokenNames: Readonly<Record<string, string>> = { Mapping: "map", Sequence: "list", Null: "empty value" };
 const tokenName = (type: string): string => tokenNames[type] ?? type.toLowerCase();

@@ -1,6 +1,6 @@
 /** A cluster usually has no Runtime for macOS or Windows, so such a job waits, and its run does not end. */
 import { isObject } from "#util/json.ts";
-import { namedLike } from "../../runtime-name.ts";
+import { toRuntimeName } from "../../runtime-name.ts";
 import { excludedByFilter, type Placement } from "../plan/placement.ts";
 import { type Problem, warning } from "./model.ts";
 
@@ -9,7 +9,7 @@ export interface PlacedInstance extends Placement {
 }
 
 const needsOtherSystem = ({ labels, runtime }: Placement): boolean =>
-  labels.some((label) => /^(macos|windows)/i.test(label)) && runtime === namedLike(labels[0] ?? "");
+  labels.some((label) => /^(macos|windows)/i.test(label)) && runtime === toRuntimeName(labels[0] ?? "");
 
 export function otherSystemWarnings(instances: readonly PlacedInstance[], path: string): Problem[] {
   const waiting = instances.filter(needsOtherSystem);

@@ -26,17 +26,17 @@ const backgroundAdvice = "Start the program with & in an ordinary step.";
 
 /** The steps of a job run one at a time, so `wait` and `cancel` have nothing to do. A background step that may never end fails. */
 export function sequentialSteps(job: GithubJob, path: string): { steps: PlacedStep[]; warnings: Problem[] } {
-  const all = flatSteps(job, path);
+  const allSteps = flatSteps(job, path);
   const inOrder = (at: string) =>
     warning(at, "kruntimes runs these steps one at a time", "Make sure that no step waits for another step.");
   const warnings = (job.steps ?? []).flatMap(({ parallel }, index) =>
     parallel ? [inOrder(under(path, "steps", index, "parallel"))] : [],
   );
-  const steps = all.flatMap(({ step: { background, ...step }, path: at }, index): PlacedStep[] => {
+  const steps = allSteps.flatMap(({ step: { background, ...step }, path: at }, index): PlacedStep[] => {
     if (step.run === undefined && step.uses === undefined) return [];
     if (background !== true) return [{ step, path: at }];
     const { id = "", name, if: condition } = step;
-    const later = all.slice(index + 1).map((each) => each.step);
+    const later = allSteps.slice(index + 1).map((each) => each.step);
     const ends =
       later.some((each) => "wait-all" in each || listed(each.wait).includes(id)) &&
       !later.some(({ cancel }) => cancel === id);

@@ -46,13 +46,13 @@ export function jobWarnings(job: GithubJob, path: string, isIsolated = false): P
   ];
 }
 
-export function stepWarnings(step: GithubStep, path: string, { obstacle }: StepFacts): Problem[] {
+export function stepWarnings(step: GithubStep, path: string, { blocker }: StepFacts): Problem[] {
   const inputs = builtinInfo(step.uses ?? "")?.warnings(isObject(step.with) ? step.with : {}) ?? [];
   const field = under(path, step.uses === undefined ? "shell" : "uses");
   return [
-    ...(obstacle === undefined
+    ...(blocker === undefined
       ? []
-      : [warning(field, `this step fails if it is reached: ${obstacle.message}`, obstacle.advice)]),
+      : [warning(field, `this step fails if it is reached: ${blocker.message}`, blocker.advice)]),
     ...inputs.map(({ input, message }) =>
       warning(under(path, "with", input), message, "Check that the job works without it."),
     ),

@@ -19,8 +19,8 @@ export function cacheScopes(
   const { ref = "", head_ref: head, base_ref: base, event } = github;
   const fallback = isObject(event) && isObject(event.repository) ? event.repository.default_branch : undefined;
   // Without an event file, all pull requests have the number 1.
-  const own = String(ref).startsWith("refs/pull/") && head ? `${ref} from ${head}` : ref;
-  const refs = [own, ...[base, fallback].filter(Boolean).map((branch) => `refs/heads/${branch}`)];
+  const ownScope = String(ref).startsWith("refs/pull/") && head ? `${ref} from ${head}` : ref;
+  const refs = [ownScope, ...[base, fallback].filter(Boolean).map((branch) => `refs/heads/${branch}`)];
   return [...new Set(refs.map((one) => clip(`${repositoryUrl(github, remote)} ${one}`, 1024)))];
 }
 

@@ -17,22 +17,22 @@ export function callArguments(
   { settings, secrets, literalInputs }: GithubValues["githubRun"],
   contexts: ContextValues,
 ): { readonly inputs: Record<string, InputValue>; readonly caller: GithubCaller } {
-  const { with: given = {}, secrets: passed = {} } = job.github ?? {};
-  const inputs = Object.entries(given).flatMap(([name, written]): [string, InputValue][] => {
+  const { with: providedInputs = {}, secrets: passed = {} } = job.github ?? {};
+  const inputs = Object.entries(providedInputs).flatMap(([name, written]): [string, InputValue][] => {
     const { type = "string" } = callOf(job)?.plan?.inputs.get(name) ?? {};
     if (type === "string") return [[name, evaluateString(written, { contexts })]];
     const value = evaluateJson(written, { contexts }) ?? "";
     return value === "" ? [] : [[name, typeof value === "object" ? JSON.stringify(value) : value]];
   });
   const literal = writtenValues(job, contexts.matrix, literalInputs);
-  const { github: _, vars: __, ...own } = contexts;
+  const { github: _, vars: __, ...ownContexts } = contexts;
   const values = Object.fromEntries(Object.entries(passed).map(([name, value]) => [name, String(value ?? "")]));
   return {
     inputs: Object.fromEntries(inputs),
     caller: {
       settings,
-      secrets: passed === "inherit" ? secrets : [...secrets, { values, contexts: contextsFor(values, own) }],
-      literalInputs: Object.keys(given).filter((name) => isWritten(given[name], literal)),
+      secrets: passed === "inherit" ? secrets : [...secrets, { values, contexts: contextsFor(values, ownContexts) }],
+      literalInputs: Object.keys(providedInputs).filter((name) => isWritten(providedInputs[name], literal)),
     },
   };
 }

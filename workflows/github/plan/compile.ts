@@ -91,16 +91,16 @@ export function* compileGithub(
   if (errors.length > 0) return { ok: false, errors };
   const plan = { order: graph.order, jobs: plans, env: new Map(), inputs, outputs: new Map(outputs), ...head };
   const githubPlan = { ...github, workflow };
-  const runValues: WorkflowPlan["runValues"] = (run, given) =>
-    withDialect(run, githubValues(run, given, plan, githubPlan));
+  const runValues: WorkflowPlan["runValues"] = (run, providedInputs) =>
+    withDialect(run, githubValues(run, providedInputs, plan, githubPlan));
   return { ok: true, plan: { ...plan, github: githubPlan, runValues } };
 }
 
 type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors" | "dependents">;
 
 function* compileJob(job: JobSpec, path: string, uses: Uses, errors: Errors): Work<JobBody | undefined> {
-  const known = ["name", "needs", "if", "runs-on", "uses", "steps", "github", ...(job.steps ? ["isolation"] : [])];
-  const others = Object.keys(job).filter((key) => !known.includes(key));
+  const knownFields = ["name", "needs", "if", "runs-on", "uses", "steps", "github", ...(job.steps ? ["isolation"] : [])];
+  const others = Object.keys(job).filter((key) => !knownFields.includes(key));
   errors.push(...unusedFields(job, others, path, "the job's github field"));
   const { github: form } = job;
   const at = under(path, "github");

@@ -3,7 +3,7 @@
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { isObject } from "#util/json.ts";
 import type { JobForm } from "../../plain/github-forms.ts";
-import { namedLike } from "../../runtime-name.ts";
+import { toRuntimeName } from "../../runtime-name.ts";
 import { listed } from "../../written-values.ts";
 import { type EvaluationScope, evaluateJson } from "../expression.ts";
 
@@ -33,13 +33,13 @@ export function placementOf(
     Object.entries(platforms).find(([name]) => name.toLowerCase() === label.toLowerCase())?.[1];
   const selected = labels.map(mapped).find((name) => name !== undefined);
   if (machine === undefined) {
-    const host = selected ?? namedLike(labels[0] ?? "");
+    const host = selected ?? toRuntimeName(labels[0] ?? "");
     if (image === "") return { labels, image, runtime: host, warnings: [] };
     const runtime = mapped(image);
     return {
       labels,
       image,
-      runtime: runtime ?? namedLike(image),
+      runtime: runtime ?? toRuntimeName(image),
       ...(runtime === undefined && { host }),
       warnings: [],
     };

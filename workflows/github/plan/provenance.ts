@@ -9,26 +9,26 @@ import type { JobPlan } from "../../plan.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
 import { expressionsIn } from "../expression.ts";
 
-type Written = StepRequest["literal"];
+type LiteralValues = StepRequest["literal"];
 
 /** Returns whether every result that a value can have consists of text from a workflow file. */
-export const isWritten = (value: unknown, written: Written): boolean =>
+export const isWritten = (value: unknown, written: LiteralValues): boolean =>
   expressionsIn(value).every((tree) => yieldsWritten(tree, written));
 
-function yieldsWritten(tree: Expr, written: Written): boolean {
-  const all = (trees: readonly Expr[]) => trees.every((each) => yieldsWritten(each, written));
+function yieldsWritten(tree: Expr, written: LiteralValues): boolean {
+  const allWritten = (trees: readonly Expr[]) => trees.every((each) => yieldsWritten(each, written));
   if (tree instanceof Literal || tree instanceof Binary || tree instanceof Unary) return true;
-  if (tree instanceof Grouping) return all([tree.group]);
+  if (tree instanceof Grouping) return allWritten([tree.group]);
   // The other operands of && are only the result when they are empty, false or 0.
-  if (tree instanceof Logical) return all(isOr(tree) ? tree.args : tree.args.slice(-1));
+  if (tree instanceof Logical) return allWritten(isOr(tree) ? tree.args : tree.args.slice(-1));
   if (tree instanceof FunctionCall)
-    return /^(contains|startswith|endswith)$/i.test(tree.functionName.lexeme) || all(tree.args);
+    return /^(contains|startswith|endswith)$/i.test(tree.functionName.lexeme) || allWritten(tree.args);
   const [context, name] = constantPath(tree) ?? [];
   return (context === "inputs" || context === "matrix") && written[context].some((key) => key.toLowerCase() === name);
 }
 
 /** Returns the members of `matrix` and `inputs` whose values are written in a workflow file. */
-export function writtenValues({ strategy }: JobPlan, instance: unknown, inputs: readonly string[]): Written {
+export function writtenValues({ strategy }: JobPlan, instance: unknown, inputs: readonly string[]): LiteralValues {
   const matrix = strategy?.matrix.kind === "dialect" ? strategy.matrix.value : undefined;
   const known = { inputs, matrix: [] };
   const keys = Object.keys(isObject(instance) ? instance : {});

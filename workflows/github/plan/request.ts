@@ -82,9 +82,9 @@ export function githubCall(input: GithubStepInput): RunnerCall {
 export function githubTitle(input: GithubStepInput): string | undefined {
   const { job, step, statuses, jobStatus } = input;
   if (!("form" in step)) return undefined;
-  const own = contextsOf(input);
+  const ownContexts = contextsOf(input);
   const steps = resultsOf(stepsOf(job), statuses, ({ outputs = {} }) => ({ outputs }));
-  const contexts = { ...own, steps, job: { ...own.job, status: jobStatus } };
+  const contexts = { ...ownContexts, steps, job: { ...ownContexts.job, status: jobStatus } };
   const title = evaluateTitle(step.form.step, contexts, envLayers(input, { contexts }));
   return title && clip({ pre: "Pre ", main: "", post: "Post " }[step.phase] + title, 256);
 }
@@ -190,13 +190,13 @@ function containerEnv({ container }: JobForm, scope: EvaluationScope): Mapping |
 function resultsOf(
   plans: readonly StepPlan[],
   statuses: readonly StepStatus[],
-  more?: (status: StepStatus) => object,
+  extraFields?: (status: StepStatus) => object,
 ): StepRequest["steps"] {
   const results = plans.flatMap(({ work, index }) => {
     const status = statuses[index];
     const id = work.kind === "github" && work.step.phase === "main" ? work.step.form.step.id : undefined;
     const [outcome, conclusion] = status === undefined ? [] : [outcomeOf(status), resultOf(status)];
-    return id && status && outcome && conclusion ? [[id, { outcome, conclusion, ...more?.(status) }] as const] : [];
+    return id && status && outcome && conclusion ? [[id, { outcome, conclusion, ...extraFields?.(status) }] as const] : [];
   });
   return Object.fromEntries(results);
 }

@@ -6,13 +6,13 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
  * workflow of another repository keeps its own.
  */
 export function withRootContext(spec: WorkflowSpec, root: WorkflowRun): WorkflowSpec {
-  const given = root.spec.github?.context;
-  if (spec.github === undefined || given === undefined) return spec;
+  const rootContext = root.spec.github?.context;
+  if (spec.github === undefined || rootContext === undefined) return spec;
   const { settings } = spec.github;
   const own = settings?.context ?? {};
-  if (["server_url", "repository"].some((key) => given[key] !== undefined && given[key] !== own[key])) return spec;
-  const context = { ...own, ...given };
-  if (given.workflow_ref === undefined && typeof own.workflow_ref === "string")
+  if (["server_url", "repository"].some((key) => rootContext[key] !== undefined && rootContext[key] !== own[key])) return spec;
+  const context = { ...own, ...rootContext };
+  if (rootContext.workflow_ref === undefined && typeof own.workflow_ref === "string")
     context.workflow_ref = own.workflow_ref.replace(/@.*/s, () => `@${context.ref}`);
   return { ...spec, github: { ...spec.github, settings: { ...settings, context } } };
 }

@@ -67,9 +67,9 @@ function ownSettings(run: WorkflowRun, values: Inputs, plan: GithubPlan): Github
     github: { ...defaults, ...settings.context, ...run.spec.github?.context, run_attempt: attempt },
     vars: settings.vars ?? {},
   };
-  const given = givenInputs(run);
+  const providedInputs = givenInputs(run);
   for (const [input, path] of Object.entries(overrides)) {
-    const value = Object.hasOwn(given, input) ? values[input] : undefined;
+    const value = Object.hasOwn(providedInputs, input) ? values[input] : undefined;
     // A client can send back every default. An unchanged value keeps its type, and an empty run number is automatic.
     if (value === undefined || value === overrideValue(contexts, path) || (value === "" && path[1] === "run_number"))
       continue;
@@ -122,22 +122,22 @@ function inputsOf(
   const { overrides = {}, callInputs = {} } = plan;
   const { caller } = run.spec;
   const { event, event_name: eventName } = contexts.github;
-  const given = givenInputs(run);
+  const providedInputs = givenInputs(run);
   const fromEvent = caller === undefined && isObject(event) && isObject(event.inputs) ? event.inputs : {};
   const { isCall, hasInput } = triggerOf(plan, caller !== undefined, eventName);
   const inputs: [string, InputValue][] = [];
   const literalInputs: string[] = [];
   for (const [name, input] of workflow.inputs) {
-    const isGiven = Object.hasOwn(given, name);
-    if (Object.hasOwn(overrides, name) || !(isGiven || hasInput(name))) continue;
+    const isProvided = Object.hasOwn(providedInputs, name);
+    if (Object.hasOwn(overrides, name) || !(isProvided || hasInput(name))) continue;
     const callDefault = isCall && Object.hasOwn(callInputs, name) ? callInputs[name] : undefined;
     const isFromEvent = Object.hasOwn(fromEvent, name);
     const fallback = isFromEvent
       ? fromEvent[name]
       : callDefault && evaluateEarly(callDefault, { contexts: { ...contexts, inputs: values } });
-    const converted = isGiven || fallback === undefined ? undefined : convertInput(fallback, input);
+    const converted = isProvided || fallback === undefined ? undefined : convertInput(fallback, input);
     inputs.push([name, converted?.ok ? converted.value : (values[name] ?? "")]);
-    const isWritten = isGiven ? caller?.literalInputs?.includes(name) : !isFromEvent && !callDefault?.includes("${{");
+    const isWritten = isProvided ? caller?.literalInputs?.includes(name) : !isFromEvent && !callDefault?.includes("${{");
     if (isWritten || input.type !== "string") literalInputs.push(name);
   }
   return { inputs: Object.fromEntries(inputs), literalInputs };

@@ -11,11 +11,11 @@ export interface SelectedOutputs {
   /** The names of the outputs that contain a secret. */
   readonly secret: readonly string[];
   /** The names of the outputs that exceed a limit, or that a Run's outputs cannot have. */
-  readonly unfit: readonly string[];
+  readonly overLimit: readonly string[];
 }
 
 export function selectOutputs(outputs: Readonly<Record<string, string>>, secrets: readonly string[]): SelectedOutputs {
-  const selected = { accepted: [] as [string, string][], secret: [] as string[], unfit: [] as string[] };
+  const selected = { accepted: [] as [string, string][], secret: [] as string[], overLimit: [] as string[] };
   let total = 0;
   for (const [name, value] of Object.entries(outputs)) {
     const bytes = Buffer.byteLength(entry(name, value));
@@ -27,7 +27,7 @@ export function selectOutputs(outputs: Readonly<Record<string, string>>, secrets
       selected.accepted.length < limits.count &&
       total + bytes <= limits.totalBytes;
     if (secrets.some((secret) => value.includes(secret) || name.includes(secret))) selected.secret.push(name);
-    else if (!fits) selected.unfit.push(name);
+    else if (!fits) selected.overLimit.push(name);
     else {
       selected.accepted.push([name, value]);
       total += bytes;
@@ -56,8 +56,8 @@ export function outputsFile(
       warnings: warnings.length > 0 ? warnings : undefined,
     });
   while (Buffer.byteLength(json()) > limits.valueBytes) warnings.pop();
-  const all = json() === "{}" ? outputs : [...outputs, [resultOutput, json()] as const];
-  return all.map(([name, value]) => entry(name, value)).join("");
+  const allOutputs = json() === "{}" ? outputs : [...outputs, [resultOutput, json()] as const];
+  return allOutputs.map(([name, value]) => entry(name, value)).join("");
 }
 
 /** Returns an entry of an outputs or environment file, with a delimiter that the value does not contain. */

@@ -120,8 +120,8 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
       : { success: !failure && (!cancelled || composite?.hasFailed !== undefined), failure, cancelled },
     hashFiles: job.hashFiles,
     originOf([context, name, ...rest]) {
-      const isListed = (names: readonly string[], all: object | null) =>
-        (name === undefined ? Object.keys(all ?? {}) : [name]).every((one) =>
+      const isListed = (names: readonly string[], members: object | null) =>
+        (name === undefined ? Object.keys(members ?? {}) : [name]).every((one) =>
           names.some((listed) => listed.toLowerCase() === one.toLowerCase()),
         );
       const textIn = (texts: Readonly<Record<string, Text>>, key: string | undefined) =>

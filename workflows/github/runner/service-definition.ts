@@ -40,8 +40,8 @@ type Members = Readonly<Record<string, Json>>;
 /** As on GitHub, a service whose image is empty is left out. */
 export function servicesOf(written: Json | undefined, scope: TracingScope): Service[] {
   const isComputed = typeof written === "string";
-  const all = isComputed ? evaluateJson(written, scope) : written;
-  const services = Object.entries(isObject(all) ? all : {}).map(([id, service]) =>
+  const definitions = isComputed ? evaluateJson(written, scope) : written;
+  const services = Object.entries(isObject(definitions) ? definitions : {}).map(([id, service]) =>
     isComputed || !isObject(service)
       ? computedService(id, isComputed ? service : evaluateJson(service, scope))
       : writtenService(id, service, scope),

@@ -35,8 +35,8 @@ export const downloadArtifact: BuiltInAction = {
 
 function rejectOtherRuns(context: BuiltInContext): void {
   const { GITHUB_REPOSITORY, GITHUB_RUN_ID } = context.env();
-  for (const [input, own] of Object.entries({ repository: GITHUB_REPOSITORY, "run-id": GITHUB_RUN_ID })) {
-    if (context.input(input) === "" || context.input(input) === own) continue;
+  for (const [input, currentValue] of Object.entries({ repository: GITHUB_REPOSITORY, "run-id": GITHUB_RUN_ID })) {
+    if (context.input(input) === "" || context.input(input) === currentValue) continue;
     throw new StepError(`only artifacts of the current workflow run can be downloaded. Remove the input "${input}".`);
   }
 }
@@ -44,8 +44,8 @@ function rejectOtherRuns(context: BuiltInContext): void {
 /** A composite action can download what it uploaded in the same step, before the agent has stored it. */
 function availableArtifacts(context: BuiltInContext): AvailableArtifact[] {
   const { KRUNTIME_ARTIFACTS_DIR: pending } = context.env();
-  const own = pending ? namesIn(pending).map((name) => ({ name, path: join(pending, name) })) : [];
-  return [...context.artifacts, ...own.filter(({ name }) => name !== retentionDirectory)];
+  const ownUploads = pending ? namesIn(pending).map((name) => ({ name, path: join(pending, name) })) : [];
+  return [...context.artifacts, ...ownUploads.filter(({ name }) => name !== retentionDirectory)];
 }
 
 function selectNames(context: BuiltInContext, names: readonly string[]): readonly string[] {

@@ -30,9 +30,9 @@ export function agentStore(context: BuiltInContext, directory: string, patterns:
     const text = readText(response);
     if (text === undefined) throw new Error("the agent could not write its response. The Pod's volume may be full.");
     rmSync(response);
-    const answer: CacheResponse = JSON.parse(text);
-    if (answer.error !== undefined) throw new Error(answer.error);
-    return answer;
+    const result: CacheResponse = JSON.parse(text);
+    if (result.error !== undefined) throw new Error(result.error);
+    return result;
   }
 
   async function restore(keys: readonly string[], lookupOnly: boolean): Promise<string | undefined> {

@@ -101,11 +101,11 @@ function* blocksOf(context: BuiltInContext, path: string): Generator<Buffer> {
   if (fields.size === 0) return;
   const file = openSync(path, "r");
   try {
-    for (let left = fields.size; left > 0; ) {
-      const buffer = Buffer.allocUnsafe(Math.min(left, chunkSize));
+    for (let remaining = fields.size; remaining > 0; ) {
+      const buffer = Buffer.allocUnsafe(Math.min(remaining, chunkSize));
       const length = readSync(file, buffer);
       if (length === 0) throw new Error(`${path} changed while it was being read`);
-      left -= length;
+      remaining -= length;
       yield buffer.subarray(0, length);
     }
   } finally {
@@ -183,8 +183,8 @@ function toPortable({ directories: { workspace, home, root = workspace } }: Buil
 
 /** A directory is archived with its contents, so `dir/**` would otherwise store each file once for every parent. */
 function withoutNested(paths: readonly string[]): string[] {
-  const all = new Set(paths);
+  const pathSet = new Set(paths);
   const hasParent = (path: string): boolean =>
-    path !== "/" && (all.has(resolve(path, "..")) || hasParent(resolve(path, "..")));
+    path !== "/" && (pathSet.has(resolve(path, "..")) || hasParent(resolve(path, "..")));
   return paths.filter((path) => !hasParent(path));
 }

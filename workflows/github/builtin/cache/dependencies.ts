@@ -45,10 +45,10 @@ export async function cacheDependencies(
   const prefix = `setup-${name}-${process.platform}-${process.arch}-`;
   const key = prefix + (hash || "no-files");
   // Other directories outlive the job anyway, and other jobs might be using them.
-  const own = cache.directories.filter((path) => [home, workspace, temp].some((root) => isInside(path, root)));
-  const patterns = [...new Set(own)].join("\n");
+  const jobPaths = cache.directories.filter((path) => [home, workspace, temp].some((root) => isInside(path, root)));
+  const patterns = [...new Set(jobPaths)].join("\n");
   const keys = cache.isExact ? [key] : [key, prefix];
-  const matched = restore && own.length > 0 ? await restoreCache(context, patterns, keys) : undefined;
+  const matched = restore && jobPaths.length > 0 ? await restoreCache(context, patterns, keys) : undefined;
   context.setOutput("cache-hit", String(matched === key));
   if (save && matched !== key) saveLater(context, patterns, key);
   return { key, matched };

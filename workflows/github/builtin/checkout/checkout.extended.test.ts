@@ -187,9 +187,9 @@ test("the token is sent to the server and masked, and stays out of the workspace
   expect(job.run(`git config --get-urlmatch http.extraheader ${url}/acme/app`)).toContain(encoded);
   expect(readFileSync(join(job.directories.workspace, ".git/config"), "utf8")).not.toContain(encoded);
 
-  const careful = new TestJob({ RUNNER_SOURCE: clone() });
-  await careful.uses(checkout, { token: "s3cret", "persist-credentials": "false" });
-  expect(careful.run(`grep -rl ${encoded} . ~ || true`)).toBe("");
+  const secondJob = new TestJob({ RUNNER_SOURCE: clone() });
+  await secondJob.uses(checkout, { token: "s3cret", "persist-credentials": "false" });
+  expect(secondJob.run(`grep -rl ${encoded} . ~ || true`)).toBe("");
 });
 
 test("a commit that was not pushed fails with the advice to push it", async () => {

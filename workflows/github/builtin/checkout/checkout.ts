@@ -39,8 +39,8 @@ export const checkout: BuiltInAction = {
     const credentials = writeCredentials(context, options.serverUrl);
     const config = credentials === undefined ? [] : ["-c", `include.path=${credentials}`];
     const env = { GIT_TERMINAL_PROMPT: "0" };
-    const git: Checkout["git"] = (args, more) =>
-      run(context, "git", [...config, ...args], { cwd: directory, env, capture: true, ...more });
+    const git: Checkout["git"] = (args, overrides) =>
+      run(context, "git", [...config, ...args], { cwd: directory, env, capture: true, ...overrides });
     try {
       await checkOut({ context, options, tree, git });
       if (!credentials || !options.persistCredentials) return;
@@ -92,8 +92,8 @@ async function prepareRepository({ context, options, tree, git }: Checkout): Pro
   }
   const origin = withoutCredentials(tree?.origin ?? options.source);
   mkdirSync(directory, { recursive: true });
-  const ask = (...args: string[]) => outputOf(context, "git", args, { cwd: directory });
-  const isReused = existsSync(join(directory, ".git")) && (await ask("config", "remote.origin.url")) === origin;
+  const gitOutput = (...args: string[]) => outputOf(context, "git", args, { cwd: directory });
+  const isReused = existsSync(join(directory, ".git")) && (await gitOutput("config", "remote.origin.url")) === origin;
   if (clean) {
     for (const name of namesIn(directory)) {
       const path = join(directory, name);

@@ -20,15 +20,15 @@ export interface WorkingTree {
 
 /** Returns undefined for a bare repository, which is fetched from in the same way as a URL. */
 export async function inspectWorkingTree(context: BuiltInContext, directory: string): Promise<WorkingTree | undefined> {
-  const ask = (...args: string[]) => outputOf(context, "git", args, asUser(context, directory));
+  const gitOutput = (...args: string[]) => outputOf(context, "git", args, asUser(context, directory));
   const [commit, ref = "", origin, shallow, filter, gitDirectory = ".git", bare] = await Promise.all([
-    ask("rev-parse", "--quiet", "--verify", "HEAD"),
-    ask("symbolic-ref", "--quiet", "HEAD"),
-    ask("config", "remote.origin.url"),
-    ask("rev-parse", "--is-shallow-repository"),
-    ask("config", "remote.origin.partialclonefilter"),
-    ask("rev-parse", "--git-common-dir"),
-    ask("rev-parse", "--is-bare-repository"),
+    gitOutput("rev-parse", "--quiet", "--verify", "HEAD"),
+    gitOutput("symbolic-ref", "--quiet", "HEAD"),
+    gitOutput("config", "remote.origin.url"),
+    gitOutput("rev-parse", "--is-shallow-repository"),
+    gitOutput("config", "remote.origin.partialclonefilter"),
+    gitOutput("rev-parse", "--git-common-dir"),
+    gitOutput("rev-parse", "--is-bare-repository"),
   ]);
   if (bare === "true") return undefined;
   return {

@@ -37,7 +37,7 @@ const vendors: Readonly<Record<string, string>> = {
 };
 
 /** These distributions have another virtual machine. All others are builds of OpenJDK, which can replace each other. */
-const otherMachines = /graalvm|semeru|openj9/;
+const otherJvms = /graalvm|semeru|openj9/;
 
 const dependencyCaches = {
   maven: {
@@ -92,7 +92,7 @@ export const setupJava: BuiltInAction = {
       if (!jdk.isRequestedDistribution) {
         const problem = `the ${distribution} distribution of Java ${requested} is not installed.`;
         const substitute = `a JDK from ${jdk.vendor}`;
-        if (otherMachines.test(distribution))
+        if (otherJvms.test(distribution))
           substituteOrFail(context, problem, substitute, "Install it, or use a Runtime whose image has it.");
         else context.warning(`${problem} The job uses ${substitute} instead.`);
       }
@@ -117,7 +117,7 @@ export const setupJava: BuiltInAction = {
 };
 
 async function releases(context: BuiltInContext, distribution: string): Promise<Release<Jdk>[]> {
-  const builds = (await condaReleases(context, "openjdk")).filter(({ build }) => !otherMachines.test(build));
+  const builds = (await condaReleases(context, "openjdk")).filter(({ build }) => !otherJvms.test(build));
   return builds.map(({ version, install }) => ({
     version,
     async install() {

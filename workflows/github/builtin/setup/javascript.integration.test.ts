@@ -109,8 +109,8 @@ test("the cache input keeps npm's downloads, and reports a hit only for the same
   writeFiles(first.job.directories.home, { ".npm/package": "kept" });
   await first.post();
   const later = [await start("1"), await start("2")];
-  const seen = later.map(({ job, outputs }) => `${outputs["cache-hit"]} ${job.run("echo $(< ~/.npm/package)")}`);
-  expect(seen).toEqual(["true kept", "false kept"]);
+  const results = later.map(({ job, outputs }) => `${outputs["cache-hit"]} ${job.run("echo $(< ~/.npm/package)")}`);
+  expect(results).toEqual(["true kept", "false kept"]);
 });
 
 async function pnpmRegistry(): Promise<TestRegistry> {

@@ -25,16 +25,16 @@ export async function goChecksum(
   version: string,
 ): Promise<string> {
   const { name, key, read } = await database(context, proxy);
-  const answer = (await read(`lookup/${module}@${version}`)).toString();
+  const response = (await read(`lookup/${module}@${version}`)).toString();
   const [, id = "", record = "", note = "", size = "", root = "", signatures = ""] =
-    /^(\d{1,15})\n((?:.+\n)+)\n(go\.sum database tree\n(\d{1,15})\n(.+)\n)\n((?:.*\n)*)$/.exec(answer) ?? [];
+    /^(\d{1,15})\n((?:.+\n)+)\n(go\.sum database tree\n(\d{1,15})\n(.+)\n)\n((?:.*\n)*)$/.exec(response) ?? [];
   const isSigned = signatures.split("\n").some((line) => {
     // The first four bytes identify the key.
     const signature = Buffer.from(line.split(" ")[2] ?? "", "base64").subarray(4);
     return verify(null, Buffer.from(note), key, signature);
   });
   const prefix = `${module} ${version} `;
-  const line = record.split("\n").find((one) => one.startsWith(prefix));
+  const line = record.split("\n").find((candidate) => candidate.startsWith(prefix));
   if (isSigned && line !== undefined && Number(id) < Number(size)) {
     const computed = await rootWith(read, Number(size), Number(id), sha256(Buffer.of(0), Buffer.from(record)));
     if (computed.toString("base64") === root) return line.slice(prefix.length);

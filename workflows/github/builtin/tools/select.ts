@@ -101,7 +101,7 @@ async function install<T extends Installation>(
   for (const release of candidatesOf(releases, request)) {
     const { version } = release;
     const isOlder = resolve === "highest" && match !== undefined && semver.gt(match.version, version);
-    const present = isOlder ? match : installed.find((one) => one.version === version && (accepts?.(one) ?? true));
+    const present = isOlder ? match : installed.find((candidate) => candidate.version === version && (accepts?.(candidate) ?? true));
     try {
       const tool = present ?? (await release.install());
       if (failure !== undefined && failure.version !== version)
@@ -165,8 +165,8 @@ export function requestedVersion(
     readProjectFile(path, (text) => {
       const parent =
         tool === "node" && path.endsWith(".json") && depth < maxVoltaParents ? voltaParentOf(text) : undefined;
-      const own = versionInFile(tool, basename(path), text, readsToolchain);
-      return own ?? (parent && readPath(resolvePath(context, parent, dirname(path)), depth + 1));
+      const fileVersion = versionInFile(tool, basename(path), text, readsToolchain);
+      return fileVersion ?? (parent && readPath(resolvePath(context, parent, dirname(path)), depth + 1));
     });
   const read = (file: string) => readPath(resolvePath(context, file, directory), 0);
   if (named === "") return defaultFiles.values().map(read).find(Boolean) ?? "";

@@ -13,11 +13,11 @@ const directoryOf = (cache: string, name: string, version: string) =>
 /** Returns the cached versions, newest first. @param file a file that every installation has, which becomes its `path` */
 export function cachedVersions({ directories }: BuiltInContext, name: string, file: string): Installation[] {
   const versions = namesIn(join(directories.toolCache, name)).filter((version) => semver.valid(version));
-  const all = versions.map((version) => ({
+  const installations = versions.map((version) => ({
     version,
     path: join(directoryOf(directories.toolCache, name, version), file),
   }));
-  return newestFirst(all.filter(({ path }) => isFile(path)));
+  return newestFirst(installations.filter(({ path }) => isFile(path)));
 }
 
 /**

@@ -32,9 +32,9 @@ test("released pipes are reused by one program at a time", () => {
   const directory = temporaryDirectory();
   const first = open(directory);
   first.release();
-  const all = [first, open(directory), open(directory)];
-  const [released, reused, other] = all.map(({ ends }) => ends.map(({ readEnd }) => fstatSync(readEnd).ino));
-  for (const pipes of all) close(pipes);
+  const allPipes = [first, open(directory), open(directory)];
+  const [released, reused, other] = allPipes.map(({ ends }) => ends.map(({ readEnd }) => fstatSync(readEnd).ino));
+  for (const pipes of allPipes) close(pipes);
   expect(reused).toEqual(released);
   expect(other).not.toEqual(released);
 });

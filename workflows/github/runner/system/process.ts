@@ -89,11 +89,11 @@ export async function runProcess(program: string, args: readonly string[], optio
 }
 
 function settlesWithin(promise: Promise<unknown>, ms: number): Promise<boolean> {
-  return new Promise((answer) => {
-    const timer = setTimeout(answer, ms, false);
+  return new Promise((resolveResult) => {
+    const timer = setTimeout(resolveResult, ms, false);
     const settle = () => {
       clearTimeout(timer);
-      answer(true);
+      resolveResult(true);
     };
     promise.then(settle, settle);
   });

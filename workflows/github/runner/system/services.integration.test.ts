@@ -64,7 +64,7 @@ const echoJob = (): TestJob => jobWith({ "service-echo": echo });
 
 const setUp = (job: TestJob, image: string, port: string) =>
   job.task({ phase: "setup", services: { db: { image, ports: [port] } } });
-const ask = async (job: TestJob, port: string) =>
+const queryService = async (job: TestJob, port: string) =>
   (await job.step({ run: `cat < /dev/tcp/127.0.0.1/\${{ job.services.db.ports[${port}] }}` })).log.trim();
 
 async function otherProcess(): Promise<{ port: string; close(): void }> {
@@ -85,7 +85,7 @@ test("jobs that start a service on the same port at once each get their own serv
   const first = echoJob();
   const second = echoJob();
   const ends = await Promise.all([setUp(first, "echo:old", port), setUp(second, "echo:new", port)]);
-  expect([await ask(first, port), await ask(second, port)]).toEqual(["echo:old", "echo:new"]);
+  expect([await queryService(first, port), await queryService(second, port)]).toEqual(["echo:old", "echo:new"]);
   expect(ends.flatMap(({ result }) => result.warnings ?? [])).toEqual([
     expect.stringContaining(`Port ${port} is taken`),
   ]);
@@ -97,10 +97,10 @@ test("a job waits until the job that has its host port has ended", async () => {
   const second = echoJob();
   await setUp(first, "echo:old", `${port}:80`);
   const waiting = setUp(second, "echo:new", `${port}:80`);
-  expect(await ask(first, "80")).toBe("echo:old");
+  expect(await queryService(first, "80")).toBe("echo:old");
   rmSync(first.home, { recursive: true });
   expect((await waiting).log).toContain(`Waiting for another job that uses port ${port}`);
-  expect(await ask(second, "80")).toBe("echo:new");
+  expect(await queryService(second, "80")).toBe("echo:new");
 }, 30_000);
 
 test("a job stops waiting only when the other job runs no step, because it might occupy the slot for that step", async () => {

@@ -224,26 +224,26 @@ class StepRun {
     const condition =
       action.kind === "built-in" ? (action.implementation.postIf ?? "always()") : action.conditions[stage];
     const scope = this.#scope();
-    const own = /\binputs\b/i.test(String(condition)) ? mapValues(this.#inputs(stage, action), stringOf) : {};
-    const inputs = { ...own, ...(scope.contexts.inputs as object) };
+    const actionInputs = /\binputs\b/i.test(String(condition)) ? mapValues(this.#inputs(stage, action), stringOf) : {};
+    const inputs = { ...actionInputs, ...(scope.contexts.inputs as object) };
     return evaluateIf(condition, { ...scope, contexts: { ...scope.contexts, inputs } });
   }
 
   /** The step's own `with` sees the `github.action_ref` of the composite action around it. Everything after it sees the used action's. */
   #inputs(stage: Stage, action: Action): Record<string, Text> {
-    const given = evaluateMapping(this.#step.with, "with", this.#scope());
+    const providedInputs = evaluateMapping(this.#step.with, "with", this.#scope());
     this.#github = { ...this.#github, ...repositoryMembers(action.location) };
-    if (action.kind === "built-in") return { ...this.#defaultToken(given), ...given };
+    if (action.kind === "built-in") return { ...this.#defaultToken(providedInputs), ...providedInputs };
     if (stage === "main")
-      for (const warning of inputWarnings(action.inputs, given)) this.#job.command("warning", warning);
-    return inputsOf(action.inputs, given, this.#scope());
+      for (const warning of inputWarnings(action.inputs, providedInputs)) this.#job.command("warning", warning);
+    return inputsOf(action.inputs, providedInputs, this.#scope());
   }
 
   /** As on GitHub, `actions/checkout` uses `github.token` by default. The token is not valid on another server. */
-  #defaultToken(given: Readonly<Record<string, Text>>): Record<string, Text> {
+  #defaultToken(providedInputs: Readonly<Record<string, Text>>): Record<string, Text> {
     const token = this.#job.secrets.GITHUB_TOKEN;
     const isCheckout = !this.#job.request.native && /^actions\/checkout@/i.test(this.#step.uses ?? "");
-    const isDefault = ["token", "github-server-url"].every((name) => memberOf(given, name) === undefined);
+    const isDefault = ["token", "github-server-url"].every((name) => memberOf(providedInputs, name) === undefined);
     return token && isCheckout && isDefault ? { token: outsideText(token) } : {};
   }
 

@@ -146,12 +146,12 @@ async function perform(job: Job, task: StepTask, signal: AbortSignal): Promise<T
 }
 
 function jobOutputs(job: Job, values: Readonly<Record<string, string>>): SelectedOutputs["accepted"] {
-  const { accepted, secret, unfit } = selectOutputs(values, job.sensitive);
+  const { accepted, secret, overLimit } = selectOutputs(values, job.sensitive);
   for (const name of secret)
     job.warn(`As on GitHub, the job's output "${name}" is not set, because it contains a secret.`);
-  if (unfit.length > 0) {
+  if (overLimit.length > 0) {
     throw new StepError(
-      `the job's output "${unfit[0]}" is too large. A job can have ${outputLimitsText}. Use an artifact instead.`,
+      `the job's output "${overLimit[0]}" is too large. A job can have ${outputLimitsText}. Use an artifact instead.`,
     );
   }
   return accepted;

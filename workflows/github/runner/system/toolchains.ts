@@ -70,20 +70,20 @@ export function createPython({ job }: JobDirectories, env: Environment): void {
 }
 
 /** Makes the packages of the image's virtual environment available. Their programs must also find the packages that the job adds. */
-function inheritPackages(image: string, own: string): void {
-  for (const version of readdirSync(`${own}/lib`)) {
+function inheritPackages(image: string, jobPrefix: string): void {
+  for (const version of readdirSync(`${jobPrefix}/lib`)) {
     const packages = `lib/${version}/site-packages`;
     writeFileSync(
-      `${own}/${packages}/image.pth`,
+      `${jobPrefix}/${packages}/image.pth`,
       `import site; site.addsitedir(${JSON.stringify(`${image}/${packages}`)})\n`,
     );
   }
   for (const name of readdirSync(`${image}/bin`)) {
     const program = `${image}/bin/${name}`;
-    const target = `${own}/bin/${name}`;
+    const target = `${jobPrefix}/bin/${name}`;
     const stats = statSync(program, { throwIfNoEntry: false });
     if (existsSync(target) || !stats?.isFile() || stats.size > 65_536) continue;
-    if (/^#!\S*python/.test(readFileSync(program, "utf8"))) writeScript(target, [`${own}/bin/python`, program]);
+    if (/^#!\S*python/.test(readFileSync(program, "utf8"))) writeScript(target, [`${jobPrefix}/bin/python`, program]);
   }
 }
 
@@ -117,15 +117,15 @@ export function toolchainVariables(
  * the same precedence here. Corepack writes next to the `corepack` that it finds on the path, so the job gets a link to it.
  */
 export function withGlobalPackages({ job }: JobDirectories, path: string): string {
-  const own = [`${job}/npm/bin`, `${job}/corepack`];
-  const others = path.split(":").filter((directory) => !own.includes(directory));
+  const jobDirectories = [`${job}/npm/bin`, `${job}/corepack`];
+  const others = path.split(":").filter((directory) => !jobDirectories.includes(directory));
   const node = findProgram("node", others.join(":"));
   const corepack = findProgram("corepack", others.join(":"));
   if (corepack !== undefined) link(corepack, `${job}/corepack/corepack`);
   const at = others.findIndex((directory) =>
     [node, corepack].some((program) => program && dirname(program) === directory),
   );
-  return others.toSpliced(at < 0 ? others.length : at, 0, ...own).join(":");
+  return others.toSpliced(at < 0 ? others.length : at, 0, ...jobDirectories).join(":");
 }
 
 function link(target: string, path: string): void {

@@ -1,5 +1,5 @@
 import type { Span } from "../../../expressions/template.ts";
-import type { Refusal } from "../../../script/placement.ts";
+import type { Rejection } from "../../../script/placement.ts";
 import { StepError } from "../step-error.ts";
 import type { Text } from "../text.ts";
 
@@ -57,7 +57,7 @@ export class Draft {
   }
 
   /** The message does not quote the value, which might be a secret. */
-  rejection({ source, start }: Slot, { message }: Pick<Refusal, "message">): StepError {
+  rejection({ source, start }: Slot, { message }: Pick<Rejection, "message">): StepError {
     return new StepError(
       `line ${this.lineAt(start)} of the script: the value of \${{ ${source} }} comes from outside the workflow file, and ${message}. ` +
         "Pass the value through env, check it in the script, and use the variable instead.",

@@ -1,10 +1,10 @@
 /** Values from outside in scripts for bash and sh. */
-import { type Refusal, ScriptParseError } from "../../../script/placement.ts";
+import { type Rejection, ScriptParseError } from "../../../script/placement.ts";
 import { sitesInShell } from "../../../script/shell.ts";
-import { asCommand, declares, filled, tests } from "../../../script/shell-command.ts";
+import { asCommand, declarationCommands, valuePlaceholder, tests } from "../../../script/shell-command.ts";
 import { inQuotedDocument } from "../../../script/shell-documents.ts";
 import { programName } from "../../../script/shell-launchers.ts";
-import { refusals, shellPlacements } from "../../../script/shell-placements.ts";
+import { rejections, shellPlacements } from "../../../script/shell-placements.ts";
 import { checkIndirectUse, checkValue, namesProgram, roleAt, type Site } from "../../../script/shell-values.ts";
 import { splitWords } from "../../../script/words.ts";
 import { type Draft, isPlainWord, type Script, type Slot } from "./draft.ts";
@@ -21,7 +21,7 @@ export function writeShellValues(draft: Draft, dialect: "bash" | "sh"): Script {
   );
 }
 
-type Problem = Pick<Refusal, "message">;
+type Problem = Pick<Rejection, "message">;
 
 function write(draft: Draft, slot: Slot, site: Site): string | Problem {
   const { placement } = site;
@@ -59,7 +59,7 @@ function isOneWord(site: Site): boolean {
   return (
     tests.has(name) ||
     name === "case" ||
-    (declares.has(name) && before !== "") ||
+    (declarationCommands.has(name) && before !== "") ||
     (name === "printf" && role.words.length === 1)
   );
 }
@@ -67,17 +67,17 @@ function isOneWord(site: Site): boolean {
 /** @param expands whether wildcards in the word match file names */
 function wordOf(draft: Draft, word: string, expands: boolean): string {
   if (word.startsWith("~/")) return `~/${wordOf(draft, word.slice(2), expands)}`;
-  const place = expands && /[*?[]/.test(word) && !/\s/.test(word) ? shellPlacements.double : shellPlacements.unquoted;
-  return place.write(draft.variable(word));
+  const quoting = expands && /[*?[]/.test(word) && !/\s/.test(word) ? shellPlacements.double : shellPlacements.unquoted;
+  return quoting.write(draft.variable(word));
 }
 
 /** A variable does not work at this position. The value can still be pasted if it has no effect on the code around it. */
-function pasteIfSafe(draft: Draft, slot: Slot, site: Site, refusal: Refusal): string | Problem {
+function pasteIfSafe(draft: Draft, slot: Slot, site: Site, rejection: Rejection): string | Problem {
   const { value } = slot;
   const preceding = draft.text.slice(0, slot.start);
   const line = preceding.slice(preceding.lastIndexOf("\n") + 1);
-  const document = inQuotedDocument(refusal);
-  if (document !== undefined && document.refusal === undefined) {
+  const document = inQuotedDocument(rejection);
+  if (document !== undefined && document.rejection === undefined) {
     const lines = draft.pasted(document.start, document.end).split("\n");
     // In $( ), bash also ends a here-document at a line that only begins with the delimiter and continues with a parenthesis.
     const ends = (one: string) =>
@@ -85,12 +85,12 @@ function pasteIfSafe(draft: Draft, slot: Slot, site: Site, refusal: Refusal): st
     const isClosed = lines.some((one) => ends(one.replace(/^\t+/, "")));
     return isClosed ? { message: "it would end the here-document" } : value;
   }
-  const problem = document?.refusal ?? refusal;
+  const problem = document?.rejection ?? rejection;
   if (!isPlainWord(value)) return problem;
-  if (problem === refusals.backticks)
+  if (problem === rejections.backticks)
     return isArgumentAfter(line.slice(line.lastIndexOf("`") + 1), value) ? value : problem;
-  if (problem === refusals.parameter) return /\$\{\w+(:?[-=+?]|[#%/])[^{}[]*$/.test(line) ? value : problem;
-  if (problem === refusals.calculatedTest) {
+  if (problem === rejections.parameter) return /\$\{\w+(:?[-=+?]|[#%/])[^{}[]*$/.test(line) ? value : problem;
+  if (problem === rejections.calculatedTest) {
     const isCompared =
       /\s(==?|!=|-[nzefd])\s+["']?$/.test(line) || /^["']?\s+(==?|!=|=~)\s/.test(draft.text.slice(slot.end));
     return isCompared ? value : problem;
@@ -103,7 +103,7 @@ function pasteIfSafe(draft: Draft, slot: Slot, site: Site, refusal: Refusal): st
 
 /** Whether a plain word that follows this part of a shell command is an ordinary argument. */
 function isArgumentAfter(code: string, value: string): boolean {
-  const text = `${code.replaceAll(filled, "$x")}${filled}`;
+  const text = `${code.replaceAll(valuePlaceholder, "$x")}${valuePlaceholder}`;
   const span = { start: text.length - 1, end: text.length, source: "", sourceStart: 0 };
   return ["", '"', "'"].some((closing) => {
     const sites = sitesInShell(text + closing, [span], "bash");
