@@ -54,7 +54,7 @@ export class ShellReader extends ShellDocuments {
       if (this.spanAt()) {
         this.place(list.rejection() ?? shellPlacements.unquoted);
         list.append(valuePlaceholder, true);
-      } else if (char === " " || char === "\t" || char === "\r") {
+      } else if (isBlank(char)) {
         this.at++;
         this.#finishWord(list);
       } else if (char === "\n") this.#readLineEnd(list);
@@ -69,6 +69,11 @@ export class ShellReader extends ShellDocuments {
       } else if (char === ";" || char === "&" || char === "|") this.#readSeparator(list);
       else this.readPiece(list);
     }
+    this.#finishAtEnd(list, opened);
+  }
+
+  /** Ends a list at the end of the script, where nothing may still be open. */
+  #finishAtEnd(list: ShellList, opened: number | undefined): void {
     list.endCommand();
     if (opened !== undefined) this.fail("this parenthesis is not closed", opened);
     const [open] = list.documents;
@@ -207,3 +212,5 @@ export class ShellReader extends ShellDocuments {
     for (let index = first; index < this.placements.length; index++) this.placements[index] = rejections.calculatedTest;
   }
 }
+
+const isBlank = (char: string | undefined): boolean => char === " " || char === "\t" || char === "\r";
