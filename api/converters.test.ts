@@ -62,7 +62,7 @@ const quantities: Record<string, { text: string | number; value: number | undefi
   "a fraction that floating point would miss": { text: "1.001k", value: 1001 },
   "a fraction of a binary suffix": { text: "0.5Ki", value: 512 },
   "an exponent below zero": { text: "2000e-3", value: 2 },
-  "more digits than anybody writes": { text: `${"0".repeat(99)}1`, value: undefined },
+  "too many digits": { text: `${"0".repeat(99)}1`, value: undefined },
   negative: { text: -1, value: undefined },
   "a word": { text: "two", value: undefined },
   "a suffix alone": { text: "k", value: undefined },
@@ -93,7 +93,7 @@ test("a timestamp has six fractional digits and round-trips unchanged", () => {
 const times: Record<string, { text: string | undefined; ms: number | undefined }> = {
   "whole seconds": { text: "1970-01-01T00:00:01Z", ms: 1000 },
   "an offset": { text: "1970-01-01T01:00:00+01:00", ms: 0 },
-  "small letters": { text: "1970-01-01t00:00:00z", ms: 0 },
+  lowercase: { text: "1970-01-01t00:00:00z", ms: 0 },
   "nanoseconds are cut to microseconds": { text: "1970-01-01T00:00:00.000001999Z", ms: 0.001 },
   absent: { text: undefined, ms: undefined },
   "a date alone": { text: "1970-01-01", ms: undefined },

@@ -84,7 +84,9 @@ async function send<T>(
   { path, body }: AgentRequest,
 ) {
   const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-  const cancel = clock.after(responseTimeoutMs, () => connection.destroy(new Error("the artifact store did not respond")));
+  const cancel = clock.after(responseTimeoutMs, () =>
+    connection.destroy(new Error("the artifact store did not respond")),
+  );
   // Until the request begins, nothing else handles an error of the connection, so it would end the process.
   const broken = new Promise<never>((_, reject) => {
     connection.on("error", reject).once("close", () => reject(new Error("the agent closed the connection")));

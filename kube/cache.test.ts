@@ -169,7 +169,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "7",
   },
-  "an answer that comes after the watch has shown it and more is old news": {
+  "a response is ignored if the watch has already delivered a newer version": {
     run: ({ cache }) => {
       cache.upsert(thing("a", "1"));
       cache.upsert(thing("a", "5"));
@@ -178,7 +178,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "6",
   },
-  "an answer that comes after the watch has shown the deletion does not bring the object back": {
+  "a response that arrives after the watch has shown the deletion does not bring the object back": {
     run: ({ cache }) => {
       cache.upsert(thing("a", "1"));
       cache.upsert(thing("a", "5"));
@@ -221,7 +221,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "10",
   },
-  "a version that never comes is waited for ten seconds, then what was held back counts": {
+  "the held-back version wins if a written version does not arrive within ten seconds": {
     run: ({ cache, clock }) => {
       cache.upsert(thing("a", "1"));
       cache.noteWrite(thing("a", "5"));
@@ -231,7 +231,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "9",
   },
-  "what a write has replaced does not come back, however late the watch is": {
+  "a replaced version does not come back, however late the watch is": {
     run: ({ cache, clock, relist }) => {
       relist(thing("a", "3"));
       cache.noteWrite(thing("a", "5"), "3");
@@ -241,7 +241,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "5",
   },
-  "nor does the first of several writes, when the watch falls silent behind it": {
+  "the first of several writes does not come back if the watch stalls after it": {
     run: ({ cache, clock }) => {
       cache.noteWrite(thing("a", "3"));
       cache.noteWrite(thing("a", "5"), "3");
@@ -259,7 +259,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: "5",
   },
-  "a write that replaced another version than the visible one may be old news: what was visible wins after ten seconds":
+  "a write that replaced another version than the visible one may be stale: the visible version wins after ten seconds":
     {
       run: ({ cache, clock, relist }) => {
         relist(thing("a", "8"));
@@ -276,7 +276,7 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
     },
     want: undefined,
   },
-  "a created namesake is visible while the watch still shows the end of the old one": {
+  "a recreated object is visible while the watch still reports the old object's deletion": {
     run: ({ cache }) => {
       cache.upsert(thing("a", "1", "", "u1"));
       cache.noteWrite(thing("a", "5", "", "u2"));

@@ -25,19 +25,19 @@ const conflict = () => new StatusError(failure(409, "Conflict", "the object has 
 /** The first pass ends with `outcome`. `passes` is the number of passes after ten milliseconds, a second and a minute. */
 const outcomes: Record<string, { outcome: () => Outcome; passes: number[]; counted: string }> = {
   "done waits for an event": { outcome: () => done, passes: [1, 1, 1], counted: "done" },
-  "after looks again in time": { outcome: () => after(1000, "a deadline"), passes: [1, 2, 2], counted: "after" },
+  "after requeues on time": { outcome: () => after(1000, "a deadline"), passes: [1, 2, 2], counted: "after" },
   "a delay of zero requeues immediately": {
     outcome: () => after(0, "more to do"),
     passes: [2, 2, 2],
     counted: "after",
   },
-  "retry looks again after a back-off": { outcome: () => retry(new Error("no")), passes: [1, 2, 2], counted: "retry" },
-  "a wait that is not a number is a bug, and no hot loop": {
+  "retry requeues after a back-off": { outcome: () => retry(new Error("no")), passes: [1, 2, 2], counted: "retry" },
+  "a wait that is not a number is a bug, and does not cause a hot loop": {
     outcome: () => after(Number.NaN, "broken time"),
     passes: [1, 2, 2],
     counted: "retry",
   },
-  "a conflict is a retry that is counted apart": {
+  "a conflict is a retry that is counted separately": {
     outcome: () => retry(conflict()),
     passes: [1, 2, 2],
     counted: "conflict",

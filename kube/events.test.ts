@@ -130,8 +130,8 @@ const terminating = failure(403, "Forbidden", "namespace ns is being terminated"
 
 /** How often the API server is called, and whether the failure is reported, if it always responds with this error. */
 const failures: Record<string, { error: Error; tries: number; logged: boolean }> = {
-  "a namespace that terminates is the end of it": { error: new StatusError(terminating), tries: 1, logged: false },
-  "a namespace that is gone is the end of it": {
+  "a namespace that terminates is not retried": { error: new StatusError(terminating), tries: 1, logged: false },
+  "a namespace that was deleted is not retried": {
     error: new StatusError(failure(404, "NotFound", "namespaces ns not found")),
     tries: 1,
     logged: false,

@@ -148,7 +148,13 @@ export function createRecorder(options: RecorderOptions): EventRecorder {
     return granted;
   }
 
-  function newEvent(involvedObject: InvolvedObject, type: "Normal" | "Warning", reason: string, note: string, now: number): New<Event> {
+  function newEvent(
+    involvedObject: InvolvedObject,
+    type: "Normal" | "Warning",
+    reason: string,
+    note: string,
+    now: number,
+  ): New<Event> {
     const namespace = involvedObject.namespace ?? "default";
     return {
       metadata: {

@@ -533,7 +533,7 @@ test("a deadline covers the time until a stream opens, but not its lifetime", as
   expect(await waiting).toMatchObject({ value: { type: "ADDED" } });
 });
 
-test("a connection that is accepted and never answers TLS ends at the deadline", async () => {
+test("a connection that is accepted and never completes the TLS handshake ends at the deadline", async () => {
   const silentServer: Server = createServer((socket) => socket.on("error", () => {}));
   silentServer.listen(0, "127.0.0.1");
   await once(silentServer, "listening");

@@ -1,5 +1,5 @@
 import { type Dispatcher, Pool } from "undici";
-import { maxFailureBytes, tooLarge, type BufferedResponse, bufferedResponse } from "#kube/buffered-response.ts";
+import { type BufferedResponse, bufferedResponse, maxFailureBytes, tooLarge } from "#kube/buffered-response.ts";
 import { type CallLimit, callLimit } from "#kube/call-limit.ts";
 import { statusError } from "#kube/http-status.ts";
 import { jsonLines } from "#kube/json-lines.ts";
@@ -125,7 +125,12 @@ export function httpTransport(options: HttpTransportOptions): Transport {
         bodyTimeout: 0,
         connect: options.proxy === undefined ? connect : throughProxy(options.proxy, connect),
       });
-    pools = { tls: identity, calls: createPool(options.connections ?? 16), streams: createPool(null), leases: createPool(2) };
+    pools = {
+      tls: identity,
+      calls: createPool(options.connections ?? 16),
+      streams: createPool(null),
+      leases: createPool(2),
+    };
     if (old !== undefined) {
       logger.info("TLS material changed; new connections use it");
       for (const pool of [old.calls, old.streams, old.leases]) pool.close().catch(() => {});
@@ -167,7 +172,11 @@ export function httpTransport(options: HttpTransportOptions): Transport {
   }
 
   /** Sends the request until it gets a 2xx response or an error that a retry cannot fix. */
-  async function sendWithRetries<A extends HttpResponse>(request: ApiRequest, limit: CallLimit, dispatch: Dispatch<A>): Promise<A> {
+  async function sendWithRetries<A extends HttpResponse>(
+    request: ApiRequest,
+    limit: CallLimit,
+    dispatch: Dispatch<A>,
+  ): Promise<A> {
     let renew = false;
     let resent = false;
     for (let retries = 0; ; ) {

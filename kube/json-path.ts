@@ -52,7 +52,8 @@ const index =
 
 function filter(path: string, operator: string | undefined, literal: string | undefined): Step {
   const find = compileJsonPath(path);
-  if (operator === undefined || literal === undefined) return (values) => wildcard(values).filter((v) => find(v).length > 0);
+  if (operator === undefined || literal === undefined)
+    return (values) => wildcard(values).filter((v) => find(v).length > 0);
   const wanted = /^["']/.test(literal) ? unquoted(literal) : (JSON.parse(literal) as unknown);
   return (values) => wildcard(values).filter((value) => compare(find(value)[0], operator, wanted));
 }

@@ -216,7 +216,9 @@ async function clusterInfo(cluster: Entry): Promise<Fields> {
   const { extensions, "certificate-authority": _, "certificate-authority-data": __, ...otherFields } = cluster.fields;
   const ca = await pem(cluster, "certificate-authority");
   const execExtension: unknown = Array.isArray(extensions)
-    ? extensions.find((candidate: unknown) => isObject(candidate) && candidate.name === "client.authentication.k8s.io/exec")
+    ? extensions.find(
+        (candidate: unknown) => isObject(candidate) && candidate.name === "client.authentication.k8s.io/exec",
+      )
     : undefined;
   return {
     ...otherFields,

@@ -180,7 +180,7 @@ test("a lost response to a successful renewal does not lose the lease", async ()
   await clock.elapse(100);
   let lost = 0;
   api.after = (request) => {
-    if (isRenewal(request) && lost++ < 2) throw new TransportError("the answer was lost");
+    if (isRenewal(request) && lost++ < 2) throw new TransportError("the response was lost");
   };
   await clock.elapse(60_000);
   expect(lost).toBeGreaterThan(2);
@@ -194,7 +194,7 @@ test("after a lost response to the first write, the process finds itself as hold
   const { clock, api, member } = cluster();
   let lost = 0;
   api.after = ({ method }) => {
-    if (method === "POST" && lost++ === 0) throw new TransportError("the answer was lost");
+    if (method === "POST" && lost++ === 0) throw new TransportError("the response was lost");
   };
   const a = member("a");
   void a.run();
@@ -316,7 +316,7 @@ test("a process that ends while it waits for the lease leaves nothing behind", a
 /** The state of one process's connection to the API server for a period of time. */
 const phase = fc.record({
   ms: fc.integer({ min: 1_000, max: 25_000 }),
-  networkMode: fc.constantFrom("good", "good", "slow there", "slow back", "requests lost", "answers lost"),
+  networkMode: fc.constantFrom("good", "good", "slow there", "slow back", "requests lost", "responses lost"),
 });
 const networkPhases = fc.array(phase, { minLength: 4, maxLength: 12 });
 
@@ -343,7 +343,7 @@ test("despite slow calls and lost requests or responses, two processes never bot
       api.after = async (request) => {
         const networkMode = networkModeOf(request);
         if (networkMode === "slow back") await sleep(clock, 4_500);
-        if (networkMode === "answers lost") throw new TransportError("the answer was lost");
+        if (networkMode === "responses lost") throw new TransportError("the response was lost");
       };
       const members = [member("a"), member("bb", -7_200_000), member("ccc", 86_400_000)];
       let running = true;

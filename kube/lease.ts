@@ -161,7 +161,9 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   async function release(): Promise<void> {
     try {
       const lease =
-        observed !== undefined && holderOf(observed.lease) === identity ? observed.lease : await api.get({ namespace, name });
+        observed !== undefined && holderOf(observed.lease) === identity
+          ? observed.lease
+          : await api.get({ namespace, name });
       observed = undefined;
       if (holderOf(lease) !== identity) return;
       // The resourceVersion ensures that this does not take the lease from a successor.

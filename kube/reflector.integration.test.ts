@@ -149,7 +149,7 @@ const breaks: Record<string, (context: Setup) => unknown> = {
     await server.writeToWatches('{"type":"MODIFIED","object":{"meta');
     server.endWatches();
   },
-  "a line that is no JSON": ({ server }) => server.writeToWatches("garbage\n"),
+  "a line that is not JSON": ({ server }) => server.writeToWatches("garbage\n"),
   "an event without a version": ({ server }) => server.writeToWatches('{"type":"ADDED","object":{"metadata":{}}}\n'),
   "an ERROR event that is not about the version": ({ server }) =>
     server.writeToWatches(

@@ -16,7 +16,7 @@ type ScriptedResponse = Run | Error | readonly (WatchEvent<Run> | Error)[];
 function scripted(responses: ScriptedResponse[]): Transport {
   const next = () => {
     const response = responses.shift();
-    if (response === undefined) throw new Error("the script has no more answers");
+    if (response === undefined) throw new Error("the script has no more responses");
     if (response instanceof Error) throw response;
     return response;
   };
@@ -82,7 +82,7 @@ const breaks: Record<string, ScriptedResponse[]> = {
   "a watch that ends": [[]],
   "a watch that breaks": [[unavailable]],
   "a version that is too old": [[{ type: "ERROR", object: failure(410, "Expired", "too old") } as never]],
-  "a server that is away for a while": [[unavailable], unavailable, status(503, "ServiceUnavailable")],
+  "a server that is temporarily unavailable": [[unavailable], unavailable, status(503, "ServiceUnavailable")],
   "a server that is busy": [[status(429, "TooManyRequests")]],
 };
 

@@ -37,7 +37,9 @@ export function has(set: IndexSet, index: number): boolean {
 
 function combine(left: IndexSet, right: IndexSet, keeps: (inLeft: boolean, inRight: boolean) => boolean): IndexSet {
   const set: number[] = [];
-  for (let [l, r] = [0, 0]; l < left.length || r < right.length; ) {
+  let l = 0;
+  let r = 0;
+  while (l < left.length || r < right.length) {
     const boundary = Math.min(left[l] ?? Number.POSITIVE_INFINITY, right[r] ?? Number.POSITIVE_INFINITY);
     if (left[l] === boundary) l++;
     if (right[r] === boundary) r++;

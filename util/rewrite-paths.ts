@@ -41,8 +41,8 @@ export function pathRewriter(allMoves: readonly PathMove[], TooLarge: new (messa
       sources.map((from) => from.replace(/[^\w/]/g, "\\$&") + (moves.get(from)?.isPrefix ? "" : end)).join("|"),
       "g",
     );
-  // In compiled code, any byte can follow a string.
   const inText = anySource("(?![\\w-]|\\.\\w)");
+  // In compiled code, any byte can follow a string.
   const inCode = anySource("");
 
   return (path, content) => {

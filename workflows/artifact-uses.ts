@@ -1,7 +1,7 @@
 /** Describes which artifacts a job may download, as far as that is known before the job starts. */
 import { builtinInfo } from "./built-in-actions.ts";
 import { artifactsUsedBy, callOf, type JobPlan, type StepPlan, stepsOf } from "./plan.ts";
-import { type ArtifactReference, matchesPattern, isFromJob } from "./references.ts";
+import { type ArtifactReference, isFromJob, matchesPattern } from "./references.ts";
 
 export interface ArtifactUse {
   readonly producer: string;

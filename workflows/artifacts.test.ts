@@ -69,7 +69,7 @@ test("all artifacts of all steps are resolved before the first Run", () => {
 });
 
 const missing: Record<string, { jobs: Record<string, JobStatus> | undefined; want: RegExp }> = {
-  "the message lists what there is": {
+  "the message lists the available artifacts": {
     jobs: { build: { phase: "Succeeded", artifacts: { z: ref("z"), "dist.tgz": ref("dist.tgz") } } },
     want: /^step "s1" needs artifact "site" from job "build", which did not produce it \(available artifacts: dist\.tgz and z\)$/,
   },
@@ -77,7 +77,7 @@ const missing: Record<string, { jobs: Record<string, JobStatus> | undefined; wan
     jobs: { build: { phase: "Succeeded" } },
     want: /needs artifact "dist\.tgz" from job "build", which did not produce it \(available artifacts: none\)$/,
   },
-  "a member of every object is no artifact": {
+  "a member of Object.prototype is not an artifact": {
     jobs: { build: { phase: "Succeeded", artifacts: Object.create({ "dist.tgz": ref("dist.tgz") }) } },
     want: /which did not produce it \(available artifacts: none\)$/,
   },
@@ -256,7 +256,11 @@ test.each([
   ["cover.b*", ["in/cover.b"]],
   ["log.a", undefined],
 ])("the pattern %s selects matching artifacts, including from failed instances", (pattern, paths) => {
-  const jobs = matrixOf(jobWithArtifacts("Succeeded", "log-a"), jobWithArtifacts("Failed", "log-bb", "cover.b"), jobWithArtifacts("Skipped"));
+  const jobs = matrixOf(
+    jobWithArtifacts("Succeeded", "log-a"),
+    jobWithArtifacts("Failed", "log-bb", "cover.b"),
+    jobWithArtifacts("Skipped"),
+  );
   const found = resolveArtifacts(collector(pattern), jobs, {});
   expect(found.ok && found.inputs.get("s0")?.map(({ path }) => path)).toEqual(paths);
 });

@@ -7,7 +7,7 @@ import { type ContextValues, evaluateTemplate } from "./expressions/evaluate.ts"
 import { listOf } from "./field-error.ts";
 import { instanceKey } from "./matrix.ts";
 import { chainOf, type JobPlan, type RunValues, runsOnOf, stepsOf } from "./plan.ts";
-import { type ArtifactSource, checkArtifactName, matchesPattern, isFromJob } from "./references.ts";
+import { type ArtifactSource, checkArtifactName, isFromJob, matchesPattern } from "./references.ts";
 import { downloadLimitError } from "./run-size.ts";
 import { instanceStatuses, memberOf, outcomeOf } from "./values.ts";
 
@@ -84,7 +84,9 @@ export function resolveReference(
   const sources = sourcesOf(producer, status, jobs);
   const availableNames = [...new Set(sources.flatMap(({ artifacts }) => Object.keys(artifacts)))].sort();
   const inputs: RunArtifactInput[] = [];
-  for (const name of isPattern ? availableNames.filter((candidate) => matchesPattern(candidate, evaluated.value)) : [evaluated.value]) {
+  for (const name of isPattern
+    ? availableNames.filter((candidate) => matchesPattern(candidate, evaluated.value))
+    : [evaluated.value]) {
     const [found, second] = sources.filter((source) => memberOf(source.artifacts, name) !== undefined);
     const ref = memberOf(found?.artifacts, name);
     if (found === undefined || ref === undefined)

@@ -175,14 +175,14 @@ const failures: Record<
     reason: "ExpressionFailed",
     want: /the values of all variables and expressions total more than 262144 characters/,
   },
-  "a place that the Runtime turns out not to allow": {
+  "an expression position that the Runtime turns out not to allow": {
     run: `print("\${{ steps.first.outputs.x }}")`,
     outputs: { x: "" },
     more: { language: "python" },
     reason: "ExpressionFailed",
     want: /^spec\.jobs\.Job_A\.steps\[1\]\.run: 1:8: an expression cannot appear inside a Python string/,
   },
-  "a Runtime that is not there yet": {
+  "a Runtime that does not exist yet": {
     run: "echo",
     more: { language: undefined },
     reason: "RuntimeNotFound",

@@ -3,7 +3,7 @@
  * so it works for every syntax. If the source of a value is unclear, every input counts.
  */
 import { isObject } from "#util/json.ts";
-import { wildcard, inputsReadBy, type Node, objectsIn, valuesOf } from "./input-flow.ts";
+import { inputsReadBy, type Node, objectsIn, valuesOf, wildcard } from "./input-flow.ts";
 import type { Snapshot } from "./snapshot.ts";
 
 /** The inputs of an imported GitHub workflow that override its server, repository, commit or event. */

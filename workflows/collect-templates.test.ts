@@ -62,16 +62,16 @@ const cases: Record<string, { yaml: string; want: [path: string, message: RegExp
     yaml: "{jobs: {a: {uses: deep1}}}",
     want: [["spec.jobs.a.uses", /more than 4 levels deep: deep1 -> deep2 -> deep3 -> leaf/]],
   },
-  "a circle": { yaml: "{jobs: {a: {uses: ring}}}", want: [["spec.jobs.a.uses", /in a cycle: ring -> gnir -> ring/]] },
-  "a circle beside a longer way": {
+  "a cycle": { yaml: "{jobs: {a: {uses: ring}}}", want: [["spec.jobs.a.uses", /in a cycle: ring -> gnir -> ring/]] },
+  "a cycle next to a longer chain": {
     yaml: "{jobs: {a: {uses: fork}}}",
     want: [["spec.jobs.a.uses", /in a cycle: fork -> back -> fork$/]],
   },
-  "a circle that begins further down": {
+  "a cycle that begins further down": {
     yaml: "{jobs: {a: {uses: before}}}",
     want: [["spec.jobs.a.uses", /in a cycle: ring -> gnir -> ring$/]],
   },
-  "a Workflow that is not there": {
+  "a Workflow that does not exist": {
     yaml: "{jobs: {a: {uses: nowhere}}}",
     want: [["spec.jobs.a.uses", /^there is no Workflow "nowhere"$/]],
   },
@@ -79,7 +79,7 @@ const cases: Record<string, { yaml: string; want: [path: string, message: RegExp
     yaml: "{jobs: {a: {uses: lost}}}",
     want: [["spec.jobs.a.uses", /^Workflow "lost" is not valid: spec\.jobs\.a\.uses: there is no Workflow "nowhere"$/]],
   },
-  "an Action that is not there": {
+  "an Action that does not exist": {
     yaml: "{jobs: {a: {runs-on: b, steps: [{name: s, uses: nope}]}}}",
     want: [["spec.jobs.a.steps[0].uses", /^there is no Action "nope"$/]],
   },
@@ -96,7 +96,7 @@ const cases: Record<string, { yaml: string; want: [path: string, message: RegExp
     yaml: "{jobs: {a: {uses: big}, b: {uses: big2}}}",
     want: [["spec.jobs", /total 1200\d{3} bytes, but the limit is 1048576/]],
   },
-  "more than anybody keeps track of": {
+  "too many templates": {
     yaml: `{jobs: {${Array.from({ length: maxTemplates + 1 }, (_, n) => `j${n}: {uses: many${n}}`).join()}}}`,
     want: [["spec.jobs", /^the workflow uses more than 100 Workflows and Actions/]],
   },

@@ -140,16 +140,16 @@ jobs:
   b: {runs-on: b, needs: [a], outputs: {o: '\${{ needs.a.outputs.x }}'}, steps: [{name: s, run: x}]}`,
     want: [["spec.jobs.b.outputs.o", /^1:21: there is no output "x" in needs\.a\.outputs/]],
   },
-  "a place of an expression that a #! line makes known": {
+  "an expression position that a #! line rules out": {
     yaml: `jobs: {a: {runs-on: b, steps: [{name: s, run: x}, {name: t, run: "#!/bin/sh\\neval \${{ steps.s.outputs.x }}"}]}}`,
     want: [["spec.jobs.a.steps[1].run", /^2:6: eval would run the value as code/]],
   },
-  "a place of an expression that the Runtime makes known": {
+  "an expression position that the Runtime rules out": {
     yaml: `jobs: {a: {runs-on: py, steps: [{name: s, run: x}, {name: t, run: 'print("\${{ steps.s.outputs.x }}")'}]}}`,
     compileOptions: { path: "spec", languageOf: (runtime) => (runtime === "py" ? "python" : undefined) },
     want: [["spec.jobs.a.steps[1].run", /^1:8: an expression cannot appear inside a Python string/]],
   },
-  "a path of the caller's own": {
+  "a custom path": {
     yaml: "jobs: {a: {runs-on: b, steps: [{name: s}]}}",
     compileOptions: { path: "workflow.spec" },
     want: [["workflow.spec.jobs.a.steps[0]", /does nothing/]],
@@ -169,7 +169,7 @@ jobs:
   },
 };
 
-test.each(Object.entries(invalid))("refused: %s", (_, { yaml, compileOptions, want }) => {
+test.each(Object.entries(invalid))("rejected: %s", (_, { yaml, compileOptions, want }) => {
   expect(errorsOf(yaml, compileOptions)).toEqual(want.map(([path, message]) => [path, expect.stringMatching(message)]));
 });
 

@@ -61,7 +61,11 @@ export function workflowErrors(spec: Spec, compileOptions: Where = { path: "spec
 
 /** Finds a workflow's errors incrementally. */
 export function* findingErrors(spec: Spec, compileOptions: Where = { path: "spec" }): Work<readonly FieldError[]> {
-  const compiled = yield* compile(spec, compileOptions, createUsesResolver(compileOptions, compile, { kind: "unchecked" }));
+  const compiled = yield* compile(
+    spec,
+    compileOptions,
+    createUsesResolver(compileOptions, compile, { kind: "unchecked" }),
+  );
   return compiled.ok ? [] : compiled.errors;
 }
 
@@ -69,9 +73,15 @@ export function* findingErrors(spec: Spec, compileOptions: Where = { path: "spec
 function* compile(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
   const { timeout, ttlSecondsAfterFinished } = spec;
   const compiled = yield* compileGraph(spec, compileOptions, uses);
-  const errors = [...checkDuration(under(compileOptions.path, "timeout"), timeout), ...(compiled.ok ? [] : compiled.errors)];
+  const errors = [
+    ...checkDuration(under(compileOptions.path, "timeout"), timeout),
+    ...(compiled.ok ? [] : compiled.errors),
+  ];
   if (!compiled.ok || errors.length > 0) return { ok: false, errors };
-  return { ...compiled, plan: { ...withSourceJob(compiled.plan, compileOptions.path), timeout, ttlSecondsAfterFinished } };
+  return {
+    ...compiled,
+    plan: { ...withSourceJob(compiled.plan, compileOptions.path), timeout, ttlSecondsAfterFinished },
+  };
 }
 
 function* compileGraph(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {

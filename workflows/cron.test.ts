@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { cronProblem, parseCron } from "./cron.ts";
 
-// The expected times are those of robfig/cron v3, which Kubernetes uses. January 1, 2026 is a Thursday.
+// The expected times come from robfig/cron v3, which Kubernetes uses. January 1, 2026 is a Thursday.
 test.each([
   ["20/15 * * * *", "01-01T00:20 01-01T00:35 01-01T00:50 01-01T01:20"],
   ["0/5 * * * *", "01-01T00:05 01-01T00:10 01-01T00:15 01-01T00:20"],

@@ -3,7 +3,7 @@ import { finish, type Work } from "#util/work.ts";
 import { usedBy } from "./collect-templates.ts";
 import { compilingAction } from "./compile-action.ts";
 import type { ActionPlan, Compiled, Templates, Where, WorkflowPlan } from "./plan.ts";
-import { maxLevels, type UsesResult, type Uses } from "./uses.ts";
+import { maxLevels, type Uses, type UsesResult } from "./uses.ts";
 
 /**
  * Looks up and compiles each used template once.

@@ -50,11 +50,14 @@ test.each<[string, (condition: string) => Record<string, JobSpec>, string, strin
     "needs.ask.result != 'failure'",
     "run.reason == ''",
   ],
-])("%s that runs after a Stop is reported, with a condition that removes the warning", (_, jobsWith, unsafeCondition, check) => {
-  const safeCondition = `${unsafeCondition} && ${check}`;
-  expect(suggestions(jobsWith(unsafeCondition))).toEqual([safeCondition]);
-  expect(suggestions(jobsWith(safeCondition))).toEqual([]);
-});
+])(
+  "%s that runs after a Stop is reported, with a condition that removes the warning",
+  (_, jobsWith, unsafeCondition, check) => {
+    const safeCondition = `${unsafeCondition} && ${check}`;
+    expect(suggestions(jobsWith(unsafeCondition))).toEqual([safeCondition]);
+    expect(suggestions(jobsWith(safeCondition))).toEqual([]);
+  },
+);
 
 test.each([
   "always()",

@@ -13,9 +13,9 @@ const orders: Record<string, { needs: Record<string, string[] | undefined>; want
     needs: { b: undefined, a: [], c: undefined },
     want: ["b", "a", "c"],
   },
-  "a job stands behind the ones it needs": { needs: { c: ["b"], b: ["a"], a: [] }, want: ["a", "b", "c"] },
+  "a job comes after the jobs it needs": { needs: { c: ["b"], b: ["a"], a: [] }, want: ["a", "b", "c"] },
   "a diamond is walked once": { needs: { d: ["b", "c"], c: ["a"], b: ["a"], a: [] }, want: ["a", "c", "b", "d"] },
-  "ids like members of every object are ids": {
+  "ids like members of Object.prototype are ids": {
     needs: { constructor: [], toString: ["constructor"] },
     want: ["constructor", "toString"],
   },
@@ -26,16 +26,16 @@ test.each(Object.entries(orders))("%s", (_, { needs, want }) => {
 });
 
 const invalidGraphs: Record<string, { needs: Record<string, string[]>; want: [path: string, message: string][] }> = {
-  "a need that is no job": {
+  "a need that is not a job": {
     needs: { a: ["b", "c"], b: [] },
     want: [["spec.jobs.a.needs[1]", 'there is no job "c"']],
   },
-  "a member of every object is no job": {
+  "a member of Object.prototype is not a job": {
     needs: { a: ["constructor"] },
     want: [["spec.jobs.a.needs[0]", 'there is no job "constructor"']],
   },
   "a job that needs itself": { needs: { a: ["a"] }, want: [["spec.jobs.a.needs[0]", 'job "a" needs itself']] },
-  "a need that stands there twice": {
+  "a need that appears twice": {
     needs: { a: [], b: ["a", "a"] },
     want: [["spec.jobs.b.needs[1]", '"a" is listed twice']],
   },
@@ -43,7 +43,7 @@ const invalidGraphs: Record<string, { needs: Record<string, string[]>; want: [pa
     needs: { a: ["b"], b: ["a"] },
     want: [["spec.jobs.b.needs[0]", "jobs wait for each other: a -> b -> a"]],
   },
-  "the way around a long cycle is printed, without what only leads to it": {
+  "a long cycle is printed without the jobs that only lead to it": {
     needs: { x: ["a"], a: ["y", "b"], y: [], b: ["c"], c: ["a", "y"] },
     want: [["spec.jobs.c.needs[0]", "jobs wait for each other: a -> b -> c -> a"]],
   },
@@ -56,7 +56,7 @@ const invalidGraphs: Record<string, { needs: Record<string, string[]>; want: [pa
   },
 };
 
-test.each(Object.entries(invalidGraphs))("refused: %s", (_, { needs, want }) => {
+test.each(Object.entries(invalidGraphs))("rejected: %s", (_, { needs, want }) => {
   const { errors, graph } = graphOf(needs);
   expect(errors.map(({ path, message }) => [path, message])).toEqual(want);
   expect(errors.every(({ advice }) => (advice ?? "") !== "")).toBe(true);

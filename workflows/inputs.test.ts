@@ -53,15 +53,15 @@ test("an input named like an inherited object member is still required", () => {
 const rejected: Record<string, { value: unknown; input: InputPlan }> = {
   "an empty number": { value: " ", input: plan("number") },
   "a number without end": { value: "Infinity", input: plan("number") },
-  "a truth value as a number": { value: true, input: plan("number") },
-  "neither of the truth values": { value: "maybe", input: plan("boolean") },
+  "a boolean as a number": { value: true, input: plan("number") },
+  "neither true nor false": { value: "maybe", input: plan("boolean") },
   "an option in another case": { value: "Low", input: plan("choice", { options: ["low"] }) },
   "a list": { value: ["a"], input: plan("string") },
   nothing: { value: null, input: plan("string") },
   "a string that no variable can hold": { value: "x".repeat(32_769), input: plan("string") },
 };
 
-test.each(Object.entries(rejected))("refused: %s", (_, { value, input }) => {
+test.each(Object.entries(rejected))("rejected: %s", (_, { value, input }) => {
   expect(convertInput(value, input)).toMatchObject({
     ok: false,
     message: expect.stringMatching(/./),

@@ -131,7 +131,11 @@ export function convertInput(value: unknown, { type, options = [] }: InputPlan):
       return { ok: false, message: `${displayValue} is neither true nor false`, advice: "Use true or false." };
     case "choice":
       if (options.includes(text)) return { ok: true, value: text };
-      return { ok: false, message: `${displayValue} is not one of the options`, advice: `Choose one of ${listOf(options)}.` };
+      return {
+        ok: false,
+        message: `${displayValue} is not one of the options`,
+        advice: `Choose one of ${listOf(options)}.`,
+      };
   }
 }
 

@@ -33,17 +33,17 @@ const two = (fields: string) =>
   `{jobs: {a: {runs-on: b, outputs: {o: x}, steps: [{name: s, run: x}]}, b: {needs: [a], runs-on: b, steps: [{name: s, run: x}], ${fields}}}}`;
 
 const accepted: Record<string, string> = {
-  "an if of a job over needs, inputs and run": two(`if: "needs.a.outputs.o == 'x' && run.attempt == 1"`),
+  "an if of a job using needs, inputs and run": two(`if: "needs.a.outputs.o == 'x' && run.attempt == 1"`),
   "an if in braces": step("run: x, if: '«failure()»'"),
-  "an if that is no text": step("run: x, if: false"),
+  "an if that is not a string": step("run: x, if: false"),
   "all status functions, in any case": step("run: x, if: 'SUCCESS() || failure() || always() || !cancelled()'"),
   "all results of needs": two(`if: "always() && !contains(needs.*.result, 'failure')"`),
   "variables of workflow, job and step": step(
     "run: 'echo «env.W»«env.J»«env.S»', env: {S: '«env.J»', T: 8080, U: true}",
   ),
   "variables of the job in an if": step("run: x, if: env.J == 'x'"),
-  "how a step went": step("run: x, if: steps.first.outcome == 'failure' && steps.first.conclusion != 'success'"),
-  "how the job goes": step("run: 'echo «job.status» «job.id»', if: always()"),
+  "the outcome of a step": step("run: x, if: steps.first.outcome == 'failure' && steps.first.conclusion != 'success'"),
+  "the status of the job": step("run: 'echo «job.status» «job.id»', if: always()"),
   "continue-on-error by an expression": step("run: x, continue-on-error: '«inputs.n > 1»'"),
   "an Action and its outputs": `{jobs: {a: {runs-on: b, outputs: {c: '«steps.l.outputs.count»'}, steps: [{name: l, uses: lint, with: {level: low, times: '2'}}]}}}`,
   "an Action that gets an expression": `{inputs: {l: {}}, jobs: {a: {runs-on: b, steps: [{name: l, uses: lint, with: {level: '«inputs.l»'}}]}}}`,
@@ -56,9 +56,9 @@ const accepted: Record<string, string> = {
   "a matrix whose include is computed": two(
     "strategy: {matrix: {include: '«fromJSON(needs.a.outputs.o)»'}}, env: {V: '«matrix.x»'}",
   ),
-  "an output of a Workflow over how a job went": `{outputs: {r: {value: '«jobs.a.result»'}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}`,
+  "a Workflow output that reads a job's result": `{outputs: {r: {value: '«jobs.a.result»'}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}`,
   "a name of a variable with _": job("env: {_A1: x}"),
-  "a variable without a value, which is the empty text": job("env: {A: null}, if: '!false'"),
+  "a variable without a value, which is the empty string": job("env: {A: null}, if: '!false'"),
 };
 
 test.each(Object.entries(accepted))("%s", (_, yaml) => {
@@ -66,15 +66,18 @@ test.each(Object.entries(accepted))("%s", (_, yaml) => {
 });
 
 const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
-  "an if of a job over its own steps": {
+  "an if of a job using its own steps": {
     yaml: job("if: steps.s.outcome == 'success'"),
     want: [/^spec\.jobs\.a\.if: 1:1: "steps" is not available in a job's if condition$/],
   },
-  "an if of a job over its matrix": {
+  "an if of a job using its matrix": {
     yaml: job("strategy: {matrix: {x: [1]}}, if: matrix.x == 1"),
     want: [/^spec\.jobs\.a\.if: 1:1: "matrix" is not available in a job's if condition$/],
   },
-  "an if of a job over variables": { yaml: job("if: env.X"), want: [/"env" is not available in a job's if condition/] },
+  "an if of a job using variables": {
+    yaml: job("if: env.X"),
+    want: [/"env" is not available in a job's if condition/],
+  },
   "an if with text around the braces": {
     yaml: step(`run: x, if: "«inputs.n» == 1"`),
     want: [/^spec\.jobs\.a\.steps\[1\]\.if: 1:1: a condition must be a single expression, with no text around it$/],
@@ -119,7 +122,7 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: job("env: {A: [x]}"),
     want: [/^spec\.jobs\.a\.env\.A: the value of a variable must be a scalar$/],
   },
-  "a variable whose name YAML read as a truth value": {
+  "a variable whose name YAML read as a boolean": {
     yaml: job("env: {'true': 5}"),
     want: [/"true" is not a valid variable name$/],
   },
@@ -134,11 +137,11 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
       /^spec\.inputs\.f\.default: \[1\] is not a scalar value$/,
     ],
   },
-  "an Action without what it needs": {
+  "an Action without its required inputs": {
     yaml: step("uses: lint"),
     want: [/\.with\.level: Action "lint" requires input "level"$/],
   },
-  "an Action with too much, and with wrong types": {
+  "an Action with unknown inputs, and with wrong types": {
     yaml: step("uses: lint, with: {level: middle, times: many, more: 1}"),
     want: [
       /\.with\.level: "middle" is not one of the options$/,
@@ -167,7 +170,7 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
     want: [/^spec\.jobs\.a\.uses: ".*": uses cannot refer to a file in a repository$/],
   },
   "a name that is an expression": { yaml: step("uses: '«inputs.n»'"), want: [/is not a valid Action name$/] },
-  "a job with uses and what belongs to steps": {
+  "a job with uses and fields for steps": {
     yaml: "{jobs: {a: {uses: publish, with: {tag: x}, runs-on: b, env: {A: x}, outputs: {o: x}, timeout: 1m}}}",
     want: [/\.runs-on: a job with uses cannot have runs-on$/, /\.env: /, /\.outputs: /, /\.timeout: /],
   },
@@ -191,7 +194,7 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: step(`run: "print('«inputs.n»')", shell: python`),
     want: [/\.run: 1:8: an expression cannot appear inside a Python string$/],
   },
-  "a gate with what belongs to programs": {
+  "a gate with fields for programs": {
     yaml: step("suspend: {}, env: {A: x}, timeout: 1m, retry: {attempts: 2}, continue-on-error: true"),
     want: [/\.env: a step with suspend cannot have env$/, /\.timeout: /, /\.retry: /, /\.continue-on-error: /],
   },
@@ -207,7 +210,7 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: `{jobs: {a: {runs-on: b, steps: [{name: g, suspend: {outputs: {who: {}}}}, {name: s, run: 'echo «steps.g.outputs.nope»'}]}}}`,
     want: [/there is no output "nope" in steps\.g\.outputs$/],
   },
-  "times that are none": {
+  "times that are invalid": {
     yaml: job("timeout: 0s, retry: {attempts: 2, backoff: 9999h}", "{name: s, run: x, timeout: 9000h}"),
     want: [
       /^spec\.jobs\.a\.timeout: 0s is outside the range/,
@@ -215,7 +218,7 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
       /^spec\.jobs\.a\.steps\[0\]\.timeout: /,
     ],
   },
-  "continue-on-error that is neither": {
+  "continue-on-error that is invalid": {
     yaml: step("run: x, continue-on-error: 'yes'"),
     want: [/"yes" is neither true nor false$/],
   },
@@ -227,7 +230,7 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: job("strategy: {matrix: {x: [1], include: [{y: 2}]}}, env: {A: '«matrix.y»', B: '«matrix.z»'}"),
     want: [/^spec\.jobs\.a\.env\.B: 1:12: there is no matrix value "z" in matrix$/],
   },
-  "a matrix over its own job": {
+  "a matrix using its own job": {
     yaml: job("strategy: {matrix: {x: '«fromJSON(matrix.y)»'}}"),
     want: [/"matrix" is not available in a job's strategy/],
   },
@@ -235,22 +238,22 @@ const rejected: Record<string, { yaml: string; want: RegExp[] }> = {
     yaml: step("run: 'echo «strategy.job-index»'"),
     want: [/"strategy" is not available in a step/],
   },
-  "a Runtime that cannot be": {
+  "an invalid Runtime name": {
     yaml: "{jobs: {a: {runs-on: 'Ubuntu Latest', steps: [{name: s, run: x}]}}}",
     want: [/^spec\.jobs\.a\.runs-on: "Ubuntu Latest" is not a valid Runtime name$/],
   },
-  "a Runtime by what is not known before the job": {
+  "a Runtime name that is not known before the job": {
     yaml: "{jobs: {a: {runs-on: '«steps.s.outputs.x»', steps: [{name: s, run: x}]}}}",
     want: [/"steps" is not available in this job field/],
   },
-  "outputs of a Workflow over steps": {
+  "outputs of a Workflow using steps": {
     yaml: `{outputs: {o: {value: '«steps.s.outputs.x»'}}, jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}}}`,
     want: [/^spec\.outputs\.o\.value: 1:5: "steps" is not available in a workflow's outputs$/],
   },
   "a whole job as a string": { yaml: two("env: {A: '«needs.a»'}"), want: [/"needs\.a" is an object/] },
 };
 
-test.each(Object.entries(rejected))("refused: %s", (_, { yaml, want }) => {
+test.each(Object.entries(rejected))("rejected: %s", (_, { yaml, want }) => {
   expect(errorsOf(yaml)).toEqual(want.map((message) => expect.stringMatching(message)));
 });
 

@@ -19,7 +19,7 @@ const cases: Record<string, { matrix: unknown; want: unknown }> = {
       { a: 2, b: "y" },
     ],
   },
-  "exclude takes away all that have its values": {
+  "exclude removes all combinations that have its values": {
     matrix: { ...fruit, exclude: [{ fruit: "apple", animal: "cat" }, { animal: "dog" }] },
     want: [{ fruit: "pear", animal: "cat" }],
   },
@@ -84,14 +84,14 @@ const cases: Record<string, { matrix: unknown; want: unknown }> = {
   },
   "a key that every object has": { matrix: { constructor: [1] }, want: [{ constructor: 1 }] },
   "no map": { matrix: [1], want: "a matrix must be a map of lists" },
-  "a list that is none": { matrix: { a: 1 }, want: '"a" is not a list' },
+  "a list that is invalid": { matrix: { a: 1 }, want: '"a" is not a list' },
   "an empty list": { matrix: { a: [] }, want: '"a" has no values' },
   "an exclude that is not a list": { matrix: { a: [1], exclude: { a: 1 } }, want: "exclude is not a list" },
   "an include without members": {
     matrix: { a: [1], include: [{}] },
     want: "each item in include must be a map with at least one key",
   },
-  "an exclude of a key that is not there": {
+  "an exclude of a key that does not exist": {
     matrix: { a: [1], exclude: [{ b: 1 }] },
     want: "exclude uses a key that is not in the matrix",
   },
@@ -151,7 +151,7 @@ test("any value produces either 1 to 256 instances or an error message", () => {
   );
 });
 
-test("a matrix that cannot be computed says why", () => {
+test("a matrix that cannot be computed reports why", () => {
   const value = { kind: "constant" as const, value: "x" };
   expect(instancesOf("j", { kind: "dynamic", allowEmpty: false, value }, {})).toMatchObject({
     ok: false,

@@ -115,7 +115,7 @@ function combinations(lists: readonly (readonly [key: string, values: readonly u
 
 /**
  * Reports whether the row contains all members of the part with equal values. Nested objects may also match partially. Equality
- * is that of `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are case-insensitive.
+ * is the same as `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are case-insensitive.
  */
 function contains(row: unknown, part: unknown): boolean {
   if (isObject(row) && isObject(part)) {
@@ -148,7 +148,10 @@ function included(rows: readonly Values[], include: readonly Values[], axes: Val
     const matchingRows = extended.filter(({ original }) => contains(original, axisValues));
     if (matchingRows.length === 0) extra.push(added);
     for (const match of matchingRows) {
-      match.row = { ...match.row, ...Object.fromEntries(extraValues.map(([key, value]) => [keyIn(match.row, key) ?? key, value])) };
+      match.row = {
+        ...match.row,
+        ...Object.fromEntries(extraValues.map(([key, value]) => [keyIn(match.row, key) ?? key, value])),
+      };
     }
   }
   return [...extended.map(({ row }) => row), ...extra];

@@ -79,12 +79,12 @@ const sources: Record<string, { from: string; message: RegExp; advice: RegExp }>
     message: /is not a valid artifact reference/,
     advice: /jobs\.JOB\.artifacts\.NAME/,
   },
-  "a job that is not there": {
+  "a job that does not exist": {
     from: "jobs.nope.artifacts.x",
     message: /there is no job "nope"/,
     advice: /build and called/,
   },
-  "a member of every object": {
+  "a member of Object.prototype": {
     from: "jobs.constructor.artifacts.x",
     message: /there is no job "constructor"/,
     advice: /build/,
@@ -104,7 +104,11 @@ const sources: Record<string, { from: string; message: RegExp; advice: RegExp }>
     message: /contains a slash/,
     advice: /file name without a directory/,
   },
-  "a name that leaves": { from: "jobs.build.artifacts...", message: /segment "\.\."/, advice: /without/ },
+  "a name that escapes its directory": {
+    from: "jobs.build.artifacts...",
+    message: /segment "\.\."/,
+    advice: /without/,
+  },
   "a name over the limit": {
     from: `jobs.build.artifacts.${"é".repeat(128)}`,
     message: /longer than 255 bytes/,

@@ -238,9 +238,14 @@ export function matchesPattern(name: string, pattern: string): boolean {
   let star: { next: number; at: number } | undefined;
   while (at < text.length) {
     if (patternChars[next] === "*") star = { next: ++next, at };
-    else if (patternChars[next] === "?" || patternChars[next] === text[at]) [at, next] = [at + 1, next + 1];
-    else if (star === undefined) return false;
-    else [at, next] = [++star.at, star.next];
+    else if (patternChars[next] === "?" || patternChars[next] === text[at]) {
+      at++;
+      next++;
+    } else if (star === undefined) return false;
+    else {
+      at = ++star.at;
+      next = star.next;
+    }
   }
   return patternChars.slice(next).every((char) => char === "*");
 }

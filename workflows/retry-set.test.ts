@@ -38,9 +38,9 @@ const used: Record<string, string> = {
   "the if of a step": job("", "if: inputs.x == '1', run: 'true'"),
   "the variables of a step": job("", "env: {V: '${{ inputs.x }}'}, run: 'true'"),
   "continue-on-error of a step": job("", "continue-on-error: '${{ inputs.x }}', run: 'true'"),
-  "what a step hands to an Action": job("", "uses: say, with: {text: '${{ inputs.x }}'}"),
+  "the inputs that a step passes to an Action": job("", "uses: say, with: {text: '${{ inputs.x }}'}"),
   "the message of a gate": job("", "suspend: {message: '${{ inputs.x }}'}"),
-  "what it hands to a Workflow": "{uses: inner, with: {text: '${{ inputs.x }}'}}",
+  "the inputs that it passes to a Workflow": "{uses: inner, with: {text: '${{ inputs.x }}'}}",
 };
 const unused: Record<string, string> = {
   "another input": job("", "run: 'echo ${{ inputs.y }}'"),

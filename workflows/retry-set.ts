@@ -232,7 +232,7 @@ function chosenOf(
   return isSame ? undefined : placed;
 }
 
-/** Returns a job or an instance as a selector sees it. An instance also answers to the name of its matrix. */
+/** Returns a job or an instance as a selector sees it. An instance also matches the name of its matrix. */
 export function jobNode(job: JobPlan, id: string, status: JobStatus | undefined, selector: NodeFieldSelector): Node {
   const namesMatrix = selector.some(({ field, value }) => ["name", "displayName"].includes(field) && value === job.id);
   const name = namesMatrix ? job.id : id;

@@ -4,7 +4,7 @@ import { tooLong } from "#api/validation/rule.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import { instancesOf, maxInstances } from "./matrix.ts";
 import { type Compiled, callOf, type JobPlan, type MatrixPlan, stepsOf, type WorkflowPlan } from "./plan.ts";
-import { type ArtifactSource, matchesPattern, isFromJob } from "./references.ts";
+import { type ArtifactSource, isFromJob, matchesPattern } from "./references.ts";
 import { stepKind } from "./steps/kinds.ts";
 
 /** The maximum number of steps in one WorkflowRun. It allows the largest matrix of the longest job, and other jobs around it. */

@@ -27,11 +27,16 @@ export function dueTime(schedule: Schedule, since: number, now: number): number 
   const { startingDeadlineSeconds = Number.POSITIVE_INFINITY } = schedule;
   let due: number | undefined;
   // Use binary search, because a year has half a million minutes.
-  for (let [low, high] = [Math.max(since, now - startingDeadlineSeconds * 1000), now]; low < high; ) {
+  let low = Math.max(since, now - startingDeadlineSeconds * 1000);
+  let high = now;
+  while (low < high) {
     const from = due === undefined || high - low <= minute ? low : Math.floor((low + high) / 2);
     const next = nextTime(schedule, from);
     if (next === undefined || next > now) high = from;
-    else [due, low] = [next, next];
+    else {
+      due = next;
+      low = next;
+    }
   }
   return due;
 }

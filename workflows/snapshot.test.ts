@@ -56,7 +56,7 @@ test("a snapshot belongs to its WorkflowRun and can be found from it", () => {
 
 const invalidRevisions: Record<string, { change: (revision: ControllerRevision) => void; want: RegExp }> = {
   "without an owner": { change: (r) => delete r.metadata.ownerReferences, want: /has a different owner/ },
-  "of a namesake with another uid": {
+  "of an owner with the same name and another uid": {
     change: (r) => {
       r.metadata.ownerReferences = (r.metadata.ownerReferences ?? []).map((each) => ({ ...each, uid: "u2" }));
     },
@@ -70,7 +70,7 @@ const invalidRevisions: Record<string, { change: (revision: ControllerRevision) 
   },
   "without data": { change: (r) => delete r.data, want: /does not contain a valid snapshot/ },
   "in a later form": { change: (r) => Object.assign(r.data ?? {}, { format: 2 }), want: /\/format must be equal/ },
-  "with steps that are no list": {
+  "with steps that are not a list": {
     change: (r) =>
       Object.assign(r.data ?? {}, { workflow: { ...workflow.metadata, spec: { jobs: { a: { steps: "x" } } } } }),
     want: /\/workflow\/spec\/jobs\/a\/steps must be array/,

@@ -51,4 +51,5 @@ export function firstLines(steps: readonly Map_[]): (string | undefined)[] {
 const key = (name: string) => name.toLowerCase().replaceAll("_", "-");
 
 /** Shortens a generated step name, and keeps it unique. */
-export const truncateName = (name: string): string => (name.length <= 60 ? name : `${name.slice(0, 51)}-${hash8(name)}`);
+export const truncateName = (name: string): string =>
+  name.length <= 60 ? name : `${name.slice(0, 51)}-${hash8(name)}`;

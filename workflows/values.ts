@@ -97,7 +97,8 @@ export interface Instance {
 export function headValues(job: JobPlan, jobs: Jobs, run: RunValues, instance?: Instance): ContextValues {
   const needs = jobValues(job.needs, jobs, run);
   const baseContexts = { ...run, run: withFailure(run.run, jobs), needs, jobs: needs };
-  if (instance === undefined) return job.github === undefined ? baseContexts : { ...baseContexts, strategy: withoutMatrix };
+  if (instance === undefined)
+    return job.github === undefined ? baseContexts : { ...baseContexts, strategy: withoutMatrix };
   const { failFast, maxParallel = instance.total } = limitsOf(job, run, baseContexts);
   const strategy = {
     "fail-fast": failFast,

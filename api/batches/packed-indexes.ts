@@ -40,7 +40,8 @@ function inflate(text: string): IndexSet | undefined {
     const boundary = (set.at(-1) ?? 0) + distance;
     if (!(boundary < 2 ** 31) || (distance === 0 && set.length > 0)) return undefined;
     set.push(boundary);
-    [distance, scale] = [0, 1];
+    distance = 0;
+    scale = 1;
   }
   return set.length % 2 === 0 ? set : undefined;
 }

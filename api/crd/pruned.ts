@@ -15,7 +15,9 @@ export function pruned(value: unknown, schema: TSchema, onUnknown?: (path: reado
   const properties: Readonly<Record<string, TSchema>> = schema.properties ?? {};
   const members = new Map<string, unknown>();
   for (const [name, member] of Object.entries(value)) {
-    const memberSchema: TSchema | undefined = Object.hasOwn(properties, name) ? properties[name] : schema.additionalProperties;
+    const memberSchema: TSchema | undefined = Object.hasOwn(properties, name)
+      ? properties[name]
+      : schema.additionalProperties;
     if (memberSchema !== undefined) {
       if (member !== null || memberSchema.nullable) members.set(name, pruned(member, memberSchema, below(name)));
     } else if (schema["x-kubernetes-preserve-unknown-fields"]) members.set(name, member);

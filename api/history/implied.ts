@@ -101,7 +101,12 @@ function endOfRun({ phase: to, reason, startTime, assignedPod }: RunStatus, isTa
   return { ...source, to, ...causeOfFailure(reason) };
 }
 
-const byController = (from: string, event: string, to: string): UntimedTransition => ({ from, to, event, writer: "controller" });
+const byController = (from: string, event: string, to: string): UntimedTransition => ({
+  from,
+  to,
+  event,
+  writer: "controller",
+});
 
 function workflowRunTransitions({ status }: WorkflowRun): Transition[] {
   if (status === undefined) return [];
@@ -112,7 +117,9 @@ function workflowRunTransitions({ status }: WorkflowRun): Transition[] {
     ...(attempt > 1 ? at(startTime, { to: "Running", event: "RETRY", writer: "controller" }) : []),
     ...(attempt === 1 && !wasSuspended ? at(startTime, byController("Pending", "START", "Running")) : []),
     ...(phase === "Succeeded" ? at(completionTime, byController("Running", "JOBS_SUCCEEDED", phase)) : []),
-    ...(phase === "Failed" ? at(completionTime, { ...failureOfWorkflowRun(status), ...reasonField(status.reason) }) : []),
+    ...(phase === "Failed"
+      ? at(completionTime, { ...failureOfWorkflowRun(status), ...reasonField(status.reason) })
+      : []),
   ];
 }
 
@@ -133,7 +140,10 @@ function batchTransitions({ status }: Batch): Transition[] {
   const from = phase === "Succeeded" || reason === "FailedIndexes" ? "Running" : "Stopping";
   return [
     ...at(startTime, attempt === 1 ? byController("Pending", "CREATED", "Running") : retry),
-    ...at(completionTime, { ...byController(from, "ITEMS_SEEN", phase), ...(phase === "Failed" && reasonField(reason)) }),
+    ...at(completionTime, {
+      ...byController(from, "ITEMS_SEEN", phase),
+      ...(phase === "Failed" && reasonField(reason)),
+    }),
   ];
 }
 

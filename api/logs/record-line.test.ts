@@ -53,7 +53,12 @@ test("a line parses to its original record and is rendered as that record would 
       const line = isCut ? encodeRecord(original).slice(0, -1) : encodeRecord(original);
       const [read] = RecordLine.read(line);
       const { run: _, end, last, ...visibleFields } = original;
-      expect(read).toMatchObject({ attempt: original.attempt, seq: original.seq, time: original.time, stream: original.stream });
+      expect(read).toMatchObject({
+        attempt: original.attempt,
+        seq: original.seq,
+        time: original.time,
+        stream: original.stream,
+      });
       expect([read?.end, read?.last]).toEqual([end, last ?? false]);
       expect(JSON.parse(`{${read?.members}}`)).toEqual(visibleFields);
       expect(read?.bytes).toBe(recordBytes(original).length);
@@ -151,18 +156,18 @@ const shared = (messages: string) =>
   `{"run":"u","attempt":1,"seq":2,"time":"t","stream":"stdout","messages":${messages},"end":4}`;
 const bad: Record<string, string> = {
   "an empty line": "",
-  "words of the agent": "2026 started",
+  "a plain message from the agent": "2026 started",
   "another JSON": '{"level":"info"}',
   "no attempt": JSON.stringify({ ...good, attempt: undefined }),
   "attempt 0": JSON.stringify({ ...good, attempt: 0 }),
   "a number that is too large": JSON.stringify({ ...good, seq: 1 }).replace("1,", `${"9".repeat(30)},`),
   "another stream": JSON.stringify({ ...good, stream: "stdin" }),
-  "a message that is no text": JSON.stringify({ ...good, message: 1 }),
+  "a message that is not a string": JSON.stringify({ ...good, message: 1 }),
   "another order": JSON.stringify({ ...good, attempt: undefined, seq: 1, time: "t" }).replace("}", ',"attempt":1}'),
   "another member": JSON.stringify({ ...good, more: 1 }),
-  "something behind it": `${JSON.stringify(good)} `,
+  "something after it": `${JSON.stringify(good)} `,
   "no messages": shared("[]"),
-  "messages that are no texts": shared("[1,2]"),
+  "messages that are not strings": shared("[1,2]"),
   "messages without their end": shared('["a","b"]').replace(',"end":4', ""),
   "messages that are longer than their stream": shared('["a","bcde"]'),
   "messages and one more": shared('["a"],"message":"b"'),

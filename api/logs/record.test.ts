@@ -112,7 +112,7 @@ const foreign: Record<string, string> = {
   "a log line of the agent": '{"level":"info","time":"2026-01-01T00:00:00Z","message":"claimed"}',
   "half a record": line.slice(0, -10),
   "a record with another field first": `{"seq":1,${line.slice(1)}`,
-  "an attempt that is no number": line.replace('"attempt":1', '"attempt":"1"'),
+  "an attempt that is not a number": line.replace('"attempt":1', '"attempt":"1"'),
   "attempt 0": line.replace('"attempt":1', '"attempt":0'),
   "a fractional seq": line.replace('"seq":7', '"seq":7.5'),
   "an unknown stream": line.replace('"stdout"', '"audit"'),

@@ -3,7 +3,7 @@
  *
  * 1. The controller marks the Pod, and waits for {@link settleMs} after it has observed the mark.
  * 2. The controller asks the API server for the Pod's Runs, and removes the Pod only if there are none.
- * 3. The agent claims a Run only if a read of its Pod, begun at most {@link podCheckMs} before the Run arrived, shows no mark.
+ * 3. The agent claims a Run only if a read of its Pod, started at most {@link podCheckMs} before the Run arrived, shows no mark.
  *
  * Step 2 finds every Run that was assigned before it. For any later Run, the agent's read begins after the mark was stored.
  */

@@ -20,7 +20,7 @@ const keys: Record<string, { schema: { properties: object }; github: string }> =
 };
 
 test.each(Object.entries(keys))(
-  "every key of a %s of GitHub Actions reaches us, to be honoured or refused by name",
+  "every key of a %s of GitHub Actions reaches the compiler, to be supported or rejected by name",
   (_, { schema, github }) => {
     expect(Object.keys(schema.properties)).toEqual(expect.arrayContaining(github.split(" ")));
   },

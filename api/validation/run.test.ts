@@ -56,35 +56,41 @@ const cases: Record<string, { spec: Partial<RunSpec>; rejected: string[] }> = {
     rejected: ["spec.env[0].name", "spec.env[1].name"],
   },
   "whole amounts": { spec: { resources: { requests: { runs: 2, gpu: "1", "example.com/gpu": 1 } } }, rejected: [] },
-  "half a place": { spec: { resources: { requests: { gpu: "500m" } } }, rejected: ["spec.resources.requests.gpu"] },
+  "a fractional slot": {
+    spec: { resources: { requests: { gpu: "500m" } } },
+    rejected: ["spec.resources.requests.gpu"],
+  },
   "a negative amount": { spec: { resources: { requests: { gpu: -1 } } }, rejected: ["spec.resources.requests.gpu"] },
-  "no place at all": { spec: { resources: { requests: { runs: 0 } } }, rejected: ["spec.resources.requests.runs"] },
+  "zero slots": { spec: { resources: { requests: { runs: 0 } } }, rejected: ["spec.resources.requests.runs"] },
   "a resource without a name": {
     spec: { resources: { requests: { "a b": 1 } } },
     rejected: ["spec.resources.requests[a b]"],
   },
   "a timeout": { spec: { timeout: "1h30m" }, rejected: [] },
-  "a timeout of nothing": { spec: { timeout: "0s" }, rejected: ["spec.timeout"] },
+  "a zero timeout": { spec: { timeout: "0s" }, rejected: ["spec.timeout"] },
   "a timeout of decades": { spec: { timeout: "900000h" }, rejected: ["spec.timeout"] },
   "a timeout without unit": { spec: { timeout: "90" }, rejected: ["spec.timeout"] },
   "no delay between attempts": { spec: { retryPolicy: { maxAttempts: 2, backoff: "0s" } }, rejected: [] },
-  "a first delay beyond the longest one": {
+  "an initial backoff above the maximum": {
     spec: { retryPolicy: { maxAttempts: 2, backoff: "2m" } },
     rejected: ["spec.retryPolicy.backoff"],
   },
   "inputs beside each other": { spec: inputs("a", "b/c", "b/d", "ab"), rejected: [] },
-  "two inputs at one place": { spec: inputs("a", "a"), rejected: ["spec.artifactInputs[1].path"] },
+  "two inputs with the same path": { spec: inputs("a", "a"), rejected: ["spec.artifactInputs[1].path"] },
   "an input below another": { spec: inputs("a", "a/b"), rejected: ["spec.artifactInputs[1].path"] },
   "an input above another": { spec: inputs("a/b", "c", "a"), rejected: ["spec.artifactInputs[2].path"] },
-  "an input in our directory": { spec: inputs(".kruntimes/x"), rejected: ["spec.artifactInputs[0].path"] },
-  "our directory further down": { spec: inputs("x/.kruntimes"), rejected: ["spec.artifactInputs[0].path"] },
-  "our directory in other letters": { spec: inputs(".KRuntimes/x"), rejected: ["spec.artifactInputs[0].path"] },
-  "an input that climbs": { spec: inputs("a/../../b"), rejected: ["spec.artifactInputs[0].path"] },
+  "an input in the reserved directory": { spec: inputs(".kruntimes/x"), rejected: ["spec.artifactInputs[0].path"] },
+  "the reserved directory further down": { spec: inputs("x/.kruntimes"), rejected: ["spec.artifactInputs[0].path"] },
+  "the reserved directory in a different case": {
+    spec: inputs(".KRuntimes/x"),
+    rejected: ["spec.artifactInputs[0].path"],
+  },
+  "an input with a parent segment": { spec: inputs("a/../../b"), rejected: ["spec.artifactInputs[0].path"] },
   "an absolute input": { spec: inputs("/etc/passwd"), rejected: ["spec.artifactInputs[0].path"] },
   "an input with a newline": { spec: inputs("a\nb"), rejected: ["spec.artifactInputs[0].path"] },
   "a name beyond 255 bytes": { spec: inputs("é".repeat(128)), rejected: ["spec.artifactInputs[0].path"] },
   "hidden files are fine": { spec: inputs(".cache/x", "..data", "a..b"), rejected: [] },
-  "an entrypoint in our directory": {
+  "an entrypoint in the reserved directory": {
     spec: { source: { repoURL: "https://example.com/r" }, mode: { task: { entrypoint: ".kruntimes/x" } } },
     rejected: ["spec.mode.task.entrypoint"],
   },
@@ -96,7 +102,7 @@ const cases: Record<string, { spec: Partial<RunSpec>; rejected: string[] }> = {
     spec: { source: { repoURL: "ssh://git@example.com:22/a", credentialsSecretName: "key" } },
     rejected: [],
   },
-  "a repository as scp names it": {
+  "a repository in scp syntax": {
     spec: { source: { repoURL: "git@example.com:a/b.git", credentialsSecretName: "key" } },
     rejected: [],
   },
@@ -104,7 +110,7 @@ const cases: Record<string, { spec: Partial<RunSpec>; rejected: string[] }> = {
     spec: { source: { repoURL: "ssh://git@example.com/a" } },
     rejected: ["spec.source.credentialsSecretName"],
   },
-  "a repository as scp names it without a key": {
+  "a repository in scp syntax without a key": {
     spec: { source: { repoURL: "git@example.com:a/b.git" } },
     rejected: ["spec.source.credentialsSecretName"],
   },

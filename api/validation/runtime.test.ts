@@ -19,7 +19,7 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     object: runtime({ identity: { serviceAccountName: "runtime-bash" } }),
     rejected: ["spec.identity.serviceAccountName"],
   },
-  "sidecars, volumes and limits of the user's own": {
+  "user-defined sidecars, volumes and limits": {
     object: runtime(
       pod({
         containers: [
@@ -114,7 +114,7 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     object: runtime(pod({ terminationGracePeriodSeconds: 5 })),
     rejected: [`${spec}.terminationGracePeriodSeconds`],
   },
-  "labels of our domain": {
+  "labels of the reserved domain": {
     object: runtime({
       template: {
         metadata: {
@@ -139,11 +139,11 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     ),
     rejected: [0, 1, 2, 3, 4].map((index) => `${spec}.volumes[${index}].name`),
   },
-  "mounts of our volumes": {
+  "mounts of the reserved volumes": {
     object: runtime(first({ volumeMounts: [{ name: "socket", mountPath: "/x" }] })),
     rejected: [`${spec}.containers[0].volumeMounts[0].name`],
   },
-  "mounts over our directories": {
+  "mounts over the reserved directories": {
     object: runtime(
       first({
         volumeMounts: ["/workspace", "/workspace/x/", "//kruntimes", "/run", "/", "/workspaces", "/data"].map(
@@ -213,11 +213,11 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     rejected: [`${spec}.containers[0].ports[1].containerPort`, `${spec}.containers[1].ports[0].containerPort`],
   },
   "whole capacity": { object: runtime({ capacity: { resources: { runs: "8", gpu: 0 } } }), rejected: [] },
-  "half a place": {
+  "a fractional slot": {
     object: runtime({ capacity: { resources: { runs: "1500m" } } }),
     rejected: ["spec.capacity.resources.runs"],
   },
-  "a Pod without a place": {
+  "a Pod with zero slots": {
     object: runtime({ capacity: { resources: { runs: 0 } } }),
     rejected: ["spec.capacity.resources.runs"],
   },
@@ -260,7 +260,7 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
       "spec.template.spec.volumes[0].secret",
     ],
   },
-  "odd shapes that only Kubernetes may judge": {
+  "malformed fields that are left for Kubernetes to validate": {
     object: runtime(pod({ volumes: "x", initContainers: [1, { name: 5, volumeMounts: {}, env: [null] }] })),
     rejected: [],
   },
@@ -280,5 +280,7 @@ test("an update is validated, but existing errors are ignored", () => {
   const scaled = { ...old, spec: { ...old.spec, replicas: 3 } };
   expect(validateUpdate("Runtime", old, scaled)).toEqual([]);
   const withNewError = { ...old, spec: { ...old.spec, capacity: { resources: { runs: -1 } } } };
-  expect(validateUpdate("Runtime", old, withNewError).map((error) => error.path)).toEqual(["spec.capacity.resources.runs"]);
+  expect(validateUpdate("Runtime", old, withNewError).map((error) => error.path)).toEqual([
+    "spec.capacity.resources.runs",
+  ]);
 });

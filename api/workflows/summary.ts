@@ -14,7 +14,9 @@ export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string 
   const failed = leafJobs.filter(({ phase, continued }) => phase === "Failed" && !continued).length;
   const cancelled = leafJobs.filter(wasCancelled).length;
   if (failed + cancelled === 0) return undefined;
-  const succeeded = leafJobs.filter(({ phase, continued }) => phase === "Succeeded" || (phase === "Failed" && continued));
+  const succeeded = leafJobs.filter(
+    ({ phase, continued }) => phase === "Succeeded" || (phase === "Failed" && continued),
+  );
   const counts = [
     `${succeeded.length}/${leafJobs.length}`,
     failed && `${failed} failed`,

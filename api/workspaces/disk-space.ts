@@ -41,9 +41,7 @@ export function parseSpace(text: string | undefined): PodSpace | undefined {
  * @param promisedBytes the bytes that other work is about to download to the Pod
  */
 export const hasSpaceFor = (space: PodSpace | undefined, bytes: number, promisedBytes = 0): boolean =>
-  space === undefined ||
-  bytes === 0 ||
-  Math.min(bytes, maxFreeOf(space.totalBytes)) + promisedBytes <= space.freeBytes;
+  space === undefined || bytes === 0 || Math.min(bytes, maxFreeOf(space.totalBytes)) + promisedBytes <= space.freeBytes;
 
 /** Returns 0 for an archive of release 0.3.0, whose ID does not have a size. */
 export const restoreBytesOf = (workspace: PersistentWorkspace | undefined): number =>

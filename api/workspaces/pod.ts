@@ -12,7 +12,8 @@ export const isDedicated = ({ spec }: Pick<PersistentWorkspace, "spec">): boolea
 function qualified(image: string): string {
   const [first = "", ...rest] = image.split("/");
   const hasRegistry = rest.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");
-  const [registry, path] = hasRegistry ? [first, rest.join("/")] : ["docker.io", image];
+  const registry = hasRegistry ? first : "docker.io";
+  const path = hasRegistry ? rest.join("/") : image;
   const isOfficial = registry === "docker.io" && !path.includes("/") && path !== "*";
   return `${registry}/${isOfficial ? "library/" : ""}${path}`;
 }

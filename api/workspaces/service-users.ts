@@ -30,7 +30,8 @@ export function databaseUser(image: string): { readonly name: string; readonly i
 /** Converts Docker's `--user USER[:GROUP]`. Returns undefined for root, and for a name whose ID is not known. */
 export function requestedUser(option: string, image: string): ServiceUser | undefined {
   const imageUser = databaseUser(image);
-  if (imageUser !== undefined && [imageUser.name, `${imageUser.name}:${imageUser.name}`].includes(option)) return imageUser.ids;
+  if (imageUser !== undefined && [imageUser.name, `${imageUser.name}:${imageUser.name}`].includes(option))
+    return imageUser.ids;
   const [, user, group] = /^([1-9]\d*)(?::(\d+))?$/.exec(option) ?? [];
   if (user === undefined || Math.max(Number(user), Number(group ?? 0)) > maxUserId) return undefined;
   return { runAsUser: Number(user), ...(group !== undefined && { runAsGroup: Number(group) }) };

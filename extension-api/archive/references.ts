@@ -9,7 +9,7 @@ import { parseTime } from "#util/time.ts";
 
 const badRequest = (message: string) => new StatusError(failure(400, "BadRequest", message));
 
-/** Answers the request of an agent's sweep. */
+/** Handles the request of an agent's sweep. */
 export async function reviewReferences(
   archive: Pick<Archive, "referencedEntries" | "visitExpiring">,
   namespace: string,

@@ -142,7 +142,9 @@ async function hasAny({ from, to }: KeptAttempts, fetch: FetchAttempt, signal: A
   const abortController = new AbortController();
   try {
     for (let attempt = to; attempt >= from; attempt--) {
-      if ((await fetch(attempt, AbortSignal.any([signal, abortController.signal]), Number.MAX_SAFE_INTEGER)) !== undefined)
+      if (
+        (await fetch(attempt, AbortSignal.any([signal, abortController.signal]), Number.MAX_SAFE_INTEGER)) !== undefined
+      )
         return true;
     }
     return false;

@@ -56,7 +56,8 @@ test("the requested attempts form one log, readable from any position and backwa
   const log = (await open()) ?? expect.unreachable();
   const allLines = await forwards(log);
   expect(messages(allLines)).toEqual(["2a", "2b", "3a", "3b"]);
-  for (const [index, { end }] of allLines.entries()) expect(await forwards(log, end)).toEqual(allLines.slice(index + 1));
+  for (const [index, { end }] of allLines.entries())
+    expect(await forwards(log, end)).toEqual(allLines.slice(index + 1));
   const { batches, end } = await log.newest("u", 0);
   expect((await Array.fromAsync(batches)).toReversed().flat()).toEqual(allLines);
   expect(await forwards(log, end)).toEqual([]);

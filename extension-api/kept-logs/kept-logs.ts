@@ -88,7 +88,9 @@ function fetcher(
 ): FetchAttempt {
   return async (attempt, signal, firstPart) => {
     const connection = await link({ namespace, name: metadata.name, uid: metadata.uid, ip: status?.podIP });
-    const cancel = clock.after(responseTimeoutMs, () => connection.destroy(new Error("the artifact store did not respond")));
+    const cancel = clock.after(responseTimeoutMs, () =>
+      connection.destroy(new Error("the artifact store did not respond")),
+    );
     try {
       const headers = { [firstPartHeader]: String(firstPart) };
       const { code, body } = await getOver(connection, `/runs/${runUid}/logs/${attempt}`, headers, signal);

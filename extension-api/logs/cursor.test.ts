@@ -32,7 +32,7 @@ test("a cursor is short, because every record carries one", () => {
 const bad: Record<string, { cursor: string; code: number }> = {
   "no cursor at all": { cursor: "hello", code: 400 },
   "another version": { cursor: "2-00000000-1-1", code: 400 },
-  "a place without a number": { cursor: "1-00000000-x-1", code: 400 },
+  "a position without a number": { cursor: "1-00000000-x-1", code: 400 },
   "a broken position": {
     cursor: encodeCursor(runKey("run"), { attempt: 1, seq: 1 }).concat("-00000000-%zz"),
     code: 400,
@@ -41,7 +41,7 @@ const bad: Record<string, { cursor: string; code: number }> = {
   "something long": { cursor: `1-00000000-1-1-00000000-${"9".repeat(5000)}`, code: 400 },
 };
 
-test.each(Object.entries(bad))("refused: %s", (_, { cursor, code }) => {
+test.each(Object.entries(bad))("rejected: %s", (_, { cursor, code }) => {
   expect(() => decodeCursor(runKey("run"), cursor)).toThrowError(expect.objectContaining({ code }));
 });
 

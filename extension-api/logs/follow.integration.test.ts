@@ -243,14 +243,14 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
 
   const early: Record<string, { prepare: (world: LogWorld) => void; query?: Record<string, string>; code: number }> = {
     "no such Run": { prepare: (world) => world.deleteRun("a"), code: 404 },
-    "the Pod is gone": { prepare: (world) => world.deletePod("p1"), code: 409 },
+    "the Pod was deleted": { prepare: (world) => world.deletePod("p1"), code: 409 },
     "the log cannot be opened": {
       prepare: (world) => {
         world.unavailable = true;
       },
       code: 503,
     },
-    "the cursor is none": { prepare: () => {}, query: { cursor: "0" }, code: 400 },
+    "the cursor is invalid": { prepare: () => {}, query: { cursor: "0" }, code: 400 },
   };
 
   test.each(Object.entries(early))(

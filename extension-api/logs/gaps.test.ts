@@ -4,7 +4,7 @@ import { Gaps } from "./gaps.ts";
 type At = [attempt: number, seq: number];
 
 const cases: Record<string, { start: [number, number | undefined]; records: At[]; want: number[] }> = {
-  "in a row nothing is missing": {
+  "consecutive records have no gap": {
     start: [1, 0],
     records: [
       [1, 1],
@@ -13,7 +13,7 @@ const cases: Record<string, { start: [number, number | undefined]; records: At[]
     ],
     want: [0, 0, 0],
   },
-  "a jump is what is missing": {
+  "skipped numbers are reported as a gap": {
     start: [1, 0],
     records: [
       [1, 1],
@@ -21,7 +21,7 @@ const cases: Record<string, { start: [number, number | undefined]; records: At[]
     ],
     want: [0, 3],
   },
-  "a log that does not begin at its beginning": { start: [1, 0], records: [[1, 4]], want: [3] },
+  "a log without its first records": { start: [1, 0], records: [[1, 4]], want: [3] },
   "a tail begins anywhere": {
     start: [1, undefined],
     records: [

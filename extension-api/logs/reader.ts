@@ -74,7 +74,7 @@ export class RunLogReader {
 
   /**
    * Starts at a cursor's position. If the log no longer goes back that far, a follower continues with the remaining records and
-   * is told how many are missing. This keeps a broken connection to a busy Pod from being fatal.
+   * receives a notice of how many are missing. This keeps a broken connection to a busy Pod from being fatal.
    * @throws StatusError 409 if the Pod to continue on was deleted, or 410 if the log does not go back that far and is not
    * followed
    */

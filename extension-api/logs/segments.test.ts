@@ -27,7 +27,7 @@ const cases: Record<string, { status: RunStatus; want: Partial<Segment>[]; only?
     status: { phase: "Scheduled", attempt: 2, attempts: [one, { number: 2, pod: "p1" }], assignedPod: "p1" },
     want: [now("p1", 1, 3)],
   },
-  "attempts that the status has forgotten are looked for on the first Pod it knows": {
+  "attempts that were dropped from the status are looked up on the first listed Pod": {
     status: { phase: "Running", attempt: 8, attempts: [{ number: 7, pod: "p7" }], assignedPod: "p8" },
     want: [past("p7", 1, 7), now("p8", 8)],
   },
@@ -46,24 +46,24 @@ const t1 = "2026-01-01T00:00:01.000000Z";
 const t2 = "2026-01-01T00:00:02.000000Z";
 const ms = 1_767_225_600_000;
 const starts: Record<string, { status: RunStatus; want: (number | undefined)[]; only?: number }> = {
-  "of a running attempt": {
+  "a running attempt has its start time": {
     status: { phase: "Running", attempt: 1, assignedPod: "p1", startTime: t1 },
     want: [ms + 1000],
   },
-  "of attempts in a row the first counts": {
+  "consecutive attempts use the time of the first attempt": {
     status: { phase: "Running", attempt: 2, attempts: [{ ...one, startTime: t1 }], assignedPod: "p1", startTime: t2 },
     want: [ms + 1000],
   },
-  "of the second alone its own is not known from the first": {
+  "the second attempt does not inherit the time of the first attempt": {
     status: { phase: "Running", attempt: 2, attempts: [{ ...one, startTime: t1 }], assignedPod: "p1", startTime: t2 },
     only: 2,
     want: [undefined],
   },
-  "before its claim an attempt has none": {
+  "an unclaimed attempt has no start time": {
     status: { phase: "Scheduled", attempt: 1, attempts: [one], assignedPod: "p2", startTime: t1 },
     want: [undefined, undefined],
   },
-  "of attempts that the status has forgotten none is known": {
+  "attempts that were dropped from the status have no start time": {
     status: { phase: "Pending", attempt: 7, attempts: [{ number: 7, pod: "p7", startTime: t1 }] },
     want: [undefined],
   },

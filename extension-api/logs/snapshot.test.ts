@@ -19,7 +19,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     return world;
   }
 
-  test("a snapshot has the newest 100 records, oldest first, without those of other Runs", async () => {
+  test("a snapshot has the newest 100 records, oldest first, without records of other Runs", async () => {
     const { items } = await busy(150).snapshot("a");
     expect(items).toHaveLength(100);
     expect(items[0]).toEqual({
@@ -35,7 +35,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   const sizes: Record<string, { tailLines: string; want: number }> = {
     "tailLines chooses how many": { tailLines: "7", want: 7 },
     "more than 500 is served as 500": { tailLines: "100000", want: 500 },
-    "more than there are is all of them": { tailLines: "499", want: 499 },
+    "a count above the total returns all records": { tailLines: "499", want: 499 },
   };
 
   test.each(Object.entries(sizes))("%s", async (_, { tailLines, want }) => {
@@ -204,7 +204,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       reason: "NotFound",
       expectedMessage: '"x" not found',
     },
-    "a Pod that is gone": {
+    "a Pod that was deleted": {
       act: (w) => {
         w.deletePod("p1");
         return w.snapshot("a");
@@ -213,7 +213,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       reason: "Conflict",
       expectedMessage: "Pod p1 no longer exists",
     },
-    "a Pod that is gone, after the Run's end": {
+    "a Pod that was deleted, after the Run's end": {
       act: (w) => {
         w.run("a", w.on("p1", { phase: "Succeeded" }));
         w.deletePod("p1");
@@ -232,7 +232,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       reason: "Conflict",
       expectedMessage: "Pod p1 no longer exists",
     },
-    "a chosen attempt whose Pod is gone": {
+    "a chosen attempt whose Pod was deleted": {
       act: (w) => {
         w.run("a", w.on("p1", { attempt: 2, attempts: [{ number: 1, pod: "p0" }] }));
         return w.snapshot("a", { attempt: "1" });
@@ -241,7 +241,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       reason: "Conflict",
       expectedMessage: "Pod p0 no longer exists",
     },
-    "a node that does not answer": {
+    "a node that does not respond": {
       act: (w) => {
         w.unavailable = true;
         return w.snapshot("a");
@@ -250,7 +250,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
       reason: "ServiceUnavailable",
       expectedMessage: "the node does not answer",
     },
-    "a cursor that is none": {
+    "a cursor that is invalid": {
       act: (w) => w.snapshot("a", { cursor: "x" }),
       code: 400,
       reason: "BadRequest",
@@ -278,9 +278,9 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     },
   };
 
-  test.each(Object.entries(rejections))("refused: %s", async (_, { act, code, reason, expectedMessage }) => {
+  test.each(Object.entries(rejections))("rejected: %s", async (_, { act, code, reason, expectedMessage }) => {
     const error = (await act(busy(3)).then(
-      () => expect.unreachable("it is not refused"),
+      () => expect.unreachable("the request was not rejected"),
       (thrown: unknown) => thrown,
     )) as StatusError;
     expect(error).toMatchObject({ name: "StatusError", status: { kind: "Status", status: "Failure", code, reason } });

@@ -140,7 +140,9 @@ test("a slow follower is cut off with a system record and resumes by cursor, wit
   expect(cut).toMatchObject({ stream: "system", status: { code: 429, reason: "TooManyRequests" } });
   const again = await world.follow("a", { cursor: cut?.cursor ?? "" });
   end(world, 811);
-  const allItems = [...left.slice(0, -1), ...(await again.rest())].map(({ message }) => message.split(" ", 2).join(" "));
+  const allItems = [...left.slice(0, -1), ...(await again.rest())].map(({ message }) =>
+    message.split(" ", 2).join(" "),
+  );
   expect(allItems).toEqual(numbered(11, 810));
   expect(await fast.next()).toBeUndefined();
 });
@@ -205,7 +207,7 @@ test("records that the node removed before they were read are reported with thei
   });
 });
 
-test("a client that returns after everything was removed is told that nothing is retained", async () => {
+test("a client that returns after everything was removed gets a notice that nothing is retained", async () => {
   const world = withRunningRun();
   print(world, 1, 5);
   const followed = await world.follow("a", { cursor: "start" });

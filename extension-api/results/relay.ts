@@ -102,7 +102,12 @@ async function withFirstResults({ client, clock }: StoreAgentDeps, batch: Batch)
   const abortController = new AbortController();
   const cancel = clock.after(maxWaitMs, () => abortController.abort());
   try {
-    const selection = { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion, signal: abortController.signal };
+    const selection = {
+      namespace,
+      fieldSelector: `metadata.name=${name}`,
+      resourceVersion,
+      signal: abortController.signal,
+    };
     for await (const event of await client.of(batches).watch(selection)) {
       if (event.type === "MODIFIED" && !awaitsResults(event.object)) return event.object;
       if (event.type === "DELETED" || event.type === "ERROR") break;

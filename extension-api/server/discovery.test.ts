@@ -8,9 +8,12 @@ const acceptHeader = (form: string) => `application/json;g=apidiscovery.k8s.io;v
 const forms: Record<string, { accept: string | undefined; want: string | undefined }> = {
   "nothing: the old form": { accept: undefined, want: undefined },
   "plain JSON: the old form": { accept: "application/json", want: undefined },
-  "v2, as API servers from 1.30 ask": { accept: `${acceptHeader("v2")},${acceptHeader("v2beta1")},application/json`, want: "v2" },
+  "v2, as API servers from 1.30 ask": {
+    accept: `${acceptHeader("v2")},${acceptHeader("v2beta1")},application/json`,
+    want: "v2",
+  },
   "v2beta1, as older ones ask": { accept: `${acceptHeader("v2beta1")},application/json`, want: "v2beta1" },
-  "a version that is still to come": { accept: `${acceptHeader("v9")},application/json`, want: undefined },
+  "a future version": { accept: `${acceptHeader("v9")},application/json`, want: undefined },
   "another group": { accept: "application/json;g=other.k8s.io;v=v2;as=APIGroupDiscoveryList", want: undefined },
 };
 

@@ -37,15 +37,15 @@ const rejected: Record<
     headers: { "x-remote-user": "admin", "x-remote-group": "system:masters" },
     expectedMessage: "only accepts requests through the Kubernetes API server",
   },
-  "forged headers with a certificate of another authority": {
+  "forged headers with a certificate of another CA": {
     client: makeCertificate("front-proxy-client", untrustedCa),
     expectedMessage: "not signed by the aggregation layer's CA",
   },
-  "forged headers with a certificate that signs itself": {
+  "forged headers with a self-signed certificate": {
     client: makeCertificate("front-proxy-client"),
     expectedMessage: "not signed by the aggregation layer's CA",
   },
-  "a certificate of the authority with a name that is not allowed": {
+  "a certificate of the CA with a name that is not allowed": {
     client: makeCertificate("kube-scheduler", frontProxyCa),
     expectedMessage: "kube-scheduler is not an allowed client name for the aggregation layer",
   },
@@ -177,7 +177,7 @@ test("the serving certificate is replaced without a restart", async () => {
 const failures: Record<string, { path: string; method?: string; code: number; reason: string }> = {
   "no such Run": { path: logPath(namespace, "x"), code: 404, reason: "NotFound" },
   "no such path": { path: "/apis/logs.kruntimes.io/v1alpha1/namespaces/default/runs/a", code: 404, reason: "NotFound" },
-  "a path that is no text": {
+  "a path that is not a string": {
     path: "/apis/logs.kruntimes.io/v1alpha1/namespaces/%ff/runs/a/log",
     code: 400,
     reason: "BadRequest",

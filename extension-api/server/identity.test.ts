@@ -28,12 +28,12 @@ test("the caller has the same name, groups, UID and extra fields as in the API s
 });
 
 test.each([
-  ["a certificate of another authority", { trusted: false, name: "front-proxy" }, config.allowedNames, headers],
+  ["a certificate of another CA", { trusted: false, name: "front-proxy" }, config.allowedNames, headers],
   ["no certificate", { trusted: false, name: undefined }, config.allowedNames, headers],
   ["another name", trusted("other"), config.allowedNames, headers],
   ["a certificate without a name, where there are names", trusted(undefined), config.allowedNames, headers],
   ["a certificate without a name, where every name is good", trusted(undefined), [], headers],
   ["a request that names no user", trusted("front-proxy"), config.allowedNames, {}],
-])("refused: %s", (_, peer, allowedNames, sent) => {
+])("rejected: %s", (_, peer, allowedNames, sent) => {
   expect(() => callerOf(peer, sent, { ...config, allowedNames })).toThrow(expect.objectContaining({ code: 401 }));
 });

@@ -47,7 +47,7 @@ function list(data: Readonly<Record<string, string>>, name: string): readonly st
     const value: unknown = JSON.parse(text);
     if (Array.isArray(value) && value.every((item) => typeof item === "string")) return value;
   } catch {
-    // said below
+    // The error is reported below.
   }
   throw new Error(`${name} is not a JSON array of strings: ${text}`);
 }

@@ -56,7 +56,7 @@ test("a WebSocket from the API server is relayed to the session's agent in both 
 test.each([
   ["allows", { allowed: true }, 404],
   ["denies", { allowed: false }, 403],
-  ["does not answer", undefined, 503],
+  ["does not respond", undefined, 503],
 ])(
   "a connection that requires create is relayed only if the review allows it: the API server %s",
   async (_, status, code) => {

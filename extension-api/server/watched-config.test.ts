@@ -69,12 +69,12 @@ test("without the ConfigMap no caller can be trusted, and the service does not s
 });
 
 const invalidCases: Record<string, { change: Record<string, string>; message: string }> = {
-  "no authority": { change: { "requestheader-client-ca-file": "" }, message: "runs without an aggregation layer" },
+  "no CA": { change: { "requestheader-client-ca-file": "" }, message: "runs without an aggregation layer" },
   "no header for the user": {
     change: { "requestheader-username-headers": "[]" },
     message: "the caller cannot be identified",
   },
-  "a list that is none": {
+  "a list that is invalid": {
     change: { "requestheader-allowed-names": "front" },
     message: "requestheader-allowed-names is not a JSON array",
   },

@@ -1,5 +1,5 @@
 /**
- * Work that runs after a request is answered, like the work of controllers in a real cluster. Tasks run promptly, in order and
+ * Work that runs after a response is sent, like the work of controllers in a real cluster. Tasks run promptly, in order and
  * one at a time, and never inside the write that caused them.
  */
 export interface Background {

@@ -84,7 +84,7 @@ export function strictText(unknown: readonly string[]): string {
  * Applies the `fieldValidation` parameter to the unknown fields found during decoding.
  *
  * @returns warnings for the response.
- * @throws StatusError from `refuse` under Strict.
+ * @throws StatusError from `reject` under Strict.
  */
 export function checkUnknown(
   unknown: readonly string[],

@@ -58,7 +58,9 @@ test("deletes an object whose owner is absent or was replaced under the same nam
 
 test("an owner of a kind that is not served counts as present", async () => {
   const fixture = setup();
-  await fixture.client.of(widgets).create(child("a", { apiVersion: "apps/v1", kind: "Deployment", name: "d", uid: "1" }));
+  await fixture.client
+    .of(widgets)
+    .create(child("a", { apiVersion: "apps/v1", kind: "Deployment", name: "d", uid: "1" }));
   expect(await names(fixture)).toEqual(["a"]);
 });
 
@@ -208,7 +210,7 @@ test("a server that starts on existing storage finishes an interrupted collectio
   const before = setup({ storage });
   const owner = await before.client.of(widgets).create(widget("owner"));
   await before.client.of(widgets).create(child("child", owned(owner)));
-  // The process dies between the deletion of the owner and that of its dependents.
+  // The process dies between deleting the owner and deleting its dependents.
   storage.delete({ resource: "widgets.example.com", namespace: "default", name: "owner" });
   const after = setup({ storage });
   expect(await names(after)).toEqual([]);

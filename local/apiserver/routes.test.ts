@@ -20,11 +20,11 @@ const cases: Record<string, { path: string; want: Partial<Route> | undefined }> 
     path: "/api/v1/namespaces/a",
     want: { namespace: undefined, plural: "namespaces", name: "a" },
   },
-  "status of a namespace is no resource inside it": {
+  "status of a namespace is not a resource inside it": {
     path: "/api/v1/namespaces/a/status",
     want: { plural: "namespaces", name: "a", subresource: "status" },
   },
-  "finalize of a namespace is no resource inside it": {
+  "finalize of a namespace is not a resource inside it": {
     path: "/api/v1/namespaces/a/finalize",
     want: { plural: "namespaces", name: "a", subresource: "finalize" },
   },
@@ -33,10 +33,10 @@ const cases: Record<string, { path: string; want: Partial<Route> | undefined }> 
     want: { name: "system:admin" },
   },
   "a trailing slash changes nothing": { path: "/api/v1/pods/", want: { plural: "pods", name: undefined } },
-  "the root is no resource": { path: "/", want: undefined },
-  "a group is no resource": { path: "/apis/example.com/v1", want: undefined },
-  "another tree is no resource": { path: "/healthz", want: undefined },
-  "a path that is too long is no resource": { path: "/api/v1/namespaces/a/pods/p/status/x", want: undefined },
+  "the root is not a resource": { path: "/", want: undefined },
+  "a group is not a resource": { path: "/apis/example.com/v1", want: undefined },
+  "another tree is not a resource": { path: "/healthz", want: undefined },
+  "a path that is too long is not a resource": { path: "/api/v1/namespaces/a/pods/p/status/x", want: undefined },
 };
 
 test.each(Object.entries(cases))("%s", (_, { path, want }) => {

@@ -18,7 +18,7 @@ import { bootstrapNamespaces, createNamespaceController } from "./namespaces.ts"
 import { createRegistry, type Registry } from "./registry.ts";
 import { parseRoute, type Route, type Verb, verbOf } from "./routes.ts";
 import type { Storage } from "./storage.ts";
-import type { VerbResponse, Target, UserInfo, VerbRequest } from "./types.ts";
+import type { Target, UserInfo, VerbRequest, VerbResponse } from "./types.ts";
 import { bind } from "./verbs/binding.ts";
 import { create } from "./verbs/create.ts";
 import { remove, removeCollection } from "./verbs/delete.ts";

@@ -99,7 +99,7 @@ export interface Kind {
   holdsDeletion?(object: ReadonlyDraft | Draft): boolean;
   /** Returns the reason why an object cannot be deleted, or undefined if it can. */
   forbidsDeletion?(object: StoredObject): string | undefined;
-  /** Whether an accepted deletion is answered with the object rather than with a Status. */
+  /** Whether an accepted deletion returns the object rather than a Status. */
   readonly returnsDeleted: boolean;
 }
 

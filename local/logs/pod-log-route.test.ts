@@ -43,7 +43,8 @@ function start(...first: string[]) {
     waitForDeletion: () => new Promise((resolve) => (signalDeletion = resolve)),
   });
   const controller = new AbortController();
-  const readLog = (query: Record<string, string> = {}) => route(pod, { container: "side", ...query }, controller.signal);
+  const readLog = (query: Record<string, string> = {}) =>
+    route(pod, { container: "side", ...query }, controller.signal);
   return { readLog, print, controller, readers, removePod: () => signalDeletion() };
 }
 

@@ -45,7 +45,7 @@ async function* linesOf(
   pod: StoredObject,
   options: Options,
   signal: AbortSignal,
-  waitForDeletion: PodLogDeps["gone"],
+  waitForDeletion: PodLogDeps["waitForDeletion"],
 ): AsyncIterable<string> {
   const abortController = new AbortController();
   const end = () => abortController.abort();

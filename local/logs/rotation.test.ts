@@ -26,7 +26,8 @@ const append = (files: FileLines, from: number, to: number) => {
 
 async function numbers(log: FileLog, from?: string): Promise<number[]> {
   const found: number[] = [];
-  for await (const { lines } of log.forwards(emptyPrefix, from)) for (const { text } of lines) found.push(numberOf(text));
+  for await (const { lines } of log.forwards(emptyPrefix, from))
+    for (const { text } of lines) found.push(numberOf(text));
   return found;
 }
 const numberOf = (text: string) => Number(text.split(" ")[1]);

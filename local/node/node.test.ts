@@ -90,7 +90,8 @@ afterEach(() => {
 test("a restarted node keeps existing Pods and starts their containers, even if the first write fails", async () => {
   const { uid = "" } = (await fixture.runningPod()).metadata;
   let rejections = 1;
-  fixture.api.faults.onRequest = ({ verb }) => (verb === "update" && rejections-- > 0 ? { kind: "conflict" } : undefined);
+  fixture.api.faults.onRequest = ({ verb }) =>
+    verb === "update" && rejections-- > 0 ? { kind: "conflict" } : undefined;
   await fixture.startNode();
   await fixture.clock.elapse(1000);
   const pod = await fixture.pod();

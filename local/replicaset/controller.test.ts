@@ -254,8 +254,8 @@ test("slow watches do not cause duplicate Pods", async () => {
 });
 
 const late: Record<string, string> = {
-  "the Pod is seen to go late": "pods",
-  "the smaller number is seen late": "replicasets.apps",
+  "the Pod's deletion is observed late": "pods",
+  "the new replica count is observed late": "replicasets.apps",
 };
 
 test.each(Object.entries(late))(

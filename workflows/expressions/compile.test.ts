@@ -9,7 +9,7 @@ const accepted: Record<string, { text: string; paths: string[] }> = {
   "an output of an earlier step": { text: `\${{ steps.a.outputs.x }}`, paths: ["steps.a.outputs.x"] },
   "an output of a job that is needed": { text: `\${{ needs.build.outputs.tag }}`, paths: ["needs.build.outputs.tag"] },
   "the other spelling of needs": { text: `\${{ jobs.build.outputs.tag }}`, paths: ["jobs.build.outputs.tag"] },
-  "a key that is no identifier": { text: `\${{ steps.a.outputs['a.b c'] }}`, paths: ["steps.a.outputs.a.b c"] },
+  "a key that is not an identifier": { text: `\${{ steps.a.outputs['a.b c'] }}`, paths: ["steps.a.outputs.a.b c"] },
   "other case than in the spec": {
     text: `\${{ STEPS.A.Outputs.X + }}`.replace(" +", ""),
     paths: ["steps.a.outputs.X"],
@@ -20,7 +20,7 @@ const accepted: Record<string, { text: string; paths: string[] }> = {
   },
   "a whole context as an argument": { text: `\${{ toJSON(needs) }}`, paths: ["needs"] },
   "a member of all needs": { text: `\${{ contains(needs.*.result, 'failure') }}`, paths: ["needs"] },
-  "how a step went": { text: `\${{ steps.a.outcome }}`, paths: ["steps.a.outcome"] },
+  "the outcome of a step": { text: `\${{ steps.a.outcome }}`, paths: ["steps.a.outcome"] },
   "all outputs of a step": { text: `\${{ toJSON(steps.a.outputs) }}`, paths: ["steps.a.outputs"] },
   "a key that is calculated": {
     text: `\${{ steps.a.outputs[needs.build.outputs.tag] }}`,
@@ -58,7 +58,7 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     want: ["1:1: this expression is not closed with }}", /^Add }}/],
   },
   nothing: { text: `\${{ }}`, want: ["1:4: the expression is empty", /between the braces/] },
-  "a context that is not there": {
+  "a context that does not exist": {
     text: `\${{ nope.X }}`,
     want: ['1:5: unknown name "nope"', /needs, jobs, inputs, run, job, env and steps/],
   },
@@ -67,11 +67,11 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ "x" }}`,
     want: ["1:5: strings in expressions must use single quotes", /'text'/],
   },
-  "a function that is not there": {
+  "a function that does not exist": {
     text: `\${{ hashFiles('x') }}`,
     want: ['1:5: there is no function "hashFiles"', /sha256sum/],
   },
-  "a member of every object is no function": {
+  "a member of Object.prototype is not a function": {
     text: `\${{ constructor(1) }}`,
     want: ['1:5: there is no function "constructor"', /contains/],
   },
@@ -83,10 +83,10 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ toJSON(1, 2) }}`,
     want: ["1:5: too many parameters supplied (toJSON)", /./],
   },
-  "an operator that is not there": { text: `\${{ 1 + 2 }}`, want: ['1:7: "+" is not valid in an expression', /./] },
+  "an operator that does not exist": { text: `\${{ 1 + 2 }}`, want: ['1:7: "+" is not valid in an expression', /./] },
   "an end too early": { text: `\${{ contains('x', }}`, want: ["1:17: unexpected end of expression", /./] },
   "a symbol in the wrong place": { text: `\${{ 1 ) }}`, want: ['1:7: unexpected ")"', /./] },
-  "a step that is not there": {
+  "a step that does not exist": {
     text: `\${{ steps.nope.outputs.x }}`,
     want: ['1:11: there is no earlier step "nope" in steps', /a and b/],
   },
@@ -94,7 +94,7 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ steps.later.outputs.x }}`,
     want: ['1:11: step "later" has not run yet at this point', /a and b/],
   },
-  "a member of a step that is not there": {
+  "a member of a step that does not exist": {
     text: `\${{ steps.a.output }}`,
     want: ['1:13: there is no property "output" in steps.a', /outputs, outcome and conclusion/],
   },
@@ -102,7 +102,7 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ needs.other.outputs.x }}`,
     want: ['1:11: job "deploy" does not list job "other" in needs; add it there', /build/],
   },
-  "a job that is not there": {
+  "a job that does not exist": {
     text: `\${{ jobs.nope.outputs.x }}`,
     want: ['1:10: there is no job "nope" in jobs', /build/],
   },
@@ -114,7 +114,7 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ needs.build.outputs.nope }}`,
     want: ['1:25: there is no output "nope" in needs.build.outputs', /^Declared names: tag\./],
   },
-  "an output of a member of every object": {
+  "an output of a member of Object.prototype": {
     text: `\${{ needs.build.outputs.constructor }}`,
     want: ['1:25: there is no output "constructor" in needs.build.outputs', /tag/],
   },
@@ -154,7 +154,7 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ failure() }}`,
     want: ["1:5: failure() is not available in a step", /in an if/],
   },
-  "a context of other places": {
+  "a context that is not available here": {
     text: `\${{ matrix.x }}`,
     want: ['1:5: "matrix" is not available in a step', /Available names/],
   },
@@ -175,16 +175,16 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ steps.a.outputs[steps.nope.outputs.x] }}`,
     want: ['1:27: there is no earlier step "nope" in steps', /a and b/],
   },
-  "a fault behind a string of several lines": {
+  "an error after a string of several lines": {
     text: `\${{ format('a\nb', 1) == nope }}`,
     want: ['2:11: unknown name "nope"', /steps/],
   },
-  "a fault on a later line": { text: `x\n  \${{\n 'a' == nope }}`, want: ['3:9: unknown name "nope"', /steps/] },
+  "an error on a later line": { text: `x\n  \${{\n 'a' == nope }}`, want: ['3:9: unknown name "nope"', /steps/] },
   "nesting that is too deep": {
     text: `\${{ ${"(".repeat(60)}1${")".repeat(60)} }}`,
     want: ["1:55: exceeded max expression depth 50 (()", /./],
   },
-  "negations without end": {
+  "deeply nested negations": {
     text: `\${{ ${"!".repeat(999)}1 }}`,
     want: ["1:4: the expression has more than 1000 tokens", /./],
   },
@@ -194,7 +194,7 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
   },
 };
 
-test.each(Object.entries(rejected))("refused: %s", (_, { text, want: [message, advice] }) => {
+test.each(Object.entries(rejected))("rejected: %s", (_, { text, want: [message, advice] }) => {
   expect(compile(text).errors).toEqual([
     { path: "spec.run", message, advice: expect.stringMatching(advice), type: "FieldValueInvalid" },
   ]);

@@ -59,7 +59,9 @@ const cases: Record<string, [boolean, boolean, boolean]> = {
 
 test.each(Object.entries(cases))("%s", (text, want) => {
   const condition = conditionOf(text);
-  const found = [afterSuccess, afterFailure, afterCancellation].map((progress) => evaluateCondition(condition, values, progress));
+  const found = [afterSuccess, afterFailure, afterCancellation].map((progress) =>
+    evaluateCondition(condition, values, progress),
+  );
   expect(found).toEqual(want.map((holds) => ({ ok: true, holds })));
 });
 

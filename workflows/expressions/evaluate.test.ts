@@ -22,7 +22,7 @@ const values = {
   jobs: needed,
 };
 
-/** Evaluates a text in which `«` and `»` stand for the braces of an expression. */
+/** Evaluates a string in which `«` and `»` stand for the braces of an expression. */
 function evaluate(marked: string) {
   const text = marked.replaceAll("«", `\${{ `).replaceAll("»", " }}");
   const { template, errors } = compileTemplate(text, scope, "run");

@@ -27,7 +27,10 @@ export function usageOf(tree: Expr): Usage {
   if (path !== undefined) return { paths: [path], functions: [] };
   const inner = childrenOf(tree).map(usageOf);
   const ownFunctions = tree instanceof FunctionCall ? [tree.functionName.lexeme.toLowerCase()] : [];
-  return { paths: inner.flatMap((usage) => usage.paths), functions: [...ownFunctions, ...inner.flatMap((usage) => usage.functions)] };
+  return {
+    paths: inner.flatMap((usage) => usage.paths),
+    functions: [...ownFunctions, ...inner.flatMap((usage) => usage.functions)],
+  };
 }
 
 /** Returns the lowercase path of an expression such as `a.b['c']`, or undefined for any other expression. */

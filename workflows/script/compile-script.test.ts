@@ -6,7 +6,7 @@ import type { Language } from "./language.ts";
 
 function sourceOf(text: string, language: Language, options: ScriptOptions = {}): string {
   const result = compileScript(templateOf(text), language, "run", options);
-  return result.ok ? result.script.source : `refused: ${result.errors.map((error) => error.message).join()}`;
+  return result.ok ? result.script.source : `rejected: ${result.errors.map((error) => error.message).join()}`;
 }
 
 const sources: Record<string, { text: string; language: Language; options?: ScriptOptions; want: string }> = {
@@ -15,29 +15,34 @@ const sources: Record<string, { text: string; language: Language; options?: Scri
     language: "bash",
     want: "set -e; a\nb",
   },
-  "a script for sh does so too": { text: "a", language: "sh", want: "set -e; a" },
-  "where bash is asked for by name, a pipe fails with any of its commands": {
+  "a script for sh also ends at the first failure": { text: "a", language: "sh", want: "set -e; a" },
+  "shell: bash enables pipefail": {
     text: "a | b",
     language: "bash",
     options: { shell: "bash" },
     want: "set -eo pipefail; a | b",
   },
-  "sh knows no such pipes": { text: "a | b", language: "sh", options: { shell: "sh" }, want: "set -e; a | b" },
+  "shell: sh does not enable pipefail": {
+    text: "a | b",
+    language: "sh",
+    options: { shell: "sh" },
+    want: "set -e; a | b",
+  },
   "a #! line stays the first": { text: "#!/bin/bash -u\na", language: "bash", want: "#!/bin/bash -u\nset -e; a" },
   "a #! line alone stays alone": { text: "#!/bin/sh", language: "sh", want: "#!/bin/sh" },
   "Python is left as it is": { text: "a = 1", language: "python", want: "a = 1" },
   "an unknown program gets a script without expressions unchanged": { text: "a", language: "other", want: "a" },
-  "an expression that stands twice is one variable": {
+  "an expression that appears twice is one variable": {
     text: "echo @ € @",
     language: "sh",
     want: `set -e; echo "\${KRT_EXPR_1}" "\${KRT_EXPR_2}" "\${KRT_EXPR_1}"`,
   },
-  "the names of our variables are not the script's": {
+  "generated variable names do not collide with the script's": {
     text: "KRT_EXPR_1=x; echo @",
     language: "sh",
     want: `set -e; KRT_EXPR_1=x; echo "\${KRT_EXPR2_1}"`,
   },
-  "the names of our variables are not the step's": {
+  "generated variable names do not collide with the step's": {
     text: "echo @",
     language: "sh",
     options: { taken: ["KRT_EXPR_9", "KRT_EXPR2_"] },
@@ -75,6 +80,6 @@ test("a script for an unknown program cannot have expressions", () => {
 
 test("a script that grows beyond a Run's limit is rejected", () => {
   expect(sourceOf(`${"#".repeat(262_130)}\n@`, "node")).toMatch(
-    /refused: the script has \d+ characters including its variables/,
+    /rejected: the script has \d+ characters including its variables/,
   );
 });

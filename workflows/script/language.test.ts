@@ -26,8 +26,8 @@ const runtimes: Record<string, { server: RuntimeSpec["server"]; want: Language }
   "a Runtime without an interpreter uses bash": { server: undefined, want: "bash" },
   "the interpreter determines the language": { server: { interpreter: "node" }, want: "node" },
   "a command is not known": { server: { type: "Injected", command: ["deno", "run"] }, want: "other" },
-  "a server of the user's own is not known": { server: { type: "Custom" }, want: "other" },
-  "a server of the user's own that names its interpreter is known": {
+  "a custom server is not known": { server: { type: "Custom" }, want: "other" },
+  "a custom server that names its interpreter is known": {
     server: { type: "Custom", interpreter: "python" },
     want: "python",
   },

@@ -13,20 +13,20 @@ const contexts: Record<string, { script: string; want: (value: string) => string
     script: print(`{@: "x"}[@] + "%s" % @ + str(len(@))`),
     want: (v) => `x${v}${[...v].length}`,
   },
-  "behind a comment with a quote": { script: `x = 1  # it's @\n${print("@")}`, want: same },
-  "behind strings with quotes in them": {
+  "after a comment with a quote": { script: `x = 1  # it's @\n${print("@")}`, want: same },
+  "after strings with quotes in them": {
     script: `a = "it's # \\" '" + '\\\\' + r"\\" r'\\''\n${print("@")}`.replace(
       `r"\\" r'\\''`,
       `r'\\"' + rb'\\"'.decode()`,
     ),
     want: same,
   },
-  "behind strings of several lines": {
+  "after strings of several lines": {
     script: `"""it's "quoted" \\"""\n"""\nb = f'''{"x"!r:>{3}} it's'''\n${print("@")}`,
     want: same,
   },
-  "behind a formatted string": { script: `a = f"{{it's}} {'y'} {1:>{2}}"\n${print("@")}`, want: same },
-  "behind a name that ends like a prefix": { script: `buf = 1; a = [buf]\n${print(`"f" + @`)}`, want: (v) => `f${v}` },
+  "after a formatted string": { script: `a = f"{{it's}} {'y'} {1:>{2}}"\n${print("@")}`, want: same },
+  "after a name that ends like a prefix": { script: `buf = 1; a = [buf]\n${print(`"f" + @`)}`, want: (v) => `f${v}` },
   "with a line to begin with": { script: `#!/usr/bin/env python3\n${print("@")}`, want: same },
 };
 

@@ -43,10 +43,12 @@ function trackExpansion(unchecked: Set<string>, before: string, after: string): 
 
 /** Replaces expressions with a placeholder, and removes comments and the text in single quotes. */
 function withoutInertText(script: string): string {
-  return script.replace(/\$\{\{.*?\}\}/gs, valuePlaceholder).replace(/\\.|"(?:[^"\\]|\\.)*"?|'[^']*'?|(?<!\S)#.*/g, (token) => {
-    if (token.startsWith('"')) return token;
-    return token.startsWith("'") && token.includes(valuePlaceholder) ? valuePlaceholder : "";
-  });
+  return script
+    .replace(/\$\{\{.*?\}\}/gs, valuePlaceholder)
+    .replace(/\\.|"(?:[^"\\]|\\.)*"?|'[^']*'?|(?<!\S)#.*/g, (token) => {
+      if (token.startsWith('"')) return token;
+      return token.startsWith("'") && token.includes(valuePlaceholder) ? valuePlaceholder : "";
+    });
 }
 
 function isArithmetic(before: string, after: string): boolean {

@@ -1,5 +1,5 @@
 import type { Placement } from "./placement.ts";
-import { valuePlaceholder, type ShellCommand, type Word } from "./shell-command.ts";
+import { type ShellCommand, valuePlaceholder, type Word } from "./shell-command.ts";
 import { ShellDocuments } from "./shell-documents.ts";
 import { ShellList } from "./shell-list.ts";
 import { rejections, shellPlacements } from "./shell-placements.ts";

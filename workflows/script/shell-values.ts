@@ -4,7 +4,15 @@
  */
 import type { Placement, Rejection } from "./placement.ts";
 import { reachesArithmetic } from "./shell-arithmetic.ts";
-import { asCode, asName, assignment, declarationCommands, valuePlaceholder, type ShellCommand, tests } from "./shell-command.ts";
+import {
+  asCode,
+  asName,
+  assignment,
+  declarationCommands,
+  type ShellCommand,
+  tests,
+  valuePlaceholder,
+} from "./shell-command.ts";
 import { findRunsProgram, isOptionOrAssignment, programName, type Role, roleOfNextWord } from "./shell-launchers.ts";
 import { runsNextWord } from "./shell-programs.ts";
 
@@ -59,7 +67,11 @@ const inArithmetic: Rejection = {
 const inOtherDirectory: Rejection = { message: "it would select a program in another directory", advice };
 
 /** Returns why a value might run code through the variable that it is assigned to, or through the path of a program. */
-export function checkIndirectUse({ kind, command, before }: Site, value: string, script: string): Rejection | undefined {
+export function checkIndirectUse(
+  { kind, command, before }: Site,
+  value: string,
+  script: string,
+): Rejection | undefined {
   if (kind !== "command") return undefined;
   if (assignment.test(before)) return arithmetic.test(script) && substitutesInIndex(value) ? inArithmetic : undefined;
   return command.atStart && !command.isRedirected && addsParentSegment(before, value) ? inOtherDirectory : undefined;
@@ -113,7 +125,8 @@ function checkWord(role: Role, before: string, word: string): Rejection | undefi
   const name = programName(program);
   if (name === "printf" && args.length === 0 && word.startsWith("-v")) return asName("printf -v");
   // An earlier value or variable might be -v.
-  if (tests.has(name) && args.at(-1)?.includes(valuePlaceholder) && hasCommandInIndex(word)) return asName(`${name} -v`);
+  if (tests.has(name) && args.at(-1)?.includes(valuePlaceholder) && hasCommandInIndex(word))
+    return asName(`${name} -v`);
   // `declare -a list="(...)"` parses the string as the elements of an array.
   if (declarationCommands.has(name) && /^[^=]*=\(.*[$`(]/s.test(word)) return asCode(name);
   if (before !== "") return undefined;

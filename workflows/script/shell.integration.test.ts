@@ -14,7 +14,7 @@ const anyShell: Record<string, Case> = {
   "two values stand side by side": { script: `printf '<%s>' @.€`, want: (v) => `<${v}.second value>` },
   "in double quotes": { script: `printf '%s' "a '@' \\$ \\"b\\""`, want: (v) => `a '${v}' $ "b"` },
   "in single quotes": { script: `printf '%s' 'a "@" \\ b'`, want: (v) => `a "${v}" \\ b` },
-  "in single quotes behind a backslash": { script: `printf '%s' '\\@'`, want: (v) => `\\${v}` },
+  "in single quotes after a backslash": { script: `printf '%s' '\\@'`, want: (v) => `\\${v}` },
   "in an assignment": { script: `x=@; y="$x"; printf '%s' "$y"`, want: same },
   "in an assignment before a command": { script: `x=@ env | grep -c '^x=' | tr -d '\\n'`, want: () => "1" },
   "in an exported variable": { script: `export x=@; printf '%s' "$x"`, want: same },
@@ -23,7 +23,7 @@ const anyShell: Record<string, Case> = {
     script: `printf '%s' "a$(printf '%s' "b@" 'c@' | cat)d"`,
     want: (v) => `ab${v}c${v}d`,
   },
-  "in a substitution behind a case in it": {
+  "in a substitution after a case in it": {
     script: `printf '%s' "$(case x in (y) echo no;; x) printf '%s' "@";; *) echo ')';; esac)" '@'`,
     want: (v) => `${withoutLastNewlines(v)}${v}`,
   },
@@ -32,15 +32,15 @@ const anyShell: Record<string, Case> = {
     want: (v) => `a "${v}" 'b' $ \\\nend`,
   },
   "in a here-document with tabs": { script: `cat <<-EOF\n\t\t@\n\tEOF\nprintf end`, want: (v) => `${v}\nend` },
-  "behind a here-document that nothing is filled into": {
+  "after a here-document that nothing is filled into": {
     script: `cat <<'EOF'\n$x "it's\nEOF\nprintf '%s' @`,
     want: (v) => `$x "it's\n${v}`,
   },
-  "behind two here-documents of one line": {
+  "after two here-documents of one line": {
     script: `cat <<A - <<'B'\n'\nA\n"\nB\nprintf '%s' '@'`,
     want: (v) => `"\n${v}`,
   },
-  "behind a here-document whose last line but one is continued": {
+  "after a here-document whose last line but one is continued": {
     script: `cat <<EOF\na \\\nEOF\nb\nEOF\nprintf '%s' "@"`,
     want: (v) => `a EOF\nb\n${v}`,
   },
@@ -48,11 +48,11 @@ const anyShell: Record<string, Case> = {
     script: `printf '%s' "$(cat <<EOF\n@\nEOF\n)."`,
     want: (v) => `${withoutLastNewlines(v)}.`,
   },
-  "behind a comment with a quote": { script: `true # it's\nprintf '%s' @ # don't @\n`, want: same },
-  "behind a # that is no comment": { script: `x=a#b; printf '%s' "\${x#a}" $# '@'`, want: (v) => `#b0${v}` },
-  "behind calculations": { script: `x=$((1 + (2 << 3))); printf '%s' $x '@'`, want: (v) => `17${v}` },
-  "behind backticks": { script: "printf '%s' `echo \"it's\" \\`echo x\\`` '@'", want: (v) => `it'sx${v}` },
-  "behind quotes inside braces": {
+  "after a comment with a quote": { script: `true # it's\nprintf '%s' @ # don't @\n`, want: same },
+  "after a # that is not a comment": { script: `x=a#b; printf '%s' "\${x#a}" $# '@'`, want: (v) => `#b0${v}` },
+  "after calculations": { script: `x=$((1 + (2 << 3))); printf '%s' $x '@'`, want: (v) => `17${v}` },
+  "after backticks": { script: "printf '%s' `echo \"it's\" \\`echo x\\`` '@'", want: (v) => `it'sx${v}` },
+  "after quotes inside braces": {
     script: `printf '%s' "\${x:-"it's"}" \${y:-'}'} "\${z#'}'}" '@'`,
     want: (v) => `it's}${v}`,
   },
@@ -78,7 +78,7 @@ const anyShell: Record<string, Case> = {
     want: (v) => withoutLastNewlines(v) + v,
   },
   "as the name of a command to look for": { script: `command -v -- @ || printf '%s' '@'`, want: same },
-  "with a redirection behind it": {
+  "with a redirection after it": {
     script: `printf '%s' @ 2>/dev/null >&2 2>&1 | cat; printf '%s' '@' 2>&1`,
     want: same,
   },
@@ -86,7 +86,7 @@ const anyShell: Record<string, Case> = {
 
 /** Positions that a POSIX shell parses differently. */
 const onlySh: Record<string, Case> = {
-  "behind a single quote inside braces in double quotes": {
+  "after a single quote inside braces in double quotes": {
     script: `printf '%s' "\${x:-it's}" '@'`,
     want: (v) => `it's${v}`,
   },
@@ -101,17 +101,17 @@ const onlyBash: Record<string, Case> = {
     want: (v) => `<${v} b ${v} c><3>`,
   },
   "in a test": { script: `if [[ -n x && ( @ == '@' || 1 < 2 ) ]]; then printf '%s' "@"; fi`, want: same },
-  "behind a test with a regular expression": { script: `[[ ab =~ ^(a|b)+$ ]] && printf '%s' '@'`, want: same },
+  "after a test with a regular expression": { script: `[[ ab =~ ^(a|b)+$ ]] && printf '%s' '@'`, want: same },
   "in a here-string": {
     script: `read -r -d '' x <<< @ || true; [ "$x" ] || x=; cat <<< "@" | wc -l | tr -d '\\n '`,
     want: (v) => String(v.split("\n").length),
   },
   "in a process substitution": { script: `cat <(printf '%s' @) - </dev/null`, want: same },
-  "behind a calculation with (( ))": {
+  "after an arithmetic expression with (( ))": {
     script: `(( x = 1 << 2 )); for ((i = 0; i < 1; i++)); do printf '%s' $x '@'; done`,
     want: (v) => `4${v}`,
   },
-  "behind an extended pattern": {
+  "after an extended pattern": {
     script: `shopt -s extglob\ncase ab in @(a|b)*) printf '%s' "@";; esac`.replace("@(a", "+(a"),
     want: same,
   },
@@ -140,14 +140,14 @@ const asCode = /would run the value as code/;
 const rejected: Record<string, { script: string; want: RegExp }> = {
   "as the command": { script: "@ --version", want: /an expression cannot be used as a command name/ },
   "as the command, quoted": { script: 'if "@"; then true; fi', want: /an expression cannot be used as a command name/ },
-  "as the command behind a prefix": { script: "exec @", want: /an expression cannot be used as a command name/ },
-  "as the command behind an assignment": { script: "x=1 @", want: /an expression cannot be used as a command name/ },
+  "as the command after a prefix": { script: "exec @", want: /an expression cannot be used as a command name/ },
+  "as the command after an assignment": { script: "x=1 @", want: /an expression cannot be used as a command name/ },
   "in eval": { script: `eval "echo @"`, want: asCode },
-  "in eval behind a prefix": { script: `command eval 'echo @'`, want: asCode },
+  "in eval after a prefix": { script: `command eval 'echo @'`, want: asCode },
   "in let": { script: "let x=@", want: asCode },
   "in trap": { script: `trap 'rm @' EXIT`, want: asCode },
   "in the text of another shell": { script: `bash -ec "echo @"`, want: asCode },
-  "in the text of another shell behind other commands": { script: `sudo -u x env A=b sh -x -c 'echo @'`, want: asCode },
+  "in the text of another shell after other commands": { script: `sudo -u x env A=b sh -x -c 'echo @'`, want: asCode },
   "in the text of Python": { script: `python3 -c "print('@')"`, want: asCode },
   "in the text of Node": { script: `/usr/bin/node --eval 'console.log("@")'`, want: asCode },
   "in the text of su": { script: `su user -c "echo @"`, want: asCode },
@@ -168,11 +168,11 @@ const rejected: Record<string, { script: string; want: RegExp }> = {
   "as a name of a variable to print into": { script: "printf -v @ %s x", want: asName },
   "as a name of a variable to test": { script: "[ -v @ ]", want: asName },
   "as a name of a variable to test in bash": { script: "[[ -v @ ]]", want: asName },
-  "in a calculation": { script: "echo $((1 + @))", want: calculated },
-  "in a calculation in double quotes": { script: `echo "$((1 + "@"))"`, want: calculated },
-  "in a calculation as a command": { script: "(( x = @ ))", want: calculated },
-  "in a calculation of a loop": { script: "for ((i = 0; i < @; i++)); do :; done", want: calculated },
-  "in an old calculation": { script: "echo $[1 + @]", want: calculated },
+  "in an arithmetic expression": { script: "echo $((1 + @))", want: calculated },
+  "in an arithmetic expression in double quotes": { script: `echo "$((1 + "@"))"`, want: calculated },
+  "in an arithmetic expression as a command": { script: "(( x = @ ))", want: calculated },
+  "in an arithmetic expression of a loop": { script: "for ((i = 0; i < @; i++)); do :; done", want: calculated },
+  "in a legacy arithmetic expression": { script: "echo $[1 + @]", want: calculated },
   "in a test that calculates": { script: `if [[ 3 -lt "@" ]]; then :; fi`, want: calculated },
   "in an index of an array": { script: "x[@]=1", want: calculated },
   "in an index of a declared array": { script: `declare "x[@]=1"`, want: calculated },
@@ -189,16 +189,16 @@ const rejected: Record<string, { script: string; want: RegExp }> = {
     want: /whose delimiter is quoted/,
   },
   "as the delimiter of a here-document": { script: "cat <<@\n@\n", want: /the delimiter of a here-document/ },
-  "behind a backslash": { script: "echo \\@", want: /preceded by a backslash/ },
-  "behind a backslash in double quotes": { script: 'echo "\\@"', want: /preceded by a backslash/ },
-  "behind a dollar sign": { script: 'echo "$@"', want: /preceded by a dollar sign/ },
-  "behind a dollar sign in a here-document": {
+  "after a backslash": { script: "echo \\@", want: /preceded by a backslash/ },
+  "after a backslash in double quotes": { script: 'echo "\\@"', want: /preceded by a backslash/ },
+  "after a dollar sign": { script: 'echo "$@"', want: /preceded by a dollar sign/ },
+  "after a dollar sign in a here-document": {
     script: "cat <<EOF\n$@\nEOF\n",
     want: /preceded by a dollar sign/,
   },
 };
 
-test.each(Object.entries(rejected))("refused: %s", (_, { script, want }) => {
+test.each(Object.entries(rejected))("rejected: %s", (_, { script, want }) => {
   expect(rejections("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 
@@ -215,7 +215,7 @@ const notFollowed: Record<string, { script: string; want: RegExp }> = {
   },
   "a test is not closed by brackets in quotes": { script: "[[ @ = ']]'", want: /this \[\[ is not closed/ },
   "a test is not closed": { script: "[[ @ = x", want: /this \[\[ is not closed/ },
-  "a calculation is not closed": { script: "echo @ $((1", want: /this arithmetic expression is not closed/ },
+  "an arithmetic expression is not closed": { script: "echo @ $((1", want: /this arithmetic expression is not closed/ },
   "a here-document has no end": {
     script: "cat <<EOF\n@\n",
     want: /^1:5: the here-document is missing its closing line EOF/,
@@ -227,7 +227,7 @@ const notFollowed: Record<string, { script: string; want: RegExp }> = {
   },
 };
 
-test.each(Object.entries(notFollowed))("refused: %s", (_, { script, want }) => {
+test.each(Object.entries(notFollowed))("rejected: %s", (_, { script, want }) => {
   expect(rejections("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 

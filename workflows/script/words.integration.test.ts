@@ -23,14 +23,14 @@ function printed(marked: string, v: string, language: "bash" | "sh" = "bash"): s
 const cases: Record<string, [script: string, value: string, want: string]> = {
   "a list of files": ["for f in «»; do printf '<%s>' \"$f\"; done", "one two\nthree", "<one><two><three>"],
   "options with quotes": ["printf '<%s>' «»", `-k "not slow" --x='a b' it\\ is`, "<-k><not slow><--x=a b><it is>"],
-  "wildcards stand for files": ["printf '<%s>' «»", "*.py -v", "<a.py><b.py><-v>"],
-  "quoted wildcards do not": ["printf '<%s>' «»", "'*.py' -v", "<*.py><-v>"],
-  "nor do those behind a backslash": ["printf '<%s>' «»", "\\*.py -v", "<*.py><-v>"],
+  "wildcards expand to files": ["printf '<%s>' «»", "*.py -v", "<a.py><b.py><-v>"],
+  "quoted wildcards do not expand": ["printf '<%s>' «»", "'*.py' -v", "<*.py><-v>"],
+  "escaped wildcards do not expand": ["printf '<%s>' «»", "\\*.py -v", "<*.py><-v>"],
   "a backslash before something else takes nothing from them": ["printf '<%s>' «»", "*.py a\\ b", "<a.py><b.py><a b>"],
   "text around it goes with the first and the last word": ["printf '<%s>' x«»y", "1 2 3", "<x1><2><3y>"],
   "no word at all": ["set -- «»; printf $#", " ", "0"],
   "an empty word": ["printf '<%s>' «»", "a '' b", "<a><><b>"],
-  "an apostrophe alone is one": ["printf '<%s>' «»", "don't stop", "<don't><stop>"],
+  "a lone apostrophe is literal": ["printf '<%s>' «»", "don't stop", "<don't><stop>"],
   "what would be code is text": ["printf '<%s>' «»", "a; touch x | cat & > y #", "<a;><touch><x><|><cat><&><>><y><#>"],
 };
 

@@ -17,7 +17,9 @@ export type WordsForm = "array" | "text";
 export const arrayOf = (name: string): string =>
   `IFS=$'\\037'; case $${name} in text*) set -f;; esac; ${name}_W=(\${${name}#*$'\\037'}); set +f; unset IFS; `;
 
-export type EncodeResult = { readonly ok: true; readonly value: string } | { readonly ok: false; readonly message: string };
+export type EncodeResult =
+  | { readonly ok: true; readonly value: string }
+  | { readonly ok: false; readonly message: string };
 
 /** Splits a string into words, and encodes them as the value of a script variable. */
 export function encodeWords(text: string, form: WordsForm): EncodeResult {

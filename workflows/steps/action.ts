@@ -25,7 +25,8 @@ const emptyAction: ActionPlan = { steps: [], env: new Map(), inputs: new Map(), 
 
 function compileUse(spec: StepSpec, action: string, scope: Scope, path: string, uses: Uses): CompiledWork<ActionWork> {
   const nameErrors = checkUsedName("Action", action, under(path, "uses"));
-  if (nameErrors.length > 0) return { work: { kind: "action", action, plan: emptyAction, with: new Map() }, errors: nameErrors };
+  if (nameErrors.length > 0)
+    return { work: { kind: "action", action, plan: emptyAction, with: new Map() }, errors: nameErrors };
   const used = uses.action(action);
   const plan = used.kind === "plan" ? used.plan : emptyAction;
   const inputs = used.kind === "plan" ? plan.inputs : undefined;

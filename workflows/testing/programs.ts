@@ -57,7 +57,11 @@ export interface ProgramResult {
 }
 
 /** Runs a source with the real program, once for each value in the variable `KRT_EXPR_1`, in an empty directory. */
-export function runSource(language: Exclude<Language, "other">, source: string, values: readonly string[]): ProgramResult {
+export function runSource(
+  language: Exclude<Language, "other">,
+  source: string,
+  values: readonly string[],
+): ProgramResult {
   const directory = mkdtempSync(join(tmpdir(), "krt-script-"));
   try {
     const { stdout, stderr } = spawnSync("bash", ["--norc", "-c", driver], {

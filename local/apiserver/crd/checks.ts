@@ -157,7 +157,8 @@ function junctorChecks({ allOf, anyOf, oneOf, not }: Junctors): Check[] {
     validateNode(node, value, undefined, at, found);
     return found;
   };
-  const junctorError = (at: string, what: string): FieldError => invalid(noField, "", `${JSON.stringify(at)} must ${what}`);
+  const junctorError = (at: string, what: string): FieldError =>
+    invalid(noField, "", `${JSON.stringify(at)} must ${what}`);
 
   if (anyOf.length > 0) {
     checks.push((value, at, errors) => {

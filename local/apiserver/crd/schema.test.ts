@@ -16,7 +16,7 @@ const rejected: Record<string, { crd: CustomResourceDefinition; problem: string 
     crd: withSpec({ properties: {} }),
     problem: "openAPIV3Schema.properties[spec].type: Required value",
   },
-  "a root that is no object": { crd: widgetCrd({ type: "string" }), problem: "must be object at the root" },
+  "a root that is not an object": { crd: widgetCrd({ type: "string" }), problem: "must be object at the root" },
   "an unknown type": { crd: withSpec({ type: "text" }), problem: 'Unsupported value: "text"' },
   "an array without items": { crd: withSpec({ type: "array" }), problem: ".items: Required value" },
   "properties beside additionalProperties": {
@@ -47,7 +47,7 @@ const rejected: Record<string, { crd: CustomResourceDefinition; problem: string 
     crd: withSpec({ type: "array", "x-kubernetes-list-type": "map", items: { type: "object" } }),
     problem: "x-kubernetes-list-map-keys: Required value",
   },
-  "a list map key that is no member": {
+  "a list map key that is not a member": {
     crd: withSpec({
       type: "array",
       "x-kubernetes-list-type": "map",
@@ -70,9 +70,9 @@ const rejected: Record<string, { crd: CustomResourceDefinition; problem: string 
     problem:
       "CustomResourceDefinition widgets.example.com: openAPIV3Schema.properties[spec].x-kubernetes-validations[0].rule: compilation failed: 1:5: undefined field 'b'",
   },
-  "a rule that is no condition": { crd: withSpec(specOf({ rule: "self.a" })), problem: "must evaluate to a bool" },
+  "a rule that is not a condition": { crd: withSpec(specOf({ rule: "self.a" })), problem: "must evaluate to a bool" },
   "an empty rule": { crd: withSpec(specOf({ rule: " " })), problem: "rule is required" },
-  "a message expression that is no text": {
+  "a message expression that is not a string": {
     crd: withSpec(specOf({ rule: "true", messageExpression: "1" })),
     problem: "messageExpression: Invalid value: must evaluate to a string",
   },
@@ -80,7 +80,7 @@ const rejected: Record<string, { crd: CustomResourceDefinition; problem: string 
     crd: withSpec(specOf({ rule: "true", reason: "Nope" as "FieldValueInvalid" })),
     problem: 'reason: Unsupported value: "Nope"',
   },
-  "a field path that is no path": {
+  "a field path that is not a path": {
     crd: withSpec(specOf({ rule: "true", fieldPath: "a b" })),
     problem: "must be a JSON path",
   },

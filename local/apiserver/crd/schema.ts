@@ -164,7 +164,8 @@ function typeOf(source: SchemaSource): string {
 function checkStructure(source: SchemaSource, { path, logical, root }: SchemaLocation): void {
   const fail = (problem: string): Error => new Error(`${path}${problem}`);
   for (const key of Object.keys(source)) {
-    if (!knownKeywords.has(key)) throw fail(`.${key}: Unsupported value: this keyword is not allowed in the schema of a CRD`);
+    if (!knownKeywords.has(key))
+      throw fail(`.${key}: Unsupported value: this keyword is not allowed in the schema of a CRD`);
   }
   if (root && source.type !== "object") throw fail(`.type: Invalid value: must be object at the root`);
   if (source.type !== undefined && !typeNames.has(source.type)) {

@@ -64,18 +64,22 @@ const table: Record<string, { path: Widget["status"][]; to: unknown; want: "ok" 
   "along an edge": { path: [running], to: failed, want: "ok" },
   "staying where it is": { path: [running], to: { ...running, note: "x" }, want: "ok" },
   "against the edges": { path: [running], to: { phase: "Pending", attempt: 1 }, want: rejectionMessage("Pending") },
-  "out of an end without a new attempt": {
+  "from a terminal phase without a new attempt": {
     path: [running, failed],
     to: { phase: "Pending", attempt: 1 },
     want: rejectionMessage("Pending"),
   },
-  "out of an end with a new attempt": { path: [running, failed], to: { phase: "Pending", attempt: 2 }, want: "ok" },
-  "out of an end with two new attempts": {
+  "from a terminal phase with a new attempt": {
+    path: [running, failed],
+    to: { phase: "Pending", attempt: 2 },
+    want: "ok",
+  },
+  "from a terminal phase with two new attempts": {
     path: [running, failed],
     to: { phase: "Pending", attempt: 3 },
     want: rejectionMessage("Pending"),
   },
-  "out of an end to a place that no edge reopens": {
+  "from a terminal phase to a phase that no edge reopens": {
     path: [running, failed],
     to: { phase: "Running", attempt: 2 },
     want: rejectionMessage("Running"),
@@ -184,7 +188,7 @@ const jobs: SchemaSource = {
 };
 
 const correlations: Record<string, { from: object; to: object; want: "ok" | string }> = {
-  "items of a list map are found by their key, wherever they stand": {
+  "items of a list map are found by their key, in any order": {
     from: {
       jobs: [
         { name: "a", n: 1 },
@@ -199,7 +203,7 @@ const correlations: Record<string, { from: object; to: object; want: "ok" | stri
     },
     want: "ok",
   },
-  "an item that breaks its rule is named by its new place": {
+  "an item that breaks its rule is named by its new index": {
     from: {
       jobs: [
         { name: "a", n: 1 },
@@ -230,7 +234,11 @@ const correlations: Record<string, { from: object; to: object; want: "ok" | stri
     want: 'spec.limits[a]: Invalid value: "integer": limits are fixed',
   },
   "a new value of a map is free": { from: { limits: { a: 1 } }, to: { limits: { a: 1, b: 2 } }, want: "ok" },
-  "removing is no change of what remains": { from: { limits: { a: 1, b: 2 } }, to: { limits: { b: 2 } }, want: "ok" },
+  "removing is not a change of what remains": {
+    from: { limits: { a: 1, b: 2 } },
+    to: { limits: { b: 2 } },
+    want: "ok",
+  },
 };
 
 test.each(Object.entries(correlations))("%s", async (_, { from, to, want }) => {

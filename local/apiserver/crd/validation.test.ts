@@ -87,7 +87,7 @@ const rejected: Record<string, Case> = {
     spec: { a: "y" },
     message: "spec.a: Invalid value: \"y\": spec.a in body should match '^x+$'",
   },
-  "a time that is none": {
+  "a time that is invalid": {
     schema: object({ a: { type: "string", format: "date-time" } }),
     spec: { a: "yesterday" },
     message: 'spec.a: Invalid value: "yesterday": spec.a in body must be of type date-time: "yesterday"',
@@ -217,7 +217,7 @@ const rejected: Record<string, Case> = {
     message:
       '<nil>: Invalid value: "": "spec" must validate one and only one schema (oneOf). Found 2 valid alternatives',
   },
-  "what not forbids": {
+  "a value that matches the not schema": {
     schema: object({ a: { type: "string" } }, { not: { required: ["a"] } }),
     spec: { a: "1" },
     message: '<nil>: Invalid value: "": "spec" must not validate the schema (not)',
@@ -370,7 +370,7 @@ const rejected: Record<string, Case> = {
   },
 };
 
-test.each(Object.entries(rejected))("refuses %s", async (_, { schema, spec, message, causes }) => {
+test.each(Object.entries(rejected))("rejects %s", async (_, { schema, spec, message, causes }) => {
   const error = await refusal(create(schema, spec));
   expect(error.message).toBe(`Widget.example.com "a" is invalid: ${message}`);
   expect(error.status).toMatchObject({

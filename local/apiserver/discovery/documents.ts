@@ -48,7 +48,12 @@ export function aggregatedDiscovery(groups: readonly Group[], form: string): obj
   };
 }
 
-function aggregated(group: string, version: string, mainResource: ApiResource, siblings: readonly ApiResource[]): object {
+function aggregated(
+  group: string,
+  version: string,
+  mainResource: ApiResource,
+  siblings: readonly ApiResource[],
+): object {
   const { name, namespaced, singularName, verbs, shortNames, categories } = mainResource;
   const responseKind = (entry: ApiResource) => ({
     group: entry.group ?? group,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseAccept, negotiateFormat } from "./accept.ts";
+import { negotiateFormat, parseAccept } from "./accept.ts";
 
 const table = { kind: "Table", apiVersion: "meta.k8s.io/v1" };
 

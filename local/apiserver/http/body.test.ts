@@ -12,17 +12,17 @@ const rejected: Record<string, { type: string; body: string; expectedMessage: Re
     body: `-${"9".repeat(400)}`,
     expectedMessage: /number -Infinity is out of range/,
   },
-  "YAML that is nested without end": {
+  "deeply nested YAML": {
     type: "application/yaml",
     body: "- ".repeat(20_000),
     expectedMessage: /not valid YAML: .*nested too deeply/,
   },
-  "lists without end": {
+  "deeply nested lists": {
     type: "application/yaml",
     body: "[".repeat(20_000),
     expectedMessage: /not valid YAML: .*nested too deeply/,
   },
-  "JSON without end": {
+  "deeply nested JSON": {
     type: "application/json",
     body: `{"a": "\\"]]", "b": ${"[".repeat(5000)}${"]".repeat(5000)}}`,
     expectedMessage: /exceeded max depth/,
@@ -32,22 +32,25 @@ const rejected: Record<string, { type: string; body: string; expectedMessage: Re
     body: "? ".repeat(400),
     expectedMessage: /not valid YAML: .*keys must be strings/,
   },
-  "an infinity of YAML": {
+  "a YAML infinity": {
     type: "application/yaml",
     body: "a: -.inf",
     expectedMessage: /not valid YAML: the number -Infinity/,
   },
-  "no number of YAML": {
+  "a YAML NaN": {
     type: "application/yaml",
     body: "a: {b: .NaN}",
     expectedMessage: /not valid YAML: the number NaN/,
   },
 };
 
-test.each(Object.entries(rejected))("rejects %s instead of storing it as null", (_, { type, body, expectedMessage }) => {
-  const error = expect.objectContaining({ code: 400, message: expect.stringMatching(expectedMessage) });
-  expect(() => readBody("POST", Buffer.from(body), type)).toThrow(error);
-});
+test.each(Object.entries(rejected))(
+  "rejects %s instead of storing it as null",
+  (_, { type, body, expectedMessage }) => {
+    const error = expect.objectContaining({ code: 400, message: expect.stringMatching(expectedMessage) });
+    expect(() => readBody("POST", Buffer.from(body), type)).toThrow(error);
+  },
+);
 
 test("a string that only looks like such a number stays a string", () => {
   const value = { a: "1e999 .inf", b: null };

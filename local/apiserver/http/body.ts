@@ -75,7 +75,8 @@ function readYaml(text: string): Body {
   const lineCounter = new LineCounter();
   const document = parseYaml(text, lineCounter);
   const problem = document.errors.find(({ code }) => code !== "DUPLICATE_KEY");
-  if (problem !== undefined) throw invalidYaml(`${problem.message} at line ${lineCounter.linePos(problem.pos[0]).line}`);
+  if (problem !== undefined)
+    throw invalidYaml(`${problem.message} at line ${lineCounter.linePos(problem.pos[0]).line}`);
   const duplicates = document.errors.map(({ pos }) => {
     const { line } = lineCounter.linePos(pos[0]);
     const key = /^\s*["']?([^"':]+)/.exec(text.slice(pos[0]))?.[1]?.trim() ?? "";
@@ -113,8 +114,10 @@ const maybeInfinite = /\d{300}|e\+?\d{3}|\.(?:inf|nan)\b/i;
 function finite(value: unknown, text: string): unknown {
   const rest = maybeInfinite.test(text) ? [value] : [];
   for (let current = rest.pop(); current !== undefined; current = rest.pop()) {
-    if (typeof current === "number" && !Number.isFinite(current)) throw new RangeError(`the number ${current} is out of range`);
-    if (typeof current === "object" && current !== null) for (const member of Object.values(current)) rest.push(member ?? null);
+    if (typeof current === "number" && !Number.isFinite(current))
+      throw new RangeError(`the number ${current} is out of range`);
+    if (typeof current === "object" && current !== null)
+      for (const member of Object.values(current)) rest.push(member ?? null);
   }
   return value;
 }

@@ -54,7 +54,9 @@ export function checkFields(
 /** The YAML decoder reports all of its lines in one error, while the JSON decoder reports each field. */
 function combineDuplicates(duplicates: readonly string[]): readonly string[] {
   const isYaml = duplicates.length > 0 && duplicates.every((text) => text.startsWith("line "));
-  return isYaml ? [`yaml: unmarshal errors:\n${duplicates.map((duplicate) => `  ${duplicate}`).join("\n")}`] : duplicates;
+  return isYaml
+    ? [`yaml: unmarshal errors:\n${duplicates.map((duplicate) => `  ${duplicate}`).join("\n")}`]
+    : duplicates;
 }
 
 /**

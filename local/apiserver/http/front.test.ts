@@ -68,7 +68,10 @@ test("rejects requests without the token, except for health and version", async 
 test("rejects impersonation", async () => {
   const { send } = start();
   const response = await send("GET", widgets, undefined, { "impersonate-user": "bob" });
-  expect(json(response)).toMatchObject({ code: 403, message: expect.stringContaining("impersonation is not supported") });
+  expect(json(response)).toMatchObject({
+    code: 403,
+    message: expect.stringContaining("impersonation is not supported"),
+  });
 });
 
 test("verbs return the same status codes as the real server", async () => {

@@ -17,7 +17,7 @@ import { rejectImpersonation } from "./impersonation.ts";
 import { type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, statusAnswer } from "./message.ts";
 import { representation } from "./representation.ts";
 
-/** Answers `GET .../pods/NAME/log`. */
+/** Handles `GET .../pods/NAME/log`. */
 export type PodLogRoute = (
   pod: StoredObject,
   query: Readonly<Record<string, string>>,

@@ -23,7 +23,7 @@ export interface HttpAnswer {
   readonly body: string | AsyncIterable<string>;
 }
 
-/** Answers one request. */
+/** Handles one request. */
 export type HttpHandler = (request: HttpRequest) => Promise<HttpAnswer>;
 
 /** Creates a JSON response. */

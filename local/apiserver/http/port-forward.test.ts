@@ -211,14 +211,14 @@ const rejections: Record<string, { open: () => Promise<unknown>; code: number; e
     code: 404,
     expectedMessage: 'pods "x" not found',
   },
-  "a port that is none": {
+  "a port that is invalid": {
     open: () => forwardPort(transport, pod, 70_000),
     code: 400,
     expectedMessage: "must be a single port",
   },
 };
 
-test.each(Object.entries(rejections))("refused: %s", async (_, { open, code, expectedMessage }) => {
+test.each(Object.entries(rejections))("rejected: %s", async (_, { open, code, expectedMessage }) => {
   await expect(open()).rejects.toMatchObject({
     name: "StatusError",
     code,

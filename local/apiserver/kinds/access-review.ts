@@ -1,10 +1,10 @@
 import { copyBody } from "../decode.ts";
 import { isObject } from "../json.ts";
-import type { VerbResponse, Kind, VerbRequest } from "../types.ts";
+import type { Kind, VerbRequest, VerbResponse } from "../types.ts";
 import { defineKind } from "./define.ts";
 
 /**
- * Reviews are queries about access and identity that are answered but not stored. This server has no RBAC, so everything is
+ * Reviews are queries about access and identity that are evaluated but not stored. This server has no RBAC, so everything is
  * allowed.
  */
 const authorization = { group: "authorization.k8s.io", version: "v1" } as const;
@@ -30,7 +30,7 @@ export function isReview({ group }: Pick<Kind, "group">): boolean {
   return group === "authorization.k8s.io" || group === "authentication.k8s.io";
 }
 
-/** Answers a review by allowing the request. */
+/** Responds to a review by allowing the request. */
 export function review(request: VerbRequest): VerbResponse {
   const body = copyBody(request.body);
   const { kind, apiVersion } = request.target.kind;

@@ -35,7 +35,7 @@ test("the error for an unserved kind lists the served kinds", async () => {
 });
 
 const lost: Record<string, { method: "GET" | "POST" | "PUT"; path: string; code: number }> = {
-  "a path that is none": { method: "GET", path: "/healthz", code: 404 },
+  "a path that is invalid": { method: "GET", path: "/healthz", code: 404 },
   "an unknown version": { method: "GET", path: "/api/v2/pods", code: 404 },
   "an unknown subresource": { method: "GET", path: "/api/v1/namespaces/default/pods/p/log", code: 404 },
   "a namespaced object without a namespace": { method: "GET", path: "/api/v1/pods/p", code: 404 },

@@ -109,7 +109,7 @@ const inapplicable: Record<string, { document: unknown; patch: unknown[] }> = {
   "remove of a missing member": { document: {}, patch: [{ op: "remove", path: "/a" }] },
   "replace of a missing member": { document: {}, patch: [{ op: "replace", path: "/a", value: 1 }] },
   "add below a missing member": { document: {}, patch: [{ op: "add", path: "/a/b", value: 1 }] },
-  "index behind the end": { document: [1], patch: [{ op: "add", path: "/2", value: 1 }] },
+  "index after the end": { document: [1], patch: [{ op: "add", path: "/2", value: 1 }] },
   "index with a leading zero": { document: [1, 2], patch: [{ op: "remove", path: "/01" }] },
   "negative index": { document: [1, 2], patch: [{ op: "remove", path: "/-1" }] },
   "dash in a remove": { document: [1], patch: [{ op: "remove", path: "/-" }] },

@@ -46,7 +46,7 @@ const cases: Record<string, { current: object; patch: object; result: object }> 
     patch: { spec: { containers: [{ $patch: "delete", name: "a" }] } },
     result: { spec: { containers: [{ name: "b", image: "b:1" }] } },
   },
-  "deleting an item that is not there changes nothing": {
+  "deleting an item that does not exist changes nothing": {
     current: pod,
     patch: { spec: { containers: [{ $patch: "delete", name: "z" }] } },
     result: pod,
@@ -110,7 +110,7 @@ const cases: Record<string, { current: object; patch: object; result: object }> 
     patch: { metadata: { "$setElementOrder/finalizers": ["b", "a"] } },
     result: { metadata: { finalizers: ["b", "a"] } },
   },
-  "a list that is not there yet is taken from the patch": {
+  "a list that does not exist yet is taken from the patch": {
     current: {},
     patch: { spec: { containers: [{ name: "a" }, { $patch: "delete", name: "b" }] } },
     result: { spec: { containers: [{ name: "a" }] } },
@@ -125,26 +125,26 @@ test.each(Object.entries(cases))("%s", (_sentence, { current, patch, result }) =
 
 test.each(
   Object.entries({
-    "a patch that is no object": { patch: [], message: "a strategic merge patch must be an object" },
+    "a patch that is not an object": { patch: [], message: "a strategic merge patch must be an object" },
     "an unknown directive": { patch: { spec: { $patch: "drop" } }, message: 'unknown patch type "drop"' },
     "an item without its merge key": {
       patch: { spec: { containers: [{ image: "x" }] } },
       message: 'containers: {"image":"x"} does not contain declared merge key: name',
     },
-    "an item that is no object": {
+    "an item that is not an object": {
       patch: { spec: { containers: ["a"] } },
       message: "containers: items of this list must be objects",
     },
-    "an order that is no list": {
+    "an order that is not a list": {
       patch: { spec: { "$setElementOrder/containers": "a", containers: [] } },
       message: "$setElementOrder/containers must be a list",
     },
-    "keys to retain that are no list": {
+    "keys to retain that are not a list": {
       patch: { spec: { $retainKeys: "a" } },
       message: "$retainKeys must be a list of names",
     },
   }),
-)("%s is refused", (_sentence, { patch, message }) => {
+)("%s is rejected", (_sentence, { patch, message }) => {
   expect(() => merge(pod, patch)).toThrow(message);
 });
 

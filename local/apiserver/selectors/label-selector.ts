@@ -12,7 +12,9 @@ export function selects(selector: unknown, labels: unknown): boolean {
   if (wanted.length === 0 && matchExpressions.length === 0) return false;
   const objectLabels = isStringMap(labels) ? labels : {};
   if (!wanted.every(([key, value]) => Object.hasOwn(objectLabels, key) && objectLabels[key] === value)) return false;
-  return matchExpressions.every((expression: unknown) => isObject(expression) && selectsExpression(expression, objectLabels));
+  return matchExpressions.every(
+    (expression: unknown) => isObject(expression) && selectsExpression(expression, objectLabels),
+  );
 }
 
 function selectsExpression(

@@ -45,7 +45,7 @@ const pods: Record<string, { pod: object; ready: string; status: string; restart
     ready: "0/2",
     status: "NodeLost",
   },
-  "a Pod that goes": {
+  "a terminating Pod": {
     pod: {
       metadata: { deletionTimestamp: created },
       spec: two,

@@ -23,7 +23,8 @@ export const eventForm: TableForm = {
     const name = text(involvedObject, "name");
     const eitherField = (core: string, other: string) => text(event, core) || text(event, other);
     const first = eitherField("firstTimestamp", "deprecatedFirstTimestamp") || text(event, "eventTime");
-    const last = text(event, "series.lastObservedTime") || eitherField("lastTimestamp", "deprecatedLastTimestamp") || first;
+    const last =
+      text(event, "series.lastObservedTime") || eitherField("lastTimestamp", "deprecatedLastTimestamp") || first;
     const count = number(event, "series.count") || number(event, "count") || number(event, "deprecatedCount") || 1;
     return [
       age(last, now),
@@ -32,7 +33,8 @@ export const eventForm: TableForm = {
       name === "" ? kind : `${kind}/${name}`,
       text(involvedObject, "fieldPath"),
       [
-        eitherField("source.component", "deprecatedSource.component") || eitherField("reportingComponent", "reportingController"),
+        eitherField("source.component", "deprecatedSource.component") ||
+          eitherField("reportingComponent", "reportingController"),
         eitherField("source.host", "deprecatedSource.host") || text(event, "reportingInstance"),
       ]
         .filter((part) => part !== "")

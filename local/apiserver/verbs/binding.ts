@@ -2,7 +2,7 @@ import { type Context, timestamp } from "../context.ts";
 import { copyBody } from "../decode.ts";
 import { badRequest, conflict } from "../errors.ts";
 import { getPath, isObject } from "../json.ts";
-import type { VerbResponse, Draft, StoredObject, VerbRequest } from "../types.ts";
+import type { Draft, StoredObject, VerbRequest, VerbResponse } from "../types.ts";
 import { mutate } from "./update.ts";
 
 /** POST to `pods/NAME/binding`: puts a Pod on a node, once. */

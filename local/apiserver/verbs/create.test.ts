@@ -126,18 +126,18 @@ const malformed: Record<string, { value: unknown; code: number; message: string 
     code: 400,
     message: /^the namespace of the provided object does not match the namespace sent on the request/,
   },
-  "labels that are no texts": {
+  "labels that are not strings": {
     value: body({ name: "a", labels: { n: 1 } }),
     code: 400,
     message:
       'Widget in version "v1" cannot be handled as a Widget: json: cannot unmarshal number into Go struct field ObjectMeta.metadata.labels of type string',
   },
-  "a name that is no text": {
+  "a name that is not a string": {
     value: body({ name: 5 }),
     code: 400,
     message: /cannot unmarshal number into Go struct field ObjectMeta.metadata.name of type string/,
   },
-  "a list of finalizers that is none": {
+  "a list of finalizers that is invalid": {
     value: body({ name: "a", finalizers: "x" }),
     code: 400,
     message: /metadata.finalizers of type/,
@@ -155,7 +155,7 @@ const malformed: Record<string, { value: unknown; code: number; message: string 
   },
 };
 
-test.each(Object.entries(malformed))("refuses %s", async (_, { value, code, message }) => {
+test.each(Object.entries(malformed))("rejects %s", async (_, { value, code, message }) => {
   const error = await refusal(post(setup().server, value));
   expect(error.code).toBe(code);
   if (typeof message === "string") expect(error.message).toBe(message);
@@ -202,7 +202,7 @@ const invalid: Record<string, { metadata: object; message: string }> = {
     metadata: { name: "a", annotations: { a: "x".repeat(262144) } },
     message: "metadata.annotations: Too long: may not be more than 262144 bytes",
   },
-  "a finalizer that is no name": {
+  "a finalizer that is not a name": {
     metadata: { name: "a", finalizers: ["a b"] },
     message: 'metadata.finalizers: Invalid value: "a b": name part',
   },
@@ -227,7 +227,7 @@ const invalid: Record<string, { metadata: object; message: string }> = {
   },
 };
 
-test.each(Object.entries(invalid))("refuses %s", async (_, { metadata, message }) => {
+test.each(Object.entries(invalid))("rejects %s", async (_, { metadata, message }) => {
   const error = await refusal(post(setup().server, body(metadata)));
   expect(error.code).toBe(422);
   expect(error.message).toContain(message);

@@ -4,7 +4,7 @@ import { type Context, timestamp } from "../context.ts";
 import { checkUnknown, copyBody, decodeObject, decodingContext, readFieldValidation } from "../decode.ts";
 import { alreadyExists, badRequest, methodNotAllowed, namespaceTerminating, noFreeName, notFound } from "../errors.ts";
 import { validateMetadata } from "../metadata.ts";
-import type { VerbResponse, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
+import type { Draft, Kind, StoredObject, VerbRequest, VerbResponse } from "../types.ts";
 import { admitWrite, applyMutation, encode, isDryRun, rejectInvalid } from "./prepare.ts";
 
 /** The alphabet for generated names. It has no vowels, to avoid forming words (k8s.io/apimachinery util/rand). */

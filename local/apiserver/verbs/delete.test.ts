@@ -65,7 +65,11 @@ test("the last finalizer can be removed in a PUT that also changes other fields"
   const { api } = await withWidget({ finalizers: ["example.com/x"] });
   await api.delete(ref);
   const terminating = await api.get(ref);
-  const deleted = await api.update({ ...terminating, metadata: { ...terminating.metadata, finalizers: [] }, spec: { size: 3 } });
+  const deleted = await api.update({
+    ...terminating,
+    metadata: { ...terminating.metadata, finalizers: [] },
+    spec: { size: 3 },
+  });
   expect(deleted.spec).toEqual({ size: 3 });
   expect((await refusal(api.get(ref))).code).toBe(404);
 });
@@ -119,7 +123,10 @@ test("a Pod on a node gets its grace period and stays until it is deleted with n
   await onNode(fixture, { terminationGracePeriodSeconds: 45 });
   await api.delete({ name: "p", namespace: "default" });
   const terminating = await api.get({ name: "p", namespace: "default" });
-  expect(terminating.metadata).toMatchObject({ deletionTimestamp: "2026-01-01T00:00:45Z", deletionGracePeriodSeconds: 45 });
+  expect(terminating.metadata).toMatchObject({
+    deletionTimestamp: "2026-01-01T00:00:45Z",
+    deletionGracePeriodSeconds: 45,
+  });
   const response = await fixture.server.handle({ method: "DELETE", path: podPath, body: { gracePeriodSeconds: 0 } });
   expect(response).toMatchObject({ kind: "Pod", metadata: { name: "p" } });
   expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);

@@ -6,7 +6,7 @@ import { badRequest, conflict, forbiddenRequest, invalidOptions } from "../error
 import { notSupported } from "../field-errors.ts";
 import { isObject } from "../json.ts";
 import { compileSelectors } from "../selectors/match.ts";
-import type { VerbResponse, Draft, Kind, StoredObject, VerbRequest } from "../types.ts";
+import type { Draft, Kind, StoredObject, VerbRequest, VerbResponse } from "../types.ts";
 import { admitWrite, encode, isDryRun } from "./prepare.ts";
 import { find, list } from "./read.ts";
 
@@ -102,7 +102,8 @@ export function deleteObject(
   }
 
   const waits = held || (grace ?? 0) > 0;
-  if (!waits && grace === undefined) return { object: context.remove(keyOfObject(kind.resource, old)), isRemoved: true };
+  if (!waits && grace === undefined)
+    return { object: context.remove(keyOfObject(kind.resource, old)), isRemoved: true };
   kind.prepareDelete?.(draft);
   if (jsonEqual(draft, old)) return { object: old, isRemoved: false };
   const stored = context.put(kind.resource, draft);

@@ -3,7 +3,7 @@ import { copyBody, decodeObject } from "../decode.ts";
 import { methodNotAllowed } from "../errors.ts";
 import { getPath } from "../json.ts";
 import type { Verb } from "../routes.ts";
-import type { VerbResponse, VerbRequest } from "../types.ts";
+import type { VerbRequest, VerbResponse } from "../types.ts";
 import { mutate } from "./update.ts";
 
 /** PUT to `namespaces/NAME/finalize`: the only way to change `spec.finalizers`. */

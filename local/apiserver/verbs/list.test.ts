@@ -121,7 +121,7 @@ const selections: Record<string, { query: Record<string, string>; want: string[]
   "a set of labels": { query: { labelSelector: "n in (0, 2)" }, want: ["w000", "w002"] },
   "a name": { query: { fieldSelector: "metadata.name=w002" }, want: ["w002"] },
   "a field of the CRD": { query: { fieldSelector: "spec.color=red" }, want: ["w001", "w003"] },
-  "an absent field equals the empty text": {
+  "an absent field equals the empty string": {
     query: { fieldSelector: "status.phase=" },
     want: ["w000", "w001", "w002", "w003"],
   },
@@ -144,24 +144,28 @@ const rejected: Record<string, { query: Record<string, string>; code: number; me
     code: 400,
     message: "field label not supported: spec.size",
   },
-  "a field selector that is none": {
+  "a field selector that is invalid": {
     query: { fieldSelector: "spec.size" },
     code: 400,
     message: "invalid selector: 'spec.size'; can't understand 'spec.size'",
   },
-  "a label selector that is none": {
+  "a label selector that is invalid": {
     query: { labelSelector: "a in b" },
     code: 400,
     message: "unable to parse requirement: found 'b', expected: '('",
   },
-  "a limit that is no number": { query: { limit: "x" }, code: 400, message: "limit: Invalid value" },
-  "a token that we did not make": { query: { continue: "eA" }, code: 400, message: "continue key is not valid" },
+  "a limit that is not a number": { query: { limit: "x" }, code: 400, message: "limit: Invalid value" },
+  "a token that the server did not issue": {
+    query: { continue: "eA" },
+    code: 400,
+    message: "continue key is not valid",
+  },
   "a token with a version": {
     query: { continue: "eA", resourceVersion: "5" },
     code: 400,
     message: "specifying resource version is not allowed when using continue",
   },
-  "a version that is no number": {
+  "a version that is not a number": {
     query: { resourceVersion: "x" },
     code: 400,
     message: 'resourceVersion: Invalid value: "x"',
@@ -184,7 +188,7 @@ const rejected: Record<string, { query: Record<string, string>; code: number; me
   },
 };
 
-test.each(Object.entries(rejected))("refuses %s", async (_, { query, code, message }) => {
+test.each(Object.entries(rejected))("rejects %s", async (_, { query, code, message }) => {
   const { page } = await withWidgets(1);
   const error = await refusal(page(query));
   expect(error.code).toBe(code);

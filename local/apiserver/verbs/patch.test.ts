@@ -163,7 +163,7 @@ const rejected: Record<string, { type: string; body: unknown; code: number; mess
   },
 };
 
-test.each(Object.entries(rejected))("refuses %s", async (_, { type, body, code, message }) => {
+test.each(Object.entries(rejected))("rejects %s", async (_, { type, body, code, message }) => {
   const { server } = await withWidget();
   const error = await refusal(
     server.handle({

@@ -8,7 +8,7 @@ import { invalid } from "../field-errors.ts";
 import { applyJsonPatch, PatchApplyError, PatchSyntaxError, parseJsonPatch } from "../patch/json-patch.ts";
 import { mergeNodeOf } from "../patch/merge-keys.ts";
 import { strategicMerge } from "../patch/strategic-merge.ts";
-import type { VerbResponse, Kind, Target, VerbRequest } from "../types.ts";
+import type { Kind, Target, VerbRequest, VerbResponse } from "../types.ts";
 import { encode } from "./prepare.ts";
 import { mutate } from "./update.ts";
 

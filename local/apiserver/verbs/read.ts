@@ -4,7 +4,7 @@ import { forbidden, notSupported } from "../field-errors.ts";
 import { compileSelectors, matchAll } from "../selectors/match.ts";
 import { listAt } from "../snapshot.ts";
 import type { StorageKey } from "../storage.ts";
-import type { VerbResponse, Kind, StoredObject, Target, VerbRequest } from "../types.ts";
+import type { Kind, StoredObject, Target, VerbRequest, VerbResponse } from "../types.ts";
 import { type ContinueToken, decodeContinue, encodeContinue } from "./continue-token.ts";
 import { encode } from "./prepare.ts";
 

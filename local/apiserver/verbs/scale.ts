@@ -5,7 +5,7 @@ import { badRequest, invalidObject, methodNotAllowed } from "../errors.ts";
 import { invalid } from "../field-errors.ts";
 import { getPath, isObject, type JsonObject } from "../json.ts";
 import type { Verb } from "../routes.ts";
-import type { VerbResponse, Draft, ScalePaths, StoredObject, Target, VerbRequest } from "../types.ts";
+import type { Draft, ScalePaths, StoredObject, Target, VerbRequest, VerbResponse } from "../types.ts";
 import { patchedBody, readPatch } from "./patch.ts";
 import { find } from "./read.ts";
 import { mutate } from "./update.ts";

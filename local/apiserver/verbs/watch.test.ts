@@ -14,7 +14,12 @@ function start(options = {}) {
     query: Record<string, string> = {},
     signal?: AbortSignal,
   ): Promise<AsyncIterator<ServerEvent>> => {
-    const events = await fixture.server.watch({ method: "GET", path, query, ...(signal === undefined ? {} : { signal }) });
+    const events = await fixture.server.watch({
+      method: "GET",
+      path,
+      query,
+      ...(signal === undefined ? {} : { signal }),
+    });
     return (events as AsyncIterable<ServerEvent>)[Symbol.asyncIterator]();
   };
   return { ...fixture, open, api: fixture.client.of(widgets) };

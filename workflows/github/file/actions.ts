@@ -80,7 +80,7 @@ export function stepInspector({ action, hasProgram }: ActionSources): (step: Git
 }
 
 /** Validates an `action.yml` with the same code as the step runner. */
-function definitionError({ document }: ActionDefinition, uses: string): StepFacts["obstacle"] {
+function definitionError({ document }: ActionDefinition, uses: string): StepFacts["blocker"] {
   try {
     actionDefinitionOf(document, uses);
     return undefined;

@@ -78,7 +78,8 @@ export function overrideInputs(
     ...readPaths(workflow),
     ...called.flatMap((each) => Object.values(each)),
   ];
-  const [inputs, overrides]: [Inputs, Overrides] = [{}, {}];
+  const inputs: Inputs = {};
+  const overrides: Overrides = {};
   for (const [root = "", ...below] of paths) {
     const path = [root, ...below.map((name) => (root === "vars" ? name.toUpperCase() : name))];
     const name = path.join("_").replace(/[^\w-]/g, "_");

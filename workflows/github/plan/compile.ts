@@ -99,7 +99,16 @@ export function* compileGithub(
 type JobBody = Omit<JobPlan, "id" | "path" | "needs" | "ancestors" | "dependents">;
 
 function* compileJob(job: JobSpec, path: string, uses: Uses, errors: Errors): Work<JobBody | undefined> {
-  const knownFields = ["name", "needs", "if", "runs-on", "uses", "steps", "github", ...(job.steps ? ["isolation"] : [])];
+  const knownFields = [
+    "name",
+    "needs",
+    "if",
+    "runs-on",
+    "uses",
+    "steps",
+    "github",
+    ...(job.steps ? ["isolation"] : []),
+  ];
   const others = Object.keys(job).filter((key) => !knownFields.includes(key));
   errors.push(...unusedFields(job, others, path, "the job's github field"));
   const { github: form } = job;

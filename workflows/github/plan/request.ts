@@ -170,7 +170,8 @@ export function downloadsOf(
   scope: EvaluationScope,
 ): NonNullable<RunnerCall["downloads"]> {
   if (builtinInfo(uses) === undefined || typeof inputs === "string" || inputs?.["artifact-ids"]) return {};
-  const [name, pattern] = [inputs?.name, inputs?.pattern].map((value) => evaluateEarly(value, scope));
+  const name = evaluateEarly(inputs?.name, scope);
+  const pattern = evaluateEarly(inputs?.pattern, scope);
   return { query: name === undefined ? {} : { name: String(name ?? ""), pattern: String(pattern ?? "") } };
 }
 
@@ -195,8 +196,11 @@ function resultsOf(
   const results = plans.flatMap(({ work, index }) => {
     const status = statuses[index];
     const id = work.kind === "github" && work.step.phase === "main" ? work.step.form.step.id : undefined;
-    const [outcome, conclusion] = status === undefined ? [] : [outcomeOf(status), resultOf(status)];
-    return id && status && outcome && conclusion ? [[id, { outcome, conclusion, ...extraFields?.(status) }] as const] : [];
+    const outcome = status && outcomeOf(status);
+    const conclusion = status && resultOf(status);
+    return id && status && outcome && conclusion
+      ? [[id, { outcome, conclusion, ...extraFields?.(status) }] as const]
+      : [];
   });
   return Object.fromEntries(results);
 }

@@ -137,7 +137,9 @@ function inputsOf(
       : callDefault && evaluateEarly(callDefault, { contexts: { ...contexts, inputs: values } });
     const converted = isProvided || fallback === undefined ? undefined : convertInput(fallback, input);
     inputs.push([name, converted?.ok ? converted.value : (values[name] ?? "")]);
-    const isWritten = isProvided ? caller?.literalInputs?.includes(name) : !isFromEvent && !callDefault?.includes("${{");
+    const isWritten = isProvided
+      ? caller?.literalInputs?.includes(name)
+      : !isFromEvent && !callDefault?.includes("${{");
     if (isWritten || input.type !== "string") literalInputs.push(name);
   }
   return { inputs: Object.fromEntries(inputs), literalInputs };

@@ -6,7 +6,11 @@ type DeclaredInputs = Readonly<Record<string, ActionInput>>;
 type ProvidedInputs = Readonly<Record<string, Text>>;
 
 /** Adds the action's defaults to a step's `with`. As on GitHub, `required` is not enforced, and undeclared inputs are passed on. */
-export function inputsOf(declared: DeclaredInputs, providedInputs: ProvidedInputs, scope: TracingScope): Record<string, Text> {
+export function inputsOf(
+  declared: DeclaredInputs,
+  providedInputs: ProvidedInputs,
+  scope: TracingScope,
+): Record<string, Text> {
   const undeclared = Object.entries(providedInputs).filter(([name]) => memberOf(declared, name) === undefined);
   return {
     ...mapValues(declared, (input, name) => memberOf(providedInputs, name) ?? evaluateText(input.default, scope)),

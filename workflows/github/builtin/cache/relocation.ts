@@ -90,7 +90,8 @@ export class Relocation {
 
   #isBroken(environment: string): boolean {
     const jobPaths = pathsOf(this.#directories);
-    const isRemovable = jobPaths.some((directory) => isInside(environment, directory)) && !jobPaths.includes(environment);
+    const isRemovable =
+      jobPaths.some((directory) => isInside(environment, directory)) && !jobPaths.includes(environment);
     const python = join(environment, "bin/python");
     if (!isRemovable || inUvCache.test(environment) || !lstatSync(python, { throwIfNoEntry: false })) return false;
     if (this.#origin.length === 0) return true;
@@ -98,7 +99,9 @@ export class Relocation {
     // A job can restore its cache before the step that installs Python.
     const base = /^home = (.*)/m.exec(readText(join(environment, "pyvenv.cfg")) ?? "")?.[1] ?? "";
     const pythons = jobPythons(this.#directories);
-    return isInside(base, pythons) ? namesIn(pythons).length > 0 : !jobPaths.some((directory) => isInside(base, directory));
+    return isInside(base, pythons)
+      ? namesIn(pythons).length > 0
+      : !jobPaths.some((directory) => isInside(base, directory));
   }
 
   #renamed(path: string): string {

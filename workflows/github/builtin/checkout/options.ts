@@ -47,7 +47,8 @@ export function readOptions(context: BuiltInContext): CheckoutOptions {
     sparsePatterns: listInput(context, "sparse-checkout"),
     coneMode: isInputTrue(context, "sparse-checkout-cone-mode", true),
     submodules:
-      (["true", "recursive"] as const).find((candidate) => candidate === context.input("submodules").toLowerCase()) ?? "false",
+      (["true", "recursive"] as const).find((candidate) => candidate === context.input("submodules").toLowerCase()) ??
+      "false",
     persistCredentials: isInputTrue(context, "persist-credentials", true),
     setSafeDirectory: isInputTrue(context, "set-safe-directory", true),
   };

@@ -8,7 +8,7 @@ const elements = (values: Readonly<Record<string, string>>): string =>
     .map(([name, text]) => `<${name}>${text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)}</${name}>`)
     .join("");
 
-/** Lets Maven's toolchains plugin and Gradle find a JDK. The first match wins, so the JDK precedes those of the machine. */
+/** Lets Maven's toolchains plugin and Gradle find a JDK. The first match wins, so the JDK precedes the machine's JDKs. */
 export function addMavenToolchain(context: BuiltInContext, version: string, vendor: string, jdkHome: string): void {
   const file = join(context.directories.home, ".m2/toolchains.xml");
   const others =

@@ -81,7 +81,8 @@ function provideHeaders(context: BuiltInContext, { path, version }: Installation
   const headers = join(realpathSync(path), "../../include");
   const { npm_config_devdir: chosen, [nodeGypCache]: current } = context.env();
   const cache = join(context.directories.job, "node-gyp");
-  if (!isFile(join(headers, "node/node.h")) || [chosen, current].some((candidate) => candidate && candidate !== cache)) return;
+  if (!isFile(join(headers, "node/node.h")) || [chosen, current].some((candidate) => candidate && candidate !== cache))
+    return;
   context.exportVariable(nodeGypCache, cache);
   // Older versions of node-gyp read only this variable. The npm of Node.js 24 warns about it, and brings a node-gyp that does not need it.
   const hasOtherManager = ["yarn.lock", "pnpm-lock.yaml"].some((name) =>

@@ -13,7 +13,7 @@ export interface Installation {
   readonly path: string;
 }
 
-/** Node's own report cannot tell, because a Pod runs our Node with the C library that comes with it. */
+/** Node's own report is unreliable here, because a Pod runs the bundled Node with the C library that comes with it. */
 export const isMusl = (): boolean => namesIn("/lib").some((name) => name.startsWith("ld-musl-")) && !hasGlibc();
 
 const hasGlibc = () => ["/lib64", "/lib"].flatMap(namesIn).some((name) => name.startsWith("ld-linux-"));
@@ -94,7 +94,7 @@ export async function checkExecutable(context: BuiltInContext, path: string, arg
   throw new UnavailableError(`the downloaded program does not run on this machine${cause ? ` (${cause})` : ""}`);
 }
 
-/** Returns those of the named programs that are in the same directory as an executable. */
+/** Returns the named programs that are in the same directory as an executable. */
 export function siblings(executable: string, names: readonly string[]): Record<string, string> {
   const programs = names.map((name) => [name, join(dirname(executable), name)] as const);
   return Object.fromEntries(programs.filter(([, path]) => isFile(path)));

@@ -101,7 +101,9 @@ async function install<T extends Installation>(
   for (const release of candidatesOf(releases, request)) {
     const { version } = release;
     const isOlder = resolve === "highest" && match !== undefined && semver.gt(match.version, version);
-    const present = isOlder ? match : installed.find((candidate) => candidate.version === version && (accepts?.(candidate) ?? true));
+    const present = isOlder
+      ? match
+      : installed.find((candidate) => candidate.version === version && (accepts?.(candidate) ?? true));
     try {
       const tool = present ?? (await release.install());
       if (failure !== undefined && failure.version !== version)

@@ -53,7 +53,7 @@ test("a service that nothing can run fails with advice", async () => {
   expect(result.error).toContain("Put a program named service-db on the Runtime's PATH");
 });
 
-/** A service that answers with its image. It exits with its job. */
+/** A service that responds with its image. It exits with its job. */
 const echo = `#!${process.execPath}
 const { existsSync } = require("fs"), { HOME, SERVICE_IMAGE, SERVICE_PORT } = process.env;
 const server = require("net").createServer((socket) => socket.on("error", () => {}).end(SERVICE_IMAGE));

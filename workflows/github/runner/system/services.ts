@@ -30,7 +30,7 @@ export async function startServices(job: Job, services: readonly Service[], sign
   const locks = new ServiceLocks(job, signal);
   try {
     for (const service of services) if (!started.includes(service)) await useListener(job, service, locks);
-    // A program is told only its first port. It chooses any other port itself, and so does a program without ports.
+    // A program receives only its first port. It chooses any other port itself, and so does a program without ports.
     const fixed = (service: Service) =>
       service.ports.map(({ host, inner }, index) => host ?? (index > 0 && programs.get(service) ? inner : undefined));
     const portless = started.filter((service) => service.ports.length === 0 && programs.get(service));

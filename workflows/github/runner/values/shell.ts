@@ -1,7 +1,7 @@
 /** Values from outside in scripts for bash and sh. */
 import { type Rejection, ScriptParseError } from "../../../script/placement.ts";
 import { sitesInShell } from "../../../script/shell.ts";
-import { asCommand, declarationCommands, valuePlaceholder, tests } from "../../../script/shell-command.ts";
+import { asCommand, declarationCommands, tests, valuePlaceholder } from "../../../script/shell-command.ts";
 import { inQuotedDocument } from "../../../script/shell-documents.ts";
 import { programName } from "../../../script/shell-launchers.ts";
 import { rejections, shellPlacements } from "../../../script/shell-placements.ts";
