@@ -30,7 +30,15 @@ import { jsonEqual } from "#util/json.ts";
 import { autoscale, type SeenScaled } from "./autoscale.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
-import { isStranded, observeCordons, type PlacedSet, placementOf, splitCordoned, withCordoned } from "./cordon.ts";
+import {
+  isStranded,
+  observeCordons,
+  type PlacedSet,
+  placementOf,
+  type Split,
+  splitCordoned,
+  withCordoned,
+} from "./cordon.ts";
 import { markDiskPressure } from "./disk-pressure.ts";
 import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
@@ -169,7 +177,7 @@ export function createRuntimePool(
     await nodes?.whenSynced(signal);
     const runtime = informers.runtimes.get(key);
     if (runtime === undefined || runtime.metadata.deletionTimestamp !== undefined) {
-      for (const memory of [countWritten, refills, unneededSince, worklessSince]) memory.delete(key);
+      forget(key);
       // Kubernetes garbage-collects ReplicaSets and Pods. Orphaned Pods keep running and still need their identity.
       const isInUse = [informers.pods, informers.replicaSets].some((kind) => kind.byIndex("runtime", key).length > 0);
       if (!isInUse) await identities?.release(key, signal);
@@ -180,26 +188,13 @@ export function createRuntimePool(
     const { split, ...seen } = gather(runtime, hash);
     const demand = usage.demandOf(runtime, time);
     const { replicas, plans: shared } = planShared(runtime, seen, demand, time);
-    const [sizing, ...others] = shared;
-    const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, time), ...others] : shared;
-    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, time));
-    if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, time));
-    const options = (["mountHome", "allowSudo"] as const).filter((option) => runtime.spec.isolatedPods?.[option]);
-    const isolatedHash = options.length > 0 ? hash8([hash, ...options]) : hash;
+    const plans = withMaintenance(shared, split, time);
+    const isolatedHash = isolatedHashOf(runtime, hash);
     const claims = claimsOf(informers, runtime, settings.cluster !== undefined);
     const allIsolated = gatherIsolated(runtime, isolatedHash);
     const apart = planIsolated(key, { ...allIsolated, claims }, time);
     const podOf = (workspace: string | undefined) => claims.find(({ uid }) => uid === workspace)?.pod;
-    // A Pod with the containers of a workspace says nothing about the Runtime's health. The workspace reports its problems.
-    const isolated = {
-      ...allIsolated,
-      sets: allIsolated.sets.filter(
-        ({ set, pods }) =>
-          pods.some(({ activeRuns }) => activeRuns > 0) ||
-          reservationOf(set) === undefined ||
-          claims.some(({ uid, pod }) => uid === reservationOf(set) && pod === undefined),
-      ),
-    };
+    const isolated = withoutCustomPods(allIsolated, claims);
     const podFor = (one: PoolChange) => (one.kind === "create" ? podOf(one.reservedFor) : undefined);
     const changeIsolated = async (changes: readonly PoolChange[], pod?: WorkspacePod) =>
       changes.length === 0
@@ -258,6 +253,10 @@ export function createRuntimePool(
     if (isTrue(status.conditions, "Degraded")) time.wakeAt(clock.now() + problemRetryMs);
     const outcome = again === undefined ? done : after(again, "an update of the Run counts");
     return byDeadline(outcome, time.nextDeadline(), clock.now());
+  }
+
+  function forget(key: string): void {
+    for (const memory of [countWritten, refills, unneededSince, worklessSince]) memory.delete(key);
   }
 
   /** @param pod the containers of the workspace for which the Pod is created */
@@ -390,6 +389,32 @@ export function createRuntimePool(
       controller.start(signal);
     },
   };
+}
+
+/** Adjusts the plans for cordoned Pods. If they change nothing, adds a quota retry or the replacement of stuck Pods. */
+function withMaintenance(shared: Plan[], split: Split | undefined, time: ReconcileTimer): Plan[] {
+  const [sizing, ...others] = shared;
+  const plans: Plan[] = split && sizing ? [withCordoned(sizing, split, time), ...others] : shared;
+  if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeQuota(split?.actual.set, time));
+  if (plans.every(({ changes }) => changes.length === 0)) plans.push(observeStuckPods(split?.actual, time));
+  return plans;
+}
+
+/** A Pod with the containers of a workspace does not reflect the Runtime's health. The workspace reports its problems. */
+function withoutCustomPods(isolated: SeenIsolated, claims: ReturnType<typeof claimsOf>): SeenIsolated {
+  const sets = isolated.sets.filter(
+    ({ set, pods }) =>
+      pods.some(({ activeRuns }) => activeRuns > 0) ||
+      reservationOf(set) === undefined ||
+      claims.some(({ uid, pod }) => uid === reservationOf(set) && pod === undefined),
+  );
+  return { ...isolated, sets };
+}
+
+/** Extends the template hash with the options that change only isolated Pods. */
+function isolatedHashOf(runtime: Runtime, hash: string): string {
+  const options = (["mountHome", "allowSudo"] as const).filter((option) => runtime.spec.isolatedPods?.[option]);
+  return options.length > 0 ? hash8([hash, ...options]) : hash;
 }
 
 function withoutCounts(status: RuntimeStatus) {

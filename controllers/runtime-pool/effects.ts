@@ -50,12 +50,7 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
       try {
         await (one.kind === "create" ? create(runtime, template, hash, one, own) : apply(runtime, one));
       } catch (error) {
-        if (isTerminating(error)) return undefined;
-        if (error instanceof NameTakenError) return { reason: "NameCollision", message: error.message };
-        const problem = refusal(error, "TemplateRefused", `ReplicaSet ${replicaSetName(runtime.metadata.name, hash)}`);
-        if (problem === undefined) throw error;
-        // With the random name, every attempt would change the Runtime's status, and so trigger the next attempt.
-        return own === undefined ? problem : { ...problem, message: problem.message.replaceAll(own, hash) };
+        return problemOf(error, runtime, hash, own);
       }
     }
     return undefined;
@@ -183,6 +178,19 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
   }
 
   return change;
+}
+
+/**
+ * Returns the problem to report for a failed change, or undefined if the namespace is terminating.
+ * @throws the error itself, if it is not a rejection
+ */
+function problemOf(error: unknown, runtime: Runtime, hash: string, own: string | undefined): Problem | undefined {
+  if (isTerminating(error)) return undefined;
+  if (error instanceof NameTakenError) return { reason: "NameCollision", message: error.message };
+  const problem = refusal(error, "TemplateRefused", `ReplicaSet ${replicaSetName(runtime.metadata.name, hash)}`);
+  if (problem === undefined) throw error;
+  // With the random name, every attempt would change the Runtime's status, and so trigger the next attempt.
+  return own === undefined ? problem : { ...problem, message: problem.message.replaceAll(own, hash) };
 }
 
 /** The name belongs to a ReplicaSet with another owner. After the user deletes that ReplicaSet, the pool creates its own. */

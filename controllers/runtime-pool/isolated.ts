@@ -58,41 +58,10 @@ export interface SeenIsolated {
  * - S6: End the reservation of a Pod that a Run took first.
  * - S7: Make a ReplicaSet that exceeds a quota try again periodically.
  */
-export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: SeenIsolated, time: ReconcileTimer): Plan {
-  const changes: PoolChange[] = [];
-  const isOver = (since: number | undefined, ms: number) => since !== undefined && time.hasPassed(since + ms);
-  const isBroken = (pod: Pod | undefined) => pod !== undefined && isOver(unreadySince(pod), unreadyMs);
-  const retire = ({ set, pod }: Candidate) =>
-    changes.push(
-      pod ? { kind: "drain", pod } : { kind: "remove", set, reason: "it has no isolated Pod, and none is needed" },
-    );
-  const waiting = new Map(claims.map((claim) => [claim.uid, claim]));
-  const unused: Candidate[] = [];
-  let free = max;
-  for (const { set, pods, isCurrent } of sets) {
-    const pod = pods.find(({ pod }) => !isDeleting(pod) && !hasEnded(pod))?.pod;
-    const isBusy = pods.some(({ activeRuns }) => activeRuns > 0);
-    const isUsed = pod !== undefined && wasUsed(pod);
-    const drainingSince = parseTime(pod?.metadata.annotations?.[annotations.draining]);
-    const reservation = reservationOf(set);
-    const remove = () =>
-      changes.push({ kind: "remove", set, reason: whyRemoved({ isUsed, isCurrent, isBroken: isBroken(pod) }) });
-    const claim = isUsed ? undefined : waiting.get(reservation ?? "");
-    if (reservation !== undefined && isUsed) changes.push({ kind: "reserve", set, workspace: undefined });
-    else if (claim !== undefined) {
-      waiting.delete(claim.uid);
-      // The workspace reports containers that do not start, and then gives up its claim.
-      const isStarting = claim.hasContainers && !claim.isBound;
-      const isUseless = !claim.isBound && (drainingSince !== undefined || !isCurrent);
-      if (!isBusy && (isUseless || (!isStarting && isBroken(pod)))) remove();
-    } else if (!isBusy) {
-      if (drainingSince !== undefined) {
-        if (isOver(drainingSince, lingerMs)) remove();
-      } else if (reservation === undefined && isCurrent && !isUsed && !isBroken(pod)) unused.push({ set, pod });
-      else retire({ set, pod });
-    }
-    if (isBusy || claim !== undefined) free--;
-  }
+export function observeIsolated(seen: SeenIsolated, time: ReconcileTimer): Plan {
+  const { wanted, max, sets } = seen;
+  const { changes, unused, waiting, occupied } = reviewSets(seen, time);
+  let free = max - occupied;
   unused.sort((a, b) => warmth(b.pod) - warmth(a.pod));
   for (const { uid, isBound, hasContainers, runsAhead } of waiting.values()) {
     if (isBound || free <= runsAhead) continue;
@@ -105,7 +74,7 @@ export function observeIsolated({ wanted, max, wasUsed, claims = [], sets }: See
     free--;
   }
   const needed = Math.max(0, Math.min(wanted, free));
-  for (const surplus of unused.slice(needed)) retire(surplus);
+  for (const surplus of unused.slice(needed)) changes.push(retire(surplus));
   for (let count = unused.length; count < needed; count++)
     changes.push({ kind: "create", replicas: 1, reason: "a waiting Run or isolatedPods.warm needs an isolated Pod" });
   const changed = new Set(changes.flatMap((change) => ("set" in change ? [change.set] : [])));
@@ -117,6 +86,69 @@ interface Candidate {
   readonly set: ReplicaSet;
   readonly pod: Pod | undefined;
 }
+
+interface Inventory {
+  readonly changes: PoolChange[];
+  readonly unused: Candidate[];
+  /** The claims that have no Pod yet, by workspace UID. */
+  readonly waiting: ReadonlyMap<string, Claim>;
+  /** The number of ReplicaSets that have a Run or a claim. */
+  readonly occupied: number;
+}
+
+/** Matches the existing ReplicaSets with their claims, and retires the Pods that can no longer be used. */
+function reviewSets({ wasUsed, claims = [], sets }: SeenIsolated, time: ReconcileTimer): Inventory {
+  const changes: PoolChange[] = [];
+  const waiting = new Map(claims.map((claim) => [claim.uid, claim]));
+  const unused: Candidate[] = [];
+  let occupied = 0;
+  for (const { set, pods, isCurrent } of sets) {
+    const pod = pods.find(({ pod }) => !isDeleting(pod) && !hasEnded(pod))?.pod;
+    const isBusy = pods.some(({ activeRuns }) => activeRuns > 0);
+    const isUsed = pod !== undefined && wasUsed(pod);
+    const drainingSince = parseTime(pod?.metadata.annotations?.[annotations.draining]);
+    const reservation = reservationOf(set);
+    const claim = isUsed ? undefined : waiting.get(reservation ?? "");
+    if (claim !== undefined) waiting.delete(claim.uid);
+    if (isBusy || claim !== undefined) occupied++;
+    if (reservation !== undefined && isUsed) {
+      changes.push({ kind: "reserve", set, workspace: undefined });
+      continue;
+    }
+    if (isBusy) continue;
+    if (mustRemove({ pod, claim, isCurrent, drainingSince }, time)) {
+      changes.push({ kind: "remove", set, reason: whyRemoved({ isUsed, isCurrent, isBroken: isBroken(pod, time) }) });
+    } else if (claim === undefined && drainingSince === undefined) {
+      if (reservation === undefined && isCurrent && !isUsed && !isBroken(pod, time)) unused.push({ set, pod });
+      else changes.push(retire({ set, pod }));
+    }
+  }
+  return { changes, unused, waiting, occupied };
+}
+
+interface IdleSet {
+  readonly pod: Pod | undefined;
+  readonly claim: Claim | undefined;
+  readonly isCurrent: boolean;
+  readonly drainingSince: number | undefined;
+}
+
+/** Whether a ReplicaSet without Runs has finished draining, or cannot serve its claim. */
+function mustRemove({ pod, claim, isCurrent, drainingSince }: IdleSet, time: ReconcileTimer): boolean {
+  if (claim === undefined) return drainingSince !== undefined && time.hasPassed(drainingSince + lingerMs);
+  // The workspace reports containers that do not start, and then gives up its claim.
+  const isStarting = claim.hasContainers && !claim.isBound;
+  const isUnusable = !claim.isBound && (drainingSince !== undefined || !isCurrent);
+  return isUnusable || (!isStarting && isBroken(pod, time));
+}
+
+function isBroken(pod: Pod | undefined, time: ReconcileTimer): boolean {
+  const since = pod && unreadySince(pod);
+  return since !== undefined && time.hasPassed(since + unreadyMs);
+}
+
+const retire = ({ set, pod }: Candidate): PoolChange =>
+  pod ? { kind: "drain", pod } : { kind: "remove", set, reason: "it has no isolated Pod, and none is needed" };
 
 const warmth = (pod: Pod | undefined) => (pod === undefined ? 0 : isReady(pod) ? 2 : 1);
 

@@ -9,7 +9,7 @@ import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { type PoolPod, rolloutOf, type Seen } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { hasStalled, isPoolReady } from "./readiness.ts";
-import { holdersOf, reportRollout } from "./rollout-status.ts";
+import { holdersOf, type RolloutReport, reportRollout } from "./rollout-status.ts";
 
 const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 
@@ -36,25 +36,11 @@ export function statusOf(
   const wanted = seen.replicas;
   const rollout = rolloutOf(seen);
   const hasOldPods = seen.old.some(({ pods }) => pods.some(({ pod }) => isLiving(pod)));
-  // On a full cluster, the last old Pod is removed before its replacement is ready.
-  const wasRolling = conditionOf(old.conditions, "Progressing")?.reason === "RolloutInProgress";
-  const rolling = hasOldPods || (wasRolling && rollout.updated < Math.min(wanted, rolloutReplicas));
+  const rolling = hasOldPods || isFinishingRollout(runtime, rollout.updated, wanted);
   const report = reportRollout(seen, rollout);
-  // Scaling up lasts until the new Pods are ready. A Pod that stops being ready later does not restart it.
-  const wasGrowing = conditionOf(old.conditions, "Progressing")?.reason === "ScalingUp";
-  const hasGrown = wasGrowing || wanted > (old.desiredReplicas ?? 0);
-  const growing = current.length < wanted || (hasGrown && ready.length < wanted);
+  const growing = current.length < wanted || isFinishingScaleUp(runtime, ready.length, wanted);
   const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
-  // A new Pod that cannot start explains more than the next Pod, which is waiting for capacity.
-  const podProblem =
-    failingPod((seen.current?.pods ?? []).filter(({ pod }) => isLiving(pod) && pod.spec.nodeName)) ??
-    [seen.current, ...isolated].map(refusedPods).find(Boolean) ??
-    failingPod(working) ??
-    seen.startup;
-  const blocked: Problem | undefined = report.isBlocked
-    ? { reason: "RolloutBlocked", message: `${report.message}. Kubernetes reports: ${podProblem?.message}` }
-    : undefined;
-  const degradation = problem ?? blocked ?? podProblem;
+  const degradation = problem ?? podProblemOf(seen, isolated, working, report);
   const hasWorkingPod = working.some(({ pod, activeRuns }) => isReady(pod) || activeRuns > 0);
 
   let conditions = (old.conditions ?? []) as readonly Condition[];
@@ -63,17 +49,13 @@ export function statusOf(
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
-  else if (ready.length === 0 && wanted === 0 && hasOnlyIsolatedPods(runtime))
-    set("Available", true, "MinimumReplicasAvailable", "the Runtime has only isolated Pods, which are not replicas");
-  else if (ready.length >= wanted) set("Available", true, "MinimumReplicasAvailable", `${ready.length} Pods are ready`);
+  else if (ready.length >= wanted)
+    set("Available", true, "MinimumReplicasAvailable", availableMessage(runtime, ready.length, wanted));
   else set("Available", false, "MinimumReplicasUnavailable", `${ready.length} of ${wanted} Pods are ready`);
   if (rolling) set("Progressing", true, "RolloutInProgress", report.message);
   else if (growing) set("Progressing", true, "ScalingUp", `${ready.length} of ${wanted} Pods are ready`);
   else if (current.length > wanted) {
-    const draining = living.filter(({ pod }) => isDraining(pod));
-    const holders = holdersOf(draining, runtime.spec.autoscaling === undefined ? seen : undefined);
-    const progress = `the number of Pods is going from ${current.length} to ${wanted}`;
-    set("Progressing", true, "ScalingDown", [progress, ...holders].join("; "));
+    set("Progressing", true, "ScalingDown", scaleDownMessage(runtime, seen, living, current.length));
   } else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
   const reported = degradation ?? seen.warning;
   if (reported === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
@@ -106,6 +88,49 @@ export function statusOf(
     selector: `${labels.runtime}=${runtime.metadata.name}`,
     conditions: [...conditions],
   };
+}
+
+/** On a full cluster, the last old Pod is removed before its replacement is ready. */
+function isFinishingRollout({ status }: Runtime, updated: number, wanted: number): boolean {
+  const wasRolling = conditionOf(status?.conditions, "Progressing")?.reason === "RolloutInProgress";
+  return wasRolling && updated < Math.min(wanted, status?.rolloutReplicas ?? 0);
+}
+
+/** Scaling up lasts until the new Pods are ready. A Pod that stops being ready later does not restart it. */
+function isFinishingScaleUp({ status }: Runtime, ready: number, wanted: number): boolean {
+  const wasGrowing = conditionOf(status?.conditions, "Progressing")?.reason === "ScalingUp";
+  const hasGrown = wasGrowing || wanted > (status?.desiredReplicas ?? 0);
+  return hasGrown && ready < wanted;
+}
+
+function availableMessage(runtime: Runtime, ready: number, wanted: number): string {
+  return ready === 0 && wanted === 0 && hasOnlyIsolatedPods(runtime)
+    ? "the Runtime has only isolated Pods, which are not replicas"
+    : `${ready} Pods are ready`;
+}
+
+function scaleDownMessage(runtime: Runtime, seen: Seen, living: readonly PoolPod[], currentReplicas: number): string {
+  const draining = living.filter(({ pod }) => isDraining(pod));
+  const holders = holdersOf(draining, runtime.spec.autoscaling === undefined ? seen : undefined);
+  const progress = `the number of Pods is going from ${currentReplicas} to ${seen.replicas}`;
+  return [progress, ...holders].join("; ");
+}
+
+/** Returns the problem that best explains why Pods are missing or failing. */
+function podProblemOf(
+  seen: Seen & { readonly startup?: Problem | undefined },
+  isolated: Seen["old"],
+  working: readonly PoolPod[],
+  report: RolloutReport,
+): Problem | undefined {
+  // A new Pod that cannot start explains more than the next Pod, which is waiting for capacity.
+  const podProblem =
+    failingPod((seen.current?.pods ?? []).filter(({ pod }) => isLiving(pod) && pod.spec.nodeName)) ??
+    [seen.current, ...isolated].map(refusedPods).find(Boolean) ??
+    failingPod(working) ??
+    seen.startup;
+  if (!report.isBlocked) return podProblem;
+  return { reason: "RolloutBlocked", message: `${report.message}. Kubernetes reports: ${podProblem?.message}` };
 }
 
 /** Explains why the ReplicaSet cannot create Pods, such as a quota, a namespace policy, or a field that Kubernetes rejects. */

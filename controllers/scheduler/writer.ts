@@ -68,8 +68,8 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
  * late write then takes anyway.
  */
 async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): Promise<WriteResult> {
-  const { client, clock, informer, logger, signal } = deps;
-  const { key, uid, namespace, name } = task.run;
+  const { client, clock, informer, signal } = deps;
+  const { uid, namespace, name } = task.run;
   const version = run.metadata.resourceVersion;
   const patch = { metadata: { uid, resourceVersion: version }, status: diffMergePatch(run.status ?? {}, status) };
   let repeats = 0;
@@ -82,17 +82,9 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
       if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
       const superseded = isConflict(error) || isNotFound(error);
       if (superseded && !unanswered) return { kind: "superseded", version };
-      logger.warn("the status of a Run could not be written", {
-        run: key,
-        runUid: task.run.uid,
-        intent: task.intent.kind,
-        error,
-      });
-      const isApiError = isApiFailure(error);
-      if (isApiError) deps.onApiError(error);
+      reportFailure(error, task, deps);
       unanswered ||= error instanceof TransportError;
-      const refused = error instanceof StatusError && error.code < 500 && !superseded;
-      if (refused && !(unanswered && isApiError)) return { kind: "failed" };
+      if (!superseded && isFinalRejection(error, unanswered)) return { kind: "failed" };
       const outcome = await findOut(run, task, deps);
       if (outcome !== "unchanged") return outcome;
       if (!unanswered) return { kind: "failed" };
@@ -100,6 +92,22 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
       if (signal.aborted) return { kind: "failed" };
     }
   }
+}
+
+function reportFailure(error: StatusError | TransportError, task: Task, deps: WriterDeps): void {
+  deps.logger.warn("the status of a Run could not be written", {
+    run: task.run.key,
+    runUid: task.run.uid,
+    intent: task.intent.kind,
+    error,
+  });
+  if (isApiFailure(error)) deps.onApiError(error);
+}
+
+/** Whether the write has certainly failed. Throttling does not show what happened to an earlier write that got no response. */
+function isFinalRejection(error: StatusError | TransportError, unanswered: boolean): boolean {
+  const isRejected = error instanceof StatusError && error.code < 500;
+  return isRejected && !(unanswered && isApiFailure(error));
 }
 
 /** Whether the error indicates a problem with the API server rather than with the request. */

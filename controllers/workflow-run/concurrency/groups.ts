@@ -63,16 +63,25 @@ export function watchGroups(
     const run = next ?? old;
     if (run === undefined || jsonEqual(relevantFields(old), relevantFields(next))) return;
     for (const key of new Set([old, next].flatMap((member) => (member === undefined ? [] : groupsOf(member))))) {
-      const line = lineOf(membersIn(key));
-      if (line.members.length === 0) reserved.delete(key);
-      for (const member of line.members) if (!isUnaffected(member, line)) wake(member.run);
+      wakeMembers(key);
     }
-    const legacy = new Set(old?.status?.trigger && membersOf(old).map(({ group }): string | undefined => group));
-    for (const waiter of legacy.size === 0 ? [] : cache.byIndex("waitsForGroup", run.metadata.namespace ?? ""))
-      if (membersOf(waiter).some(({ group }) => legacy.has(legacyGroupName(group)))) wake(waiter);
+    wakeLegacyWaiters(old, run.metadata.namespace ?? "");
     // The member to cancel can be in another group than the member that has closed the cycle.
     for (const [newest] of deadlocksAround(run).values()) if (newest !== undefined) wake(newest.run);
   });
+
+  function wakeMembers(key: string): void {
+    const line = lineOf(membersIn(key));
+    if (line.members.length === 0) reserved.delete(key);
+    for (const member of line.members) if (!isUnaffected(member, line)) wake(member.run);
+  }
+
+  /** Wakes the runs that wait for a GitHub run which joined their group under its earlier name. */
+  function wakeLegacyWaiters(old: WorkflowRun | undefined, namespace: string): void {
+    const legacy = new Set(old?.status?.trigger && membersOf(old).map(({ group }): string | undefined => group));
+    for (const waiter of legacy.size === 0 ? [] : cache.byIndex("waitsForGroup", namespace))
+      if (membersOf(waiter).some(({ group }) => legacy.has(legacyGroupName(group)))) wake(waiter);
+  }
 
   /** Yields each call above a run as the caller and the called run, from the inside out. */
   function* callsAbove(run: WorkflowRun): Generator<[WorkflowRun, WorkflowRun]> {
