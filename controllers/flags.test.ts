@@ -61,7 +61,7 @@ test.each([
   ["no role for agents", ["--image=i"], "--agent-role is required"],
   ["an unknown pull policy", [...needed, "--image-pull-policy=Sometimes"], "one of Always, IfNotPresent, Never"],
   [
-    "resources that are no JSON",
+    "resources that are not JSON",
     [...needed, "--agent-resources=1Gi"],
     "is not a valid core/v1 ResourceRequirements object; use JSON",
   ],

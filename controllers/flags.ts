@@ -143,7 +143,7 @@ function resources(name: string, text: string | undefined): ClusterSettings["age
     const value: unknown = JSON.parse(text);
     if (isResources(value)) return value;
   } catch {
-    // said below
+    // Reported below.
   }
   const example = JSON.stringify(defaultAgentResources);
   throw new UsageError(

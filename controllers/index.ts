@@ -66,7 +66,7 @@ export function createControllers(ports: ControllerDeps, settings: ControllerSet
       return identity.hasArchive();
     },
   };
-  const pools = createRuntimePool(deps, informers, pool, workspaces.onPodRefused);
+  const pools = createRuntimePool(deps, informers, pool, workspaces.onPodRejected);
   const all = [
     pools,
     createRunRecovery(deps, informers),

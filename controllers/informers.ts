@@ -109,12 +109,12 @@ export function createInformers(deps: ControllerDeps) {
   const { client } = deps;
   const runtime = (object: KubeObject) => inNamespace(object, object.metadata.labels?.[labels.runtime]);
   const namespace = ({ metadata }: KubeObject) => [metadata.namespace ?? ""];
-  const ofWork = { ...deps, ignore: isIgnoredAfterRestore };
-  const ofPools = { ...deps, labelSelector: labels.runtime, indexes: { runtime, namespace, owner: controllerOf } };
+  const workloadOptions = { ...deps, ignore: isIgnoredAfterRestore };
+  const poolOptions = { ...deps, labelSelector: labels.runtime, indexes: { runtime, namespace, owner: controllerOf } };
   return {
     /** The `pod` and `workspace` indexes contain only unfinished Runs, because there can be very many finished Runs. */
     runs: createInformer(client, runs, {
-      ...ofWork,
+      ...workloadOptions,
       transform: withoutProgram,
       indexes: {
         pod: (run) => (isTerminal(run.status?.phase) ? [] : inNamespace(run, run.status?.assignedPod)),
@@ -140,7 +140,7 @@ export function createInformers(deps: ControllerDeps) {
       },
     }),
     batches: createInformer(client, batches, {
-      ...ofWork,
+      ...workloadOptions,
       indexes: {
         runtime: (batch) => inNamespace(batch, batch.spec.runtime),
         owner: controllerOf,
@@ -148,7 +148,7 @@ export function createInformers(deps: ControllerDeps) {
       },
     }),
     workspaces: createInformer(client, persistentWorkspaces, {
-      ...ofWork,
+      ...workloadOptions,
       indexes: {
         pod: (workspace) => inNamespace(workspace, workspace.status?.boundPod),
         owner: controllerOf,
@@ -159,7 +159,7 @@ export function createInformers(deps: ControllerDeps) {
       },
     }),
     workflowRuns: createInformer(client, workflowRuns, {
-      ...ofWork,
+      ...workloadOptions,
       indexes: {
         owner: controllerOf,
         uid: (run) => inNamespace(run, run.metadata.uid),
@@ -174,7 +174,7 @@ export function createInformers(deps: ControllerDeps) {
     /** The `uses` index prefixes the name with the kind: `Action/namespace/name`. */
     workflows: createInformer(client, workflows, { ...deps, indexes: { uses: usesOf } }),
     workflowActions: createInformer(client, workflowActions, {
-      ...ofWork,
+      ...workloadOptions,
       indexes: { target: (action) => inNamespace(action, action.spec.workflowRef.name) },
     }),
     actions: createInformer(client, actions, deps),
@@ -182,12 +182,12 @@ export function createInformers(deps: ControllerDeps) {
     /** Agents cannot write to Pods or Runtimes, so each agent reports in a Lease that has the name of its Pod. */
     leases: createInformer(client, leases, { ...deps, labelSelector: labels.runtime }),
     pods: createInformer<Pod, "runtime" | "namespace" | "owner">(client, pods, {
-      ...ofPools,
+      ...poolOptions,
       transform: withoutContainers,
     }),
     replicaSets: createInformer<ReplicaSet, "runtime" | "namespace" | "owner" | "reservedFor">(client, replicaSets, {
-      ...ofPools,
-      indexes: { ...ofPools.indexes, reservedFor: (set) => [reservationOf(set) ?? []].flat() },
+      ...poolOptions,
+      indexes: { ...poolOptions.indexes, reservedFor: (set) => [reservationOf(set) ?? []].flat() },
     }),
   };
 }

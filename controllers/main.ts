@@ -15,7 +15,7 @@ import { workflowMetrics } from "./workflow-metrics.ts";
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args, process.env);
   const logger = createLogger("controller", flags.component.logLevel);
-  const asked = await runComponent({
+  const wasStopRequested = await runComponent({
     name: "controller",
     flags: flags.component,
     env: process.env,
@@ -45,11 +45,11 @@ export async function main(args: readonly string[]): Promise<void> {
       } catch (error) {
         if (!signal.aborted) throw error;
       }
-      const ofRuns = runMetrics(controllers.informers, deps.clock);
+      const collectRunMetrics = runMetrics(controllers.informers, deps.clock);
       showMetrics(() => [
         ...controllerExposition(controllers.all, tally),
         passes,
-        ...ofRuns(),
+        ...collectRunMetrics(),
         ...workflowMetrics(controllers.informers, deps.clock.now()),
         ...controllers.archiver.metrics(),
       ]);
@@ -64,5 +64,5 @@ export async function main(args: readonly string[]): Promise<void> {
       await tracing?.stop();
     },
   });
-  process.exit(asked ? 0 : 1);
+  process.exit(wasStopRequested ? 0 : 1);
 }

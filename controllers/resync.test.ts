@@ -7,8 +7,8 @@ import { createControllers } from "./index.ts";
 
 test("a resync reconciles unfinished objects without changing them, and skips finished Runs", async () => {
   const plane = new ControlPlane();
-  const life = new AbortController();
-  onTestFinished(() => life.abort());
+  const lifetime = new AbortController();
+  onTestFinished(() => lifetime.abort());
   const { client, clock } = plane;
   const metadata = { name: "a", namespace: "default" };
   const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
@@ -19,7 +19,7 @@ test("a resync reconciles unfinished objects without changing them, and skips fi
     { client, clock, random: seededRandom(1), logger: silentLogger, onPass: (name) => passes.push(name) },
     { pool: { image: "k", clusterUid: "c" }, workflow: { workspaceTtlSeconds: 60 }, actions: { ttlSeconds: 60 } },
   );
-  void controllers.start(life.signal);
+  void controllers.start(lifetime.signal);
   await plane.elapse(60_000);
   const settled = await plane.find(workflowRuns, "a");
   passes.length = 0;

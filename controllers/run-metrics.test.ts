@@ -9,9 +9,9 @@ import { runMetrics } from "./run-metrics.ts";
 test("a Run is counted once, with its waits, its reason and the delay in observing its end", async () => {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
-  let shown = (): Shown[] => [];
+  let collect = (): Shown[] => [];
   await plane.start(({ clock }, informers) => {
-    shown = runMetrics(informers, clock);
+    collect = runMetrics(informers, clock);
     return [];
   });
   const metadata = { name: "a", namespace: "default" };
@@ -34,7 +34,7 @@ test("a Run is counted once, with its waits, its reason and the delay in observi
   }
   await plane.client.of(runs).patch(metadata, { metadata: { labels: { seen: "again" } } });
   await plane.settle();
-  const samples = (await exposition(shown())).split("\n").filter((line) => !/^#|_bucket| 0$|^$/.test(line));
+  const samples = (await exposition(collect())).split("\n").filter((line) => !/^#|_bucket| 0$|^$/.test(line));
   expect(samples.map((line) => line.replace("kruntimes_", ""))).toEqual([
     "run_queue_seconds_sum 1",
     "run_queue_seconds_count 1",

@@ -35,12 +35,12 @@ export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtime
     "kruntimes_watch_lag_seconds",
     "Time from the completion of a Run, by its node's clock, until the controller observes it.",
   );
-  const ofRuntime = ["runtime_namespace", "runtime"];
-  const cpu = seconds("kruntimes_run_cpu_seconds", "CPU time of finished Runs, including steps.", ...ofRuntime);
+  const runtimeLabels = ["runtime_namespace", "runtime"];
+  const cpu = seconds("kruntimes_run_cpu_seconds", "CPU time of finished Runs, including steps.", ...runtimeLabels);
   const memory = bytes(
     "kruntimes_run_peak_memory_bytes",
     "Peak memory of finished Runs, including steps.",
-    ...ofRuntime,
+    ...runtimeLabels,
   );
   runtimes.onChange((old, next) => {
     if (old === undefined || next !== undefined) return;

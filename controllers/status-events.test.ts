@@ -31,18 +31,18 @@ test("a lost workspace is reported once", () => {
   expect(workspaceWarning(undefined, bound)).toBeUndefined();
 });
 
-const going = { phase: "Running" } as WorkflowRunStatus;
+const inProgress = { phase: "Running" } as WorkflowRunStatus;
 const ended = (phase: "Succeeded" | "Failed", reason?: string) =>
   ({ phase, reason, message: "why" }) as WorkflowRunStatus;
 
 test.each<[string, WorkflowRunStatus, WorkflowRunStatus, string | undefined]>([
-  ["a failure is a warning", going, ended("Failed", "JobFailed"), "Warning JobFailed"],
-  ["a run out of time is a warning", going, ended("Failed", "TimedOut"), "Warning TimedOut"],
-  ["what was stopped is no warning, and no success", going, ended("Failed", "Stopped"), "Normal Stopped"],
-  ["what was terminated, neither", going, ended("Failed", "Terminated"), "Normal Terminated"],
-  ["a success", going, ended("Succeeded"), "Normal RunCompleted"],
+  ["a failure is a warning", inProgress, ended("Failed", "JobFailed"), "Warning JobFailed"],
+  ["a run that timed out is a warning", inProgress, ended("Failed", "TimedOut"), "Warning TimedOut"],
+  ["a stopped run is neither a warning nor a success", inProgress, ended("Failed", "Stopped"), "Normal Stopped"],
+  ["what was terminated, neither", inProgress, ended("Failed", "Terminated"), "Normal Terminated"],
+  ["a success", inProgress, ended("Succeeded"), "Normal RunCompleted"],
   ["nothing twice", ended("Failed", "JobFailed"), ended("Failed", "JobFailed"), undefined],
-  ["nothing before the end", going, going, undefined],
+  ["nothing before the end", inProgress, inProgress, undefined],
 ])("the end of a workflow: %s", (_, old, status, want) => {
   const reported = workflowEnd(old, status);
   expect(reported && `${reported.type} ${reported.reason}`).toBe(want);
@@ -50,13 +50,13 @@ test.each<[string, WorkflowRunStatus, WorkflowRunStatus, string | undefined]>([
 
 test("a problem becomes a Warning about the object, and no problem emits nothing", () => {
   const received: unknown[][] = [];
-  const recorder = { event: (...words: unknown[]) => void received.push(words) };
+  const recorder = { event: (...args: unknown[]) => void received.push(args) };
   const run = { metadata: { name: "r", namespace: "n", uid: "u" }, spec: { runtime: "b", source: { inline: "x" } } };
   recordWarning(recorder, runs, run, undefined);
   recordWarning(undefined, runs, run, { reason: "PodLost", message: "y" });
   recordWarning(recorder, runs, run, { reason: "NodeLost", message: "gone" });
-  const about = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", name: "r", namespace: "n", uid: "u" };
-  expect(received).toEqual([[about, "Warning", "NodeLost", "gone"]]);
+  const reference = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", name: "r", namespace: "n", uid: "u" };
+  expect(received).toEqual([[reference, "Warning", "NodeLost", "gone"]]);
 });
 
 const gate = (phase: "Suspended" | "Waiting" | "Succeeded", message?: string) => ({

@@ -51,29 +51,29 @@ export function workspaceWarning(
 }
 
 /** An ending that a user requested is neither a problem nor a success. */
-const asked: ReadonlySet<string | undefined> = new Set(["Stopped", "Terminated"]);
+const requestedStopReasons: ReadonlySet<string | undefined> = new Set(["Stopped", "Terminated"]);
 
 /** Returns the Event to record when a workflow ends. Its reason describes the outcome. */
 export function workflowEnd(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   if (!hasEnded(status.phase) || old?.phase === status.phase) return undefined;
   if (status.phase === "Succeeded")
     return { type: "Normal", reason: "RunCompleted", message: "the workflow succeeded" };
-  const type = asked.has(status.reason) ? "Normal" : "Warning";
+  const type = requestedStopReasons.has(status.reason) ? "Normal" : "Warning";
   return { type, reason: (status.reason ?? "Failed") as Reason, message: status.message ?? "the workflow failed" };
 }
 
 /** Returns one Event for all gates that have started waiting, because the workflow's phase does not show them. */
 export function gatesWait(old: WorkflowRunStatus | undefined, status: WorkflowRunStatus): StatusEvent | undefined {
   const before = new Set(waitingGates(old).map(({ name }) => name));
-  const fresh = waitingGates(status).filter(({ name }) => !before.has(name));
-  const [first] = fresh;
+  const newGates = waitingGates(status).filter(({ name }) => !before.has(name));
+  const [first] = newGates;
   if (first === undefined || hasEnded(status.phase)) return undefined;
-  const asks = first.message === undefined || first.message === defaultGateMessage ? "" : `: ${first.message}`;
-  const more = fresh.length === 1 ? "" : ` (and ${fresh.length - 1} more)`;
+  const prompt = first.message === undefined || first.message === defaultGateMessage ? "" : `: ${first.message}`;
+  const more = newGates.length === 1 ? "" : ` (and ${newGates.length - 1} more)`;
   return {
     type: "Normal",
     reason: "WaitsForResume",
-    message: `gate ${first.name}${more} is waiting to be resumed${asks}`,
+    message: `gate ${first.name}${more} is waiting to be resumed${prompt}`,
   };
 }
 
@@ -102,7 +102,7 @@ export function recordEvent<T extends KubeObject>(
   { metadata: { name, namespace, uid } }: T,
   { type, reason, message }: StatusEvent,
 ): void {
-  const about = { apiVersion: apiVersionOf(resource), kind: resource.kind, name };
+  const reference = { apiVersion: apiVersionOf(resource), kind: resource.kind, name };
   const objectRef = { ...(namespace === undefined ? {} : { namespace }), ...(uid === undefined ? {} : { uid }) };
-  recorder?.event({ ...about, ...objectRef }, type, reason, message);
+  recorder?.event({ ...reference, ...objectRef }, type, reason, message);
 }

@@ -14,14 +14,14 @@ const ann: Requester = {
 };
 const workspace = { namespace: "n", name: "shared" };
 
-function server(answer: (request: ApiRequest) => unknown) {
+function server(respond: (request: ApiRequest) => unknown) {
   const requests: ApiRequest[] = [];
   const clock = new VirtualClock();
   const transport = memoryTransport(
     {
       handle: async (request) => {
         requests.push(request);
-        return answer(request);
+        return respond(request);
       },
       watch: async () => {
         throw new Error("nothing to watch");
@@ -34,12 +34,12 @@ function server(answer: (request: ApiRequest) => unknown) {
 
 const review = (status: unknown, requester = ann) => {
   const { transport, requests } = server(() => ({ kind: "SubjectAccessReview", status }));
-  return { answer: reviewUse(transport, requester, workspace), requests };
+  return { respond: reviewUse(transport, requester, workspace), requests };
 };
 
 test("the review has the verb use, the subresource use, the workspace's name and the requester's full identity", async () => {
-  const { answer, requests } = review({ allowed: true });
-  await answer;
+  const { respond, requests } = review({ allowed: true });
+  await respond;
   expect(requests).toMatchObject([
     {
       method: "POST",
@@ -68,13 +68,13 @@ test("the review has the verb use, the subresource use, the workspace's name and
 });
 
 test("unknown requester attributes are omitted", async () => {
-  const { answer, requests } = review({ allowed: true }, { username: "bob" });
-  await answer;
+  const { respond, requests } = review({ allowed: true }, { username: "bob" });
+  await respond;
   const { spec = {} } = Object(requests[0]?.body) as { spec?: object };
   expect(Object.keys(spec)).toEqual(["user", "resourceAttributes"]);
 });
 
-const answers: Record<string, { status: unknown; want: Access }> = {
+const responses: Record<string, { status: unknown; want: Access }> = {
   allowed: { status: { allowed: true }, want: { allowed: true } },
   "allowed by one authorizer while another one failed": {
     status: { allowed: true, evaluationError: "one is away" },
@@ -89,8 +89,8 @@ const answers: Record<string, { status: unknown; want: Access }> = {
   },
 };
 
-test.each(Object.entries(answers))("%s", async (_, { status, want }) => {
-  expect(await review(status).answer).toEqual(want);
+test.each(Object.entries(responses))("%s", async (_, { status, want }) => {
+  expect(await review(status).respond).toEqual(want);
 });
 
 test.each([
@@ -100,7 +100,7 @@ test.each([
   ["a number for a denial", { allowed: true, denied: 0 }],
   ["nothing", null],
 ])("a response with %s is invalid", async (_, status) => {
-  await expect(review(status).answer).rejects.toThrow("does not specify whether access is allowed");
+  await expect(review(status).respond).rejects.toThrow("does not specify whether access is allowed");
 });
 
 test("an empty response is invalid", async () => {
@@ -118,8 +118,8 @@ test("an API server error is propagated", async () => {
 test("the review times out after about two seconds", async () => {
   expect(reviewTimeoutMs).toBe(2000);
   const { transport, clock } = server(() => new Promise(() => {}));
-  const asked = reviewUse(transport, ann, workspace);
-  const outcome = expect(asked).rejects.toThrow(/subjectaccessreviews/);
+  const pending = reviewUse(transport, ann, workspace);
+  const outcome = expect(pending).rejects.toThrow(/subjectaccessreviews/);
   await clock.elapse(2000);
   await outcome;
 });

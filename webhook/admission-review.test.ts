@@ -16,7 +16,7 @@ const parsed = readReview(
   }),
 );
 
-const answer = (warnings: readonly string[]) =>
+const respond = (warnings: readonly string[]) =>
   JSON.parse(responseTo(parsed, { kind: "admitted", warnings })).response as { warnings?: string[] };
 
 test("the requester is parsed with the request", () => {
@@ -24,12 +24,12 @@ test("the requester is parsed with the request", () => {
 });
 
 test("an allowed response includes warnings only if there are any", () => {
-  expect(answer(["there is no Action x"])).toEqual({ uid: "1", allowed: true, warnings: ["there is no Action x"] });
-  expect(answer([])).toEqual({ uid: "1", allowed: true });
+  expect(respond(["there is no Action x"])).toEqual({ uid: "1", allowed: true, warnings: ["there is no Action x"] });
+  expect(respond([])).toEqual({ uid: "1", allowed: true });
 });
 
 test("warnings stay within the API server's limits of 256 characters each and 4096 in total", () => {
-  const { warnings = [] } = answer(Array.from({ length: 50 }, (_, n) => `${n} ${"x".repeat(300)}`));
+  const { warnings = [] } = respond(Array.from({ length: 50 }, (_, n) => `${n} ${"x".repeat(300)}`));
   expect(Math.max(...warnings.map((text) => text.length))).toBe(256);
   expect(warnings.join("").length).toBeLessThanOrEqual(4096);
   expect(warnings).toHaveLength(16);

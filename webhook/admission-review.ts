@@ -11,20 +11,20 @@ import { hasMoreValues } from "./json-values.ts";
 import { type Verdict, warningText } from "./verdict.ts";
 
 /** The API server's length limits for one warning and for all warnings. */
-const longestWarning = 256;
-const longestWarnings = 4096;
+const maxWarningLength = 256;
+const maxTotalWarningLength = 4096;
 
 /** The largest object that etcd stores has fewer values, even together with its old version. */
 const maxValues = 500_000;
 
 /** Above this count, the object is first checked against the schema that an API server enforces. */
-const usualValues = 20_000;
+const maxTypicalValues = 20_000;
 
 /** Third-party kinds can have long names. */
-const longestTitle = 128;
+const maxTitleLength = 128;
 
 /** How long clients should wait before retrying a permission check, in seconds. */
-const askAgainSeconds = 1;
+const retryAfterSeconds = 1;
 
 /** The admission API version that this webhook supports. */
 const apiVersion = "admission.k8s.io/v1";
@@ -45,7 +45,7 @@ export interface ParsedReview {
   /** A label for logs, such as `CREATE Run`. It contains at most one line of caller input. */
   readonly title: string;
   /** Labels for metrics. They never contain caller input, whose cardinality is unbounded. */
-  readonly about: Subject;
+  readonly subject: Subject;
   readonly review: Review | undefined;
 }
 
@@ -76,11 +76,11 @@ export function readReview(body: string): ParsedReview {
   const name = kind?.kind ?? "";
   // A copy of a CRD in a subgroup gets the same rules, so that a benchmark can compare with it.
   const isKruntimesKind = `.${kind?.group}`.endsWith(`.${group}`) && isKind(name);
-  const about = {
+  const subject = {
     operation: operations.includes(operation) ? operation : otherSubject.operation,
     kind: isKruntimesKind ? name : otherSubject.kind,
   };
-  const parsed = { uid, title: clip(`${operation} ${name}`, longestTitle), about };
+  const parsed = { uid, title: clip(`${operation} ${name}`, maxTitleLength), subject };
   const isMainResource = isKruntimesKind && (subResource ?? "") === "";
   if (!isMainResource || (operation !== "CREATE" && operation !== "UPDATE")) return { ...parsed, review: undefined };
   if (!object) throw new MalformedReviewError(`the ${operation} of a ${name} has no object`);
@@ -95,7 +95,7 @@ export function readReview(body: string): ParsedReview {
     ...(requester === undefined ? {} : { requester }),
   };
   // Rules assume bounded list lengths, and may report many errors per item.
-  const problem = hasMoreValues(body, usualValues) ? schemaError(review) : undefined;
+  const problem = hasMoreValues(body, maxTypicalValues) ? schemaError(review) : undefined;
   if (problem !== undefined) throw new MalformedReviewError(problem);
   return { ...parsed, review };
 }
@@ -111,30 +111,36 @@ function requestIn(body: string): AdmissionRequest {
   const { apiVersion: version, kind, request } = Object(review) as { [field: string]: unknown };
   if (kind !== "AdmissionReview" || version !== apiVersion) {
     throw new MalformedReviewError(
-      `${shown(version)} ${shown(kind)} is not supported; expected ${apiVersion} AdmissionReview`,
+      `${formatValue(version)} ${formatValue(kind)} is not supported; expected ${apiVersion} AdmissionReview`,
     );
   }
   if (typeof request !== "object" || request === null || typeof Reflect.get(request, "uid") !== "string") {
     throw new MalformedReviewError("the AdmissionReview has no request with a uid");
   }
-  const { operation, subResource, namespace, kind: asked } = request as { [field: string]: unknown };
-  const { group: ofGroup, kind: ofKind } = Object(asked) as { [field: string]: unknown };
-  for (const [name, value] of Object.entries({ operation, subResource, namespace, group: ofGroup, kind: ofKind })) {
+  const { operation, subResource, namespace, kind: groupKind } = request as { [field: string]: unknown };
+  const { group: requestGroup, kind: requestKind } = Object(groupKind) as { [field: string]: unknown };
+  for (const [name, value] of Object.entries({
+    operation,
+    subResource,
+    namespace,
+    group: requestGroup,
+    kind: requestKind,
+  })) {
     if (typeof (value ?? "") !== "string") throw new MalformedReviewError(`the ${name} of the request is not a string`);
   }
   return request as AdmissionRequest;
 }
 
 /** Formats an untrusted value for a message. */
-const shown = (value: unknown): string =>
-  typeof value === "string" ? clip(value, longestWarning) : Array.isArray(value) ? "list" : typeof value;
+const formatValue = (value: unknown): string =>
+  typeof value === "string" ? clip(value, maxWarningLength) : Array.isArray(value) ? "list" : typeof value;
 
 /** Builds the admission response: allowed with optional warnings, or denied with a reason. */
 export function responseTo({ uid, review }: ParsedReview, verdict: Verdict): string {
   const response =
     review === undefined || verdict.kind === "admitted"
       ? { uid, allowed: true, ...warningsOf(verdict) }
-      : { uid, allowed: false, status: refusal(review, verdict) };
+      : { uid, allowed: false, status: rejection(review, verdict) };
   return JSON.stringify({ apiVersion, kind: "AdmissionReview", response });
 }
 
@@ -150,12 +156,12 @@ export function patchResponse({ uid }: ParsedReview, patch: readonly object[], w
 
 function warningsOf(verdict: Verdict): { warnings?: readonly string[] } {
   if (verdict.kind !== "admitted" || verdict.warnings.length === 0) return {};
-  const first = verdict.warnings.slice(0, longestWarnings / longestWarning);
-  return { warnings: first.map((warning) => clip(warningText(warning), longestWarning)) };
+  const first = verdict.warnings.slice(0, maxTotalWarningLength / maxWarningLength);
+  return { warnings: first.map((warning) => clip(warningText(warning), maxWarningLength)) };
 }
 
 /** Formats a rejection as the API server does, so that clients display it as usual. */
-function refusal(review: Review, verdict: Exclude<Verdict, { kind: "admitted" }>): ApiStatus {
+function rejection(review: Review, verdict: Exclude<Verdict, { kind: "admitted" }>): ApiStatus {
   switch (verdict.kind) {
     case "invalid":
       return invalid(review, verdict.errors);
@@ -166,7 +172,7 @@ function refusal(review: Review, verdict: Exclude<Verdict, { kind: "admitted" }>
     // The API server turns the seconds into a Retry-After header. Without it, clients give up.
     case "undecided": {
       const status = denied(review, 503, "ServiceUnavailable", `cannot be admitted now: ${verdict.message}`);
-      return { ...status, details: { ...status.details, retryAfterSeconds: askAgainSeconds } };
+      return { ...status, details: { ...status.details, retryAfterSeconds } };
     }
   }
 }

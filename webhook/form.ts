@@ -4,7 +4,7 @@ import { isDeeper } from "#util/json.ts";
 import type { Review } from "./check.ts";
 
 const text = { type: "string" };
-const texts = { type: "object", additionalProperties: text };
+const stringMap = { type: "object", additionalProperties: text };
 
 /** The metadata schema that every API server enforces (apimachinery meta/v1), limited to the fields used here. */
 const metadata = {
@@ -16,8 +16,8 @@ const metadata = {
     uid: text,
     deletionTimestamp: text,
     generation: { type: "integer" },
-    labels: texts,
-    annotations: texts,
+    labels: stringMap,
+    annotations: stringMap,
     finalizers: { type: "array", items: text },
     ownerReferences: {
       type: "array",

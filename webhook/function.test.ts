@@ -26,7 +26,7 @@ const runtime: Runtime = {
 const denied: Lookups["mayStart"] = async (_user, _namespace, resource) =>
   resource === "runs" ? { allowed: false, why: "" } : { allowed: true };
 
-function decide(object: KubeObject, given: Partial<Lookups> = {}, request: Partial<Review> = {}) {
+function decide(object: KubeObject, overrides: Partial<Lookups> = {}, request: Partial<Review> = {}) {
   const defaults: Partial<Lookups> = {
     mayStart: async () => ({ allowed: true }),
     run: async () => undefined,
@@ -36,7 +36,7 @@ function decide(object: KubeObject, given: Partial<Lookups> = {}, request: Parti
   const requester = { username: "ann", groups: [] };
   return review(
     { operation, kind: "Function", namespace: "default", object, requester, ...request },
-    { lookups: lookups({ ...defaults, ...given }), controller: "controller" },
+    { lookups: lookups({ ...defaults, ...overrides }), controller: "controller" },
   );
 }
 

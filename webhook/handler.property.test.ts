@@ -11,9 +11,9 @@ import { liveLookups } from "./lookups.ts";
 import { type Child, childMeta, controller, owner, run, workspace } from "./testing/objects.ts";
 
 /** Creates a webhook whose API server returns the given response for each path. */
-function webhook(answers: (path: string) => unknown) {
+function webhook(respond: (path: string) => unknown) {
   const clock = new VirtualClock();
-  const handle = async ({ path }: { path: string }) => answers(path);
+  const handle = async ({ path }: { path: string }) => respond(path);
   const watch = async () => {
     throw new Error("nothing to watch");
   };
@@ -27,7 +27,7 @@ const notFound = () => {
 
 test("any body gets a denial or an error", async () => {
   const { handle } = webhook(notFound);
-  const half = fc.record({
+  const partialReview = fc.record({
     apiVersion: fc.constant("admission.k8s.io/v1"),
     kind: fc.constant("AdmissionReview"),
     request: fc.jsonValue(),
@@ -35,13 +35,13 @@ test("any body gets a denial or an error", async () => {
   const body = fc.oneof(
     fc.string(),
     fc.json(),
-    half.map((value) => JSON.stringify(value)),
+    partialReview.map((value) => JSON.stringify(value)),
   );
   await fc.assert(
     fc.asyncProperty(body, async (text) => {
-      const { status, body: answer } = await handle({ body: text });
+      const { status, body: response } = await handle({ body: text });
       expect([200, 400, 500]).toContain(status);
-      if (status === 200) expect(typeof JSON.parse(answer).response.uid).toBe("string");
+      if (status === 200) expect(typeof JSON.parse(response).response.uid).toBe("string");
     }),
     { numRuns: 300 },
   );
@@ -86,23 +86,23 @@ const userInfo = fc.oneof(
 test("users other than the controller are admitted only by a review that allows and does not deny", async () => {
   let admitted = 0;
   await fc.assert(
-    fc.asyncProperty(userInfo, status, async (who, reported) => {
+    fc.asyncProperty(userInfo, status, async (user, reported) => {
       const { handle } = webhook((path) =>
         path.endsWith("/subjectaccessreviews") ? { status: reported } : workspace({ name: "shared" }),
       );
-      const { body } = await handle({ body: review(run(childMeta("r")), who) });
+      const { body } = await handle({ body: review(run(childMeta("r")), user) });
       if (!JSON.parse(body).response.allowed) return;
       admitted++;
       const { allowed, denied } = reported as { allowed?: unknown; denied?: unknown };
       expect([allowed, denied ?? false]).toEqual([true, false]);
-      expect((who as { username: string }).username.length).toBeGreaterThan(0);
+      expect((user as { username: string }).username.length).toBeGreaterThan(0);
     }),
     { numRuns: 1000 },
   );
   expect(admitted).toBeGreaterThan(20);
 });
 
-const odd: fc.Arbitrary<Child> = fc.record(
+const unusualChild: fc.Arbitrary<Child> = fc.record(
   {
     ownerName: maybe("w", "w", "x"),
     ownerUid: maybe("w-uid", "w-uid", "x-uid", ""),
@@ -115,28 +115,35 @@ const odd: fc.Arbitrary<Child> = fc.record(
 ) as fc.Arbitrary<Child>;
 
 /** A child as the controller creates it, or with an anomaly. */
-const child = fc.oneof(fc.constant<Child>({}), odd);
+const child = fc.oneof(fc.constant<Child>({}), unusualChild);
 
 test("the controller is admitted only if owner, UID, labels and job all match, regardless of any review", async () => {
   let admitted = 0;
   await fc.assert(
-    fc.asyncProperty(child, child, fc.constantFrom("w-uid", "w-uid", "new"), async (ofRun, ofWorkspace, liveUid) => {
-      const live = { ...owner, metadata: { ...owner.metadata, uid: liveUid } };
-      const asked = childMeta("r", ofRun);
-      const there = childMeta("shared", ofWorkspace);
-      const { handle } = webhook((path) => {
-        if (path.endsWith("/subjectaccessreviews")) return { status: { allowed: true } };
-        if (path.includes("/workflowruns/")) return path.endsWith("/w") ? live : notFound();
-        return workspace(there);
-      });
-      const { body } = await handle({ body: review(run(asked), { username: controller }) });
-      if (!JSON.parse(body).response.allowed) return;
-      admitted++;
-      const facts = [asked, there].map(({ labels, ownerReferences }) => [labels, ownerReferences]);
-      expect(facts[0]).toEqual(facts[1]);
-      expect(asked.ownerReferences).toMatchObject([{ kind: "WorkflowRun", name: "w", uid: liveUid, controller: true }]);
-      expect(Object.values(asked.labels ?? {})).toContain(liveUid);
-    }),
+    fc.asyncProperty(
+      child,
+      child,
+      fc.constantFrom("w-uid", "w-uid", "new"),
+      async (runOptions, workspaceOptions, liveUid) => {
+        const live = { ...owner, metadata: { ...owner.metadata, uid: liveUid } };
+        const runMetadata = childMeta("r", runOptions);
+        const workspaceMetadata = childMeta("shared", workspaceOptions);
+        const { handle } = webhook((path) => {
+          if (path.endsWith("/subjectaccessreviews")) return { status: { allowed: true } };
+          if (path.includes("/workflowruns/")) return path.endsWith("/w") ? live : notFound();
+          return workspace(workspaceMetadata);
+        });
+        const { body } = await handle({ body: review(run(runMetadata), { username: controller }) });
+        if (!JSON.parse(body).response.allowed) return;
+        admitted++;
+        const facts = [runMetadata, workspaceMetadata].map(({ labels, ownerReferences }) => [labels, ownerReferences]);
+        expect(facts[0]).toEqual(facts[1]);
+        expect(runMetadata.ownerReferences).toMatchObject([
+          { kind: "WorkflowRun", name: "w", uid: liveUid, controller: true },
+        ]);
+        expect(Object.values(runMetadata.labels ?? {})).toContain(liveUid);
+      },
+    ),
     { numRuns: 1000 },
   );
   expect(admitted).toBeGreaterThan(20);

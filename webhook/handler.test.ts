@@ -17,7 +17,7 @@ function arrange() {
   const api = new TinyApi();
   /** The API server's response to the access review for a workspace. */
   let access: object | undefined;
-  const answering: ApiHandler = {
+  const reviewingApi: ApiHandler = {
     async handle(request) {
       if (!request.path.endsWith("/subjectaccessreviews")) return api.handle(request);
       await api.before(request);
@@ -25,22 +25,23 @@ function arrange() {
     },
     watch: (request) => api.watch(request),
   };
-  const client = createClient(memoryTransport(answering, clock));
+  const client = createClient(memoryTransport(reviewingApi, clock));
   const handler = createHandler({ lookups: liveLookups(() => client, clock), controller, clock, logger: silentLogger });
-  const ask = async (body: unknown) => {
+  const send = async (body: unknown) => {
     const { status, body: text } = await handler.handle({
       body: typeof body === "string" ? body : JSON.stringify(body),
     });
-    return { status, answer: status === 200 ? JSON.parse(text) : text };
+    return { status, reply: status === 200 ? JSON.parse(text) : text };
   };
-  const answerReviews = (status: object) => {
+  const stubReviews = (status: object) => {
     access = status;
   };
-  const shown = () => handler.metrics()[0]?.samples.map(({ labels, value }) => [...Object.values(labels ?? {}), value]);
-  return { clock, api, client, ask, answerReviews, shown };
+  const metricSamples = () =>
+    handler.metrics()[0]?.samples.map(({ labels, value }) => [...Object.values(labels ?? {}), value]);
+  return { clock, api, client, send, stubReviews, metricSamples };
 }
 
-interface Given {
+interface ReviewOptions {
   readonly userInfo?: object;
   readonly kind?: unknown;
   readonly operation?: unknown;
@@ -51,7 +52,7 @@ interface Given {
   readonly group?: unknown;
 }
 
-const question = ({ kind = "Run", group = "kruntimes.io", ...rest }: Given) => ({
+const admissionReview = ({ kind = "Run", group = "kruntimes.io", ...rest }: ReviewOptions) => ({
   apiVersion: "admission.k8s.io/v1",
   kind: "AdmissionReview",
   request: {
@@ -68,9 +69,9 @@ const run = (spec: object, name = "a") => ({ metadata: { name, namespace: "n" },
 const valid = run({ source: { inline: "true" } });
 const inAbsentWorkspace = run({ source: { inline: "true" }, workspace: { name: "w" } });
 
-const admitted: Record<string, Given> = {
+const admitted: Record<string, ReviewOptions> = {
   "a valid Run": { object: valid },
-  "a change that makes nothing wrong": { operation: "UPDATE", object: valid, oldObject: valid },
+  "an update that adds no error": { operation: "UPDATE", object: valid, oldObject: valid },
   "a kruntimes status, which the statecharts validate": {
     subResource: "status",
     operation: "UPDATE",
@@ -78,14 +79,14 @@ const admitted: Record<string, Given> = {
   },
   "a deletion": { operation: "DELETE", object: null },
   "a kind from another group with a kruntimes name": { group: "example.com", object: { metadata: { name: "a" } } },
-  "a kind that no rule is about": { kind: "Other", object: { metadata: { name: "a" } } },
+  "a kind without rules": { kind: "Other", object: { metadata: { name: "a" } } },
 };
 
-test.each(Object.entries(admitted))("%s is admitted", async (_, given) => {
-  const { ask } = arrange();
-  expect(await ask(question(given))).toEqual({
+test.each(Object.entries(admitted))("%s is admitted", async (_, options) => {
+  const { send } = arrange();
+  expect(await send(admissionReview(options))).toEqual({
     status: 200,
-    answer: {
+    reply: {
       apiVersion: "admission.k8s.io/v1",
       kind: "AdmissionReview",
       response: { uid: "question", allowed: true },
@@ -97,9 +98,9 @@ test.each([
   [{ operation: "UPDATE", object: valid }, "the UPDATE of a Run has no oldObject"],
   [{ operation: "UPDATE", object: null, oldObject: valid }, "the UPDATE of a Run has no object"],
   [{ operation: "CREATE", object: null }, "the CREATE of a Run has no object"],
-])("a request that lacks a required field is rejected as malformed: %j", async (given, why) => {
-  const { ask } = arrange();
-  expect(await ask(question(given))).toEqual({ status: 400, answer: expect.stringContaining(why) });
+])("a request that lacks a required field is rejected as malformed: %j", async (options, why) => {
+  const { send } = arrange();
+  expect(await send(admissionReview(options))).toEqual({ status: 400, reply: expect.stringContaining(why) });
 });
 
 let deep: object = {};
@@ -108,24 +109,24 @@ const jobs = (value: unknown) => ({
   jobs: { a: { "runs-on": "bash", strategy: { matrix: { x: [value] } }, steps: [{ name: "s", run: "true" }] } },
 });
 
-const formless: Record<string, { given: Given; expectedMessage: RegExp }> = {
-  "a spec that is none": {
-    given: { object: { metadata: { name: "a" }, spec: null } },
+const malformed: Record<string, { options: ReviewOptions; expectedMessage: RegExp }> = {
+  "a malformed spec": {
+    options: { object: { metadata: { name: "a" }, spec: null } },
     expectedMessage: /^object\.spec must be object/,
   },
-  "a list of nothing": {
-    given: { object: run({ source: { inline: "true" }, env: [null] }) },
+  "a list with a malformed item": {
+    options: { object: run({ source: { inline: "true" }, env: [null] }) },
     expectedMessage: /^object\.spec\.env\.0 must be object: the object is not a valid Run/,
   },
-  "owners that are none": {
-    given: {
+  "malformed owners": {
+    options: {
       kind: "WorkflowRun",
       object: { metadata: { name: "a", ownerReferences: 5 }, spec: { workflowRef: { name: "w" } } },
     },
     expectedMessage: /^object\.metadata\.ownerReferences must be array/,
   },
-  "something before that was never stored": {
-    given: {
+  "a malformed old object": {
+    options: {
       operation: "UPDATE",
       kind: "Workflow",
       object: { metadata: {}, spec: jobs(1) },
@@ -133,177 +134,180 @@ const formless: Record<string, { given: Given; expectedMessage: RegExp }> = {
     },
     expectedMessage: /^oldObject\.spec/,
   },
-  "a namespace that is none": {
-    given: { namespace: deep },
+  "a malformed namespace": {
+    options: { namespace: deep },
     expectedMessage: /^the namespace of the request is not a string/,
   },
-  "an operation that is none": {
-    given: { operation: deep },
+  "a malformed operation": {
+    options: { operation: deep },
     expectedMessage: /^the operation of the request is not a string/,
   },
-  "a kind that is none": { given: { kind: ["Run"] }, expectedMessage: /^the kind of the request is not a string/ },
-  "a kind in no group": { given: { group: deep }, expectedMessage: /^the group of the request is not a string/ },
+  "a malformed kind": { options: { kind: ["Run"] }, expectedMessage: /^the kind of the request is not a string/ },
+  "a kind in no group": { options: { group: deep }, expectedMessage: /^the group of the request is not a string/ },
 };
 
-test.each(Object.entries(formless))(
+test.each(Object.entries(malformed))(
   "a request that no API server would send is malformed, not an internal error: %s",
-  async (_, { given, expectedMessage }) => {
-    const { ask } = arrange();
-    const { status, answer } = await ask(question({ object: valid, ...given }));
-    expect([status, answer]).toEqual([400, expect.stringMatching(expectedMessage)]);
+  async (_, { options, expectedMessage }) => {
+    const { send } = arrange();
+    const { status, reply } = await send(admissionReview({ object: valid, ...options }));
+    expect([status, reply]).toEqual([400, expect.stringMatching(expectedMessage)]);
   },
 );
 
 test("a small body that would be large in memory is rejected before it is parsed", async () => {
-  const body = JSON.stringify(question({ object: valid })).replace("{", `{"a":[${"{},".repeat(500_000)}0],`);
-  expect(await arrange().ask(body)).toEqual({ status: 400, answer: "the body has more than 500000 values\n" });
+  const body = JSON.stringify(admissionReview({ object: valid })).replace("{", `{"a":[${"{},".repeat(500_000)}0],`);
+  expect(await arrange().send(body)).toEqual({ status: 400, reply: "the body has more than 500000 values\n" });
 });
 
 test("a list longer than an API server allows is malformed, before rules inspect its items", async () => {
   const steps = Array.from({ length: 20_000 }, () => ({ name: "s" }));
   const object = { metadata: { name: "a" }, spec: { jobs: { a: { "runs-on": "bash", steps } } } };
-  const { status, answer } = await arrange().ask(question({ kind: "Workflow", object }));
-  expect([status, answer]).toEqual([
+  const { status, reply } = await arrange().send(admissionReview({ kind: "Workflow", object }));
+  expect([status, reply]).toEqual([
     400,
     expect.stringMatching(/^object\.spec\.jobs\.a\.steps .* the object is not a valid/),
   ]);
 });
 
 test("a body of any other kind gets an error that names what is supported", async () => {
-  const { ask } = arrange();
+  const { send } = arrange();
   const expectedMessage = "object list is not supported; expected admission.k8s.io/v1 AdmissionReview\n";
-  expect(await ask({ apiVersion: deep, kind: [] })).toEqual({ status: 400, answer: expectedMessage });
+  expect(await send({ apiVersion: deep, kind: [] })).toEqual({ status: 400, reply: expectedMessage });
 });
 
 test("an excessively nested spec is rejected like any other error, on create and update", async () => {
-  const { ask } = arrange();
+  const { send } = arrange();
   const object = { metadata: { name: "a" }, spec: jobs(deep) };
   const before = { metadata: { name: "a" }, spec: jobs(1) };
-  for (const given of [{ object }, { operation: "UPDATE", object, oldObject: before }]) {
-    const { status, answer } = await ask(question({ kind: "Workflow", ...given }));
-    expect([status, answer.response?.status.code]).toEqual([200, 422]);
+  for (const options of [{ object }, { operation: "UPDATE", object, oldObject: before }]) {
+    const { status, reply } = await send(admissionReview({ kind: "Workflow", ...options }));
+    expect([status, reply.response?.status.code]).toEqual([200, 422]);
   }
 });
 
 test("a rejection has each field's path, the problem and the fix, as kubectl shows them", async () => {
-  const { ask } = arrange();
+  const { send } = arrange();
   const object = run({ isolation: "Pod", affinity: {}, env: [{ name: "KRUNTIME_OUTPUTS", value: "x" }] });
-  const { status, answer } = await ask(question({ object }));
+  const { status, reply } = await send(admissionReview({ object }));
   expect(status).toBe(200);
-  const { allowed, status: refusal } = answer.response;
+  const { allowed, status: rejection } = reply.response;
   expect(allowed).toBe(false);
-  expect(refusal).toMatchObject({
+  expect(rejection).toMatchObject({
     code: 422,
     reason: "Invalid",
     details: { kind: "Run", group: "kruntimes.io", name: "a" },
   });
-  expect(refusal.message).toMatch(
+  expect(rejection.message).toMatch(
     /^Run\.kruntimes\.io "a" is invalid: \[spec\.env\[0\]\.name: .*spec\.isolation: an isolated Run/,
   );
-  const fields = refusal.details.causes.map(({ field }: { field: string }) => field);
+  const fields = rejection.details.causes.map(({ field }: { field: string }) => field);
   expect(fields).toEqual(["spec.env[0].name", "spec.isolation"]);
-  expect(refusal.details.causes[1].message).not.toContain("spec.isolation");
+  expect(rejection.details.causes[1].message).not.toContain("spec.isolation");
 });
 
 test("a workspace is looked up when the Run is created", async () => {
-  const { client, ask, answerReviews } = arrange();
-  answerReviews({ allowed: true });
-  const { answer } = await ask(question({ object: inAbsentWorkspace }));
-  expect(answer.response.status.message).toContain("there is no PersistentWorkspace w in namespace n");
+  const { client, send, stubReviews } = arrange();
+  stubReviews({ allowed: true });
+  const { reply } = await send(admissionReview({ object: inAbsentWorkspace }));
+  expect(reply.response.status.message).toContain("there is no PersistentWorkspace w in namespace n");
   await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
-  expect((await ask(question({ object: inAbsentWorkspace }))).answer.response.allowed).toBe(true);
+  expect((await send(admissionReview({ object: inAbsentWorkspace }))).reply.response.allowed).toBe(true);
 });
 
 test("a name that is yet to be generated is reported by its prefix", async () => {
-  const { ask } = arrange();
+  const { send } = arrange();
   const { spec } = inAbsentWorkspace;
-  const { answer } = await ask(question({ object: { metadata: { generateName: "a-", namespace: "n" }, spec } }));
-  expect(answer.response.status.details.name).toBe("a-");
+  const { reply } = await send(admissionReview({ object: { metadata: { generateName: "a-", namespace: "n" }, spec } }));
+  expect(reply.response.status.details.name).toBe("a-");
 });
 
 test("a user who may not use the workspace gets a 403, as from RBAC", async () => {
-  const { client, ask, answerReviews } = arrange();
+  const { client, send, stubReviews } = arrange();
   await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
-  answerReviews({ allowed: false });
-  const { status, answer } = await ask(question({ object: inAbsentWorkspace }));
-  expect([status, answer.response.allowed]).toEqual([200, false]);
-  expect(answer.response.status).toMatchObject({
+  stubReviews({ allowed: false });
+  const { status, reply } = await send(admissionReview({ object: inAbsentWorkspace }));
+  expect([status, reply.response.allowed]).toEqual([200, false]);
+  expect(reply.response.status).toMatchObject({
     code: 403,
     reason: "Forbidden",
     details: { name: "a", group: "kruntimes.io", kind: "runs" },
   });
-  expect(answer.response.status.message).toMatch(/^runs\.kruntimes\.io "a" is forbidden: user "ann" may not use/);
+  expect(reply.response.status.message).toMatch(/^runs\.kruntimes\.io "a" is forbidden: user "ann" may not use/);
 });
 
 test("the controller is identified by the configured name", async () => {
-  const { client, ask, answerReviews } = arrange();
+  const { client, send, stubReviews } = arrange();
   await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
   // A review would allow it if one were requested.
-  answerReviews({ allowed: true });
-  const asked = question({ object: inAbsentWorkspace, userInfo: { username: controller } });
-  expect((await ask(asked)).answer.response.status).toMatchObject({ code: 403 });
+  stubReviews({ allowed: true });
+  const review = admissionReview({ object: inAbsentWorkspace, userInfo: { username: controller } });
+  expect((await send(review)).reply.response.status).toMatchObject({ code: 403 });
 });
 
 test("the controller's proof takes two reads from the API server's cache, without the WorkflowRun's status", async () => {
-  const { api, client, ask } = arrange();
+  const { api, client, send } = arrange();
   const owner = await client.of(workflowRuns).create({ metadata: { name: "ci", namespace: "n" }, spec: { jobs: {} } });
   const { uid } = owner.metadata;
-  const ofJob = {
+  const jobMetadata = {
     namespace: "n",
     labels: { [labels.workflowRunUID]: uid, [labels.job]: "build" },
     ownerReferences: [controllerReference(workflowRuns, owner)],
   };
-  await client.of(persistentWorkspaces).create({ metadata: { name: "w", ...ofJob }, spec: { runtime: "bash" } });
-  const asked: unknown[] = [];
+  await client.of(persistentWorkspaces).create({ metadata: { name: "w", ...jobMetadata }, spec: { runtime: "bash" } });
+  const requests: unknown[] = [];
   api.before = ({ path, query, accept }) => {
-    asked.push([path.replace(/^.*\/namespaces\/n\//, ""), query, accept]);
+    requests.push([path.replace(/^.*\/namespaces\/n\//, ""), query, accept]);
   };
-  const object = { ...inAbsentWorkspace, metadata: { name: "a", ...ofJob } };
-  const { answer } = await ask(question({ object, userInfo: { username: controller } }));
-  expect(answer.response).toEqual({ uid: "question", allowed: true });
-  expect(asked).toEqual([
+  const object = { ...inAbsentWorkspace, metadata: { name: "a", ...jobMetadata } };
+  const { reply } = await send(admissionReview({ object, userInfo: { username: controller } }));
+  expect(reply.response).toEqual({ uid: "question", allowed: true });
+  expect(requests).toEqual([
     ["persistentworkspaces/w", { resourceVersion: "0" }, undefined],
     ["workflowruns/ci", { resourceVersion: "0" }, expect.stringContaining("as=PartialObjectMetadata")],
   ]);
 });
 
 test("a permission that cannot be checked is denied under any failurePolicy, and clients may retry", async () => {
-  const { api, ask } = arrange();
+  const { api, send } = arrange();
   api.before = () => {
     throw new StatusError(failure(500, "InternalError", "etcd is away"));
   };
-  const { status, answer } = await ask(question({ object: inAbsentWorkspace }));
-  expect([status, answer.response.allowed, answer.response.status.code]).toEqual([200, false, 503]);
-  expect(answer.response.status.message).toContain("etcd is away");
+  const { status, reply } = await send(admissionReview({ object: inAbsentWorkspace }));
+  expect([status, reply.response.allowed, reply.response.status.code]).toEqual([200, false, 503]);
+  expect(reply.response.status.message).toContain("etcd is away");
   // Kubernetes turns this into a Retry-After header. Without it, clients give up.
-  expect(answer.response.status.details.retryAfterSeconds).toBe(1);
+  expect(reply.response.status.details.retryAfterSeconds).toBe(1);
 });
 
 test("a request without a user is rejected if a permission is needed", async () => {
-  const { ask } = arrange();
-  const { answer } = await ask(question({ object: inAbsentWorkspace, userInfo: {} }));
-  expect(answer.response).toMatchObject({ allowed: false, status: { code: 503 } });
-  expect((await ask(question({ object: valid, userInfo: {} }))).answer.response.allowed).toBe(true);
+  const { send } = arrange();
+  const { reply } = await send(admissionReview({ object: inAbsentWorkspace, userInfo: {} }));
+  expect(reply.response).toMatchObject({ allowed: false, status: { code: 503 } });
+  expect((await send(admissionReview({ object: valid, userInfo: {} }))).reply.response.allowed).toBe(true);
 });
 
 const hangs = { lookup: /persistentworkspaces/, review: /subjectaccessreviews/ };
 
 test.each(Object.entries(hangs))("a hanging %s times out before the API server's webhook timeout", async (_, path) => {
-  const { api, client, clock, ask } = arrange();
+  const { api, client, clock, send } = arrange();
   await client.of(persistentWorkspaces).create({ metadata: { name: "w", namespace: "n" }, spec: { runtime: "bash" } });
   api.before = (request) => (path.test(request.path) ? new Promise(() => {}) : undefined);
-  const asked = ask(question({ object: inAbsentWorkspace }));
+  const pending = send(admissionReview({ object: inAbsentWorkspace }));
   await clock.elapse(3500);
-  expect((await asked).answer.response).toMatchObject({ allowed: false, status: { code: 503 } });
+  expect((await pending).reply.response).toMatchObject({ allowed: false, status: { code: 503 } });
 });
 
 test("if no permission is involved, an API server failure is an HTTP error, so the failurePolicy decides", async () => {
-  const { api, ask } = arrange();
+  const { api, send } = arrange();
   api.before = () => {
     throw new StatusError(failure(500, "InternalError", "etcd is away"));
   };
   const object = { metadata: { name: "a", namespace: "n" }, spec: { workflowRef: { name: "ci" } } };
-  expect(await ask(question({ kind: "WorkflowRun", object }))).toEqual({ status: 500, answer: "etcd is away\n" });
+  expect(await send(admissionReview({ kind: "WorkflowRun", object }))).toEqual({
+    status: 500,
+    reply: "etcd is away\n",
+  });
 });
 
 test.each([
@@ -316,21 +320,21 @@ test.each([
   ["something else", "null", "is not supported"],
   ["no request", { apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview" }, "has no request with a uid"],
 ])("%s is rejected as malformed", async (_, body, message) => {
-  const { status, answer } = await arrange().ask(body);
+  const { status, reply } = await arrange().send(body);
   expect(status).toBe(400);
-  expect(answer).toContain(message);
+  expect(reply).toContain(message);
 });
 
 test("reviews are counted by outcome", async () => {
-  const { api, ask, shown } = arrange();
-  await ask(question({ object: valid }));
-  await ask(question({ object: valid }));
-  await ask(question({ object: run({ isolation: "Pod", affinity: {} }) }));
+  const { api, send, metricSamples } = arrange();
+  await send(admissionReview({ object: valid }));
+  await send(admissionReview({ object: valid }));
+  await send(admissionReview({ object: run({ isolation: "Pod", affinity: {} }) }));
   api.before = () => {
     throw new StatusError(failure(500, "InternalError", "away"));
   };
-  await ask(question({ object: inAbsentWorkspace }));
-  expect(shown()).toEqual([
+  await send(admissionReview({ object: inAbsentWorkspace }));
+  expect(metricSamples()).toEqual([
     ["CREATE", "Run", "admitted", 2],
     ["CREATE", "Run", "refused", 1],
     ["CREATE", "Run", "failed", 1],
@@ -338,14 +342,14 @@ test("reviews are counted by outcome", async () => {
 });
 
 test("caller-supplied names are neither counted nor retained", async () => {
-  const { ask, shown } = arrange();
+  const { send, metricSamples } = arrange();
   for (let i = 0; i < 50; i++) {
-    await ask(question({ operation: `OP${i}`, kind: `Kind${i}`, group: "example.com", object: valid }));
-    await ask(question({ operation: "CREATE", kind: `Kind${i}`, object: valid }));
-    await ask(question({ operation: "CREATE", kind: "Run", group: `${i}.example.com`, object: valid }));
-    await ask({ apiVersion: `v${i}`, kind: `Kind${i}` });
+    await send(admissionReview({ operation: `OP${i}`, kind: `Kind${i}`, group: "example.com", object: valid }));
+    await send(admissionReview({ operation: "CREATE", kind: `Kind${i}`, object: valid }));
+    await send(admissionReview({ operation: "CREATE", kind: "Run", group: `${i}.example.com`, object: valid }));
+    await send({ apiVersion: `v${i}`, kind: `Kind${i}` });
   }
-  expect(shown()).toEqual([
+  expect(metricSamples()).toEqual([
     ["other", "other", "admitted", 50],
     ["CREATE", "other", "admitted", 100],
     ["other", "other", "failed", 50],

@@ -58,7 +58,7 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
 
   async function decide(parsed: ParsedReview): Promise<HttpAnswer> {
     const verdict = parsed.review === undefined ? admitted : await review(parsed.review, deps);
-    count(parsed.about, results[verdict.kind]);
+    count(parsed.subject, results[verdict.kind]);
     if (verdict.kind === "undecided") logger.error("could not check a permission", logFields(parsed, verdict.message));
     else if (verdict.kind === "forbidden") logger.info("permission denied", logFields(parsed, verdict.message));
     return { status: 200, type: "application/json", body: responseTo(parsed, verdict) };
@@ -66,19 +66,19 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
 
   return {
     async handle({ body }) {
-      const begun = clock.monotonic();
+      const startedAt = clock.monotonic();
       let parsed: ParsedReview | undefined;
       try {
         parsed = readReview(body);
         return await decide(parsed);
       } catch (error) {
-        count(parsed?.about ?? otherSubject, "failed");
+        count(parsed?.subject ?? otherSubject, "failed");
         logger.error("an admission review failed", { review: parsed?.title, error });
         const clientError = clientErrorOf(error, parsed);
         const message = clientError ?? errorMessage(error);
         return { status: clientError === undefined ? 500 : 400, body: `${message}\n` };
       } finally {
-        seconds += (clock.monotonic() - begun) / 1000;
+        seconds += (clock.monotonic() - startedAt) / 1000;
       }
     },
     metrics: () => [
@@ -102,12 +102,12 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
 function clientErrorOf(error: unknown, parsed: ParsedReview | undefined): string | undefined {
   if (error instanceof MalformedReviewError) return error.message;
   // JavaScript throws these errors for a missing value or unbounded recursion.
-  const isOfForm = error instanceof TypeError || error instanceof RangeError;
-  return isOfForm && parsed?.review !== undefined ? schemaError(parsed.review) : undefined;
+  const isShapeError = error instanceof TypeError || error instanceof RangeError;
+  return isShapeError && parsed?.review !== undefined ? schemaError(parsed.review) : undefined;
 }
 
-const logFields = ({ title, review: asked }: ParsedReview, message: string) => ({
+const logFields = ({ title, review: reviewed }: ParsedReview, message: string) => ({
   review: title,
-  object: `${asked?.namespace}/${asked?.object.metadata.name ?? ""}`,
+  object: `${reviewed?.namespace}/${reviewed?.object.metadata.name ?? ""}`,
   message,
 });

@@ -1,4 +1,7 @@
-const [quote, comma, bracket, brace] = ['"', ",", "[", "{"].map((text) => text.charCodeAt(0));
+const quote = '"'.charCodeAt(0);
+const comma = ",".charCodeAt(0);
+const bracket = "[".charCodeAt(0);
+const brace = "{".charCodeAt(0);
 
 /**
  * Reports whether a JSON string has more than `limit` values, without parsing it. `{}` takes two bytes to send, but thirty times
@@ -8,14 +11,14 @@ export function hasMoreValues(json: string, limit: number): boolean {
   let values = 0;
   for (let at = 0; at < json.length; at++) {
     const code = json.charCodeAt(at);
-    if (code === quote) at = endOfText(json, at);
+    if (code === quote) at = endOfString(json, at);
     else if ((code === comma || code === bracket || code === brace) && ++values > limit) return true;
   }
   return false;
 }
 
 /** Returns the offset of the closing quote of the string that starts at `from`. */
-function endOfText(json: string, from: number): number {
+function endOfString(json: string, from: number): number {
   for (let at = from; ; ) {
     at = json.indexOf('"', at + 1);
     if (at === -1) return json.length;

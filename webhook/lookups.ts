@@ -83,7 +83,7 @@ export const lookupTimeoutMs = 1500;
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
 
 /** The resource version that an API server serves from its cache. See the semantics of `get` in Kubernetes API concepts. */
-const remembered = { resourceVersion: "0" };
+const fromWatchCache = { resourceVersion: "0" };
 
 /** The steps that start within this time share one read of their WorkflowRun, and one read of their workspace. */
 const reuseMs = 500;
@@ -108,12 +108,12 @@ function reusing<T>(read: Read<T>, clock: Clock): Read<T> {
 
 /** Looks up objects through the API server. */
 export function liveLookups(client: () => Client, clock: Clock): Lookups {
-  const get = <T>(path: string, how: Pick<ApiRequest, "query" | "accept">) =>
-    client().transport.request<T>({ method: "GET", path, timeoutMs: lookupTimeoutMs, ...how });
+  const get = <T>(path: string, options: Pick<ApiRequest, "query" | "accept">) =>
+    client().transport.request<T>({ method: "GET", path, timeoutMs: lookupTimeoutMs, ...options });
   const read =
-    <T extends KubeObject>(resource: ResourceType<T>, how: Pick<ApiRequest, "query" | "accept"> = {}) =>
+    <T extends KubeObject>(resource: ResourceType<T>, options: Pick<ApiRequest, "query" | "accept"> = {}) =>
     (namespace: string, name: string): Promise<T | undefined> =>
-      orNothing(get<T>(pathOf(resource, { namespace, name }), how));
+      orNothing(get<T>(pathOf(resource, { namespace, name }), options));
   return {
     runtime: read(runtimes),
     run: read(runs),
@@ -133,8 +133,8 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
         }),
       ),
     snapshot: read(controllerRevisions),
-    recentWorkspace: reusing(read(persistentWorkspaces, { query: remembered }), clock),
-    recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: remembered, accept: metadataOnly }), clock),
+    recentWorkspace: reusing(read(persistentWorkspaces, { query: fromWatchCache }), clock),
+    recentWorkflowRun: reusing(read<KubeObject>(workflowRuns, { query: fromWatchCache, accept: metadataOnly }), clock),
     inSlices: (work) => inSlices(work, clock),
     mayStart: (requester, namespace, resource = "workflowruns") =>
       reviewCreate(client().transport, requester, namespace, resource),

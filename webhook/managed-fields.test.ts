@@ -6,7 +6,7 @@ const trim = mutatingHandlers("controller").trim;
 const written = { manager: "kubectl-create", operation: "Update" };
 const applied = { manager: "kubectl", operation: "Apply" };
 
-function ask(metadata: unknown, { group = "kruntimes.io", kind = "Run", operation = "CREATE" } = {}) {
+function send(metadata: unknown, { group = "kruntimes.io", kind = "Run", operation = "CREATE" } = {}) {
   const object = { metadata };
   const request = { uid: "u", kind: { group, kind }, operation, object, oldObject: object };
   const { status, body } = trim({
@@ -19,14 +19,14 @@ function ask(metadata: unknown, { group = "kruntimes.io", kind = "Run", operatio
 test.each(["kruntimes.io", "bench.kruntimes.io"])(
   "a new Run in %s loses its managedFields and nothing else",
   (group) => {
-    const { patch, ...rest } = ask({ managedFields: [written] }, { group });
+    const { patch, ...rest } = send({ managedFields: [written] }, { group });
     expect(rest).toEqual({ uid: "u", allowed: true, patchType: "JSONPatch" });
     expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
   },
 );
 
 test.each(["WorkflowRun", "PersistentWorkspace"])("a new %s loses its managedFields", (kind) => {
-  const { patch } = ask({ managedFields: [written] }, { kind });
+  const { patch } = send({ managedFields: [written] }, { kind });
   expect(JSON.parse(atob(patch))).toEqual([{ op: "remove", path: "/metadata/managedFields" }]);
 });
 
@@ -38,8 +38,8 @@ test.each([
   ["a change of a Run", { managedFields: [written] }, { operation: "UPDATE" }],
   ["another kind", { managedFields: [written] }, { kind: "Runtime" }],
   ["a Run of another project", { managedFields: [written] }, { group: "notkruntimes.io" }],
-])("%s is admitted unchanged", (_, metadata, asked) => {
-  expect(ask(metadata, asked)).toEqual({ uid: "u", allowed: true });
+])("%s is admitted unchanged", (_, metadata, options) => {
+  expect(send(metadata, options)).toEqual({ uid: "u", allowed: true });
 });
 
 test("a body that is not a review gets an error", () => {

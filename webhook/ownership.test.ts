@@ -35,7 +35,7 @@ const cases: Record<string, Case> = {
   "W3: another WorkflowRun's workspace": { workspace: { ownerUid: "x-uid" }, want: "different WorkflowRuns" },
   "W3: one UID under two names": { workspace: { ownerName: "x" }, want: "different WorkflowRuns" },
   "W4: there is no such WorkflowRun": { live: undefined, want: "there is no WorkflowRun w with UID w-uid" },
-  "W4: a namesake of the WorkflowRun that both name": {
+  "W4: the WorkflowRun was recreated with another UID": {
     live: { ...owner, metadata: { ...owner.metadata, uid: "new" } },
     want: "there is no WorkflowRun w with UID w-uid",
   },
@@ -59,20 +59,24 @@ const cases: Record<string, Case> = {
   "W6: only the workspace names its job": { run: { job: undefined }, want: "do not have the same" },
 };
 
-test.each(Object.entries(cases))("%s", (_, given) => {
-  const live = "live" in given ? given.live : owner;
-  const missing = missingProof(run(childMeta("r", given.run)), workspace(childMeta("shared", given.workspace)), live);
-  if (given.want === undefined) expect(missing).toBeUndefined();
-  else expect(missing).toContain(given.want);
+test.each(Object.entries(cases))("%s", (_, testCase) => {
+  const live = "live" in testCase ? testCase.live : owner;
+  const missing = missingProof(
+    run(childMeta("r", testCase.run)),
+    workspace(childMeta("shared", testCase.workspace)),
+    live,
+  );
+  if (testCase.want === undefined) expect(missing).toBeUndefined();
+  else expect(missing).toContain(testCase.want);
 });
 
 test("an object with two controllers has no controller", () => {
   const metadata = childMeta("r");
-  const twice = {
+  const withTwoControllers = {
     ...metadata,
     ownerReferences: [...(metadata.ownerReferences ?? []), ...(metadata.ownerReferences ?? [])],
   };
-  expect(missingProof(run(twice), workspace(childMeta("shared")), owner)).toContain(
+  expect(missingProof(run(withTwoControllers), workspace(childMeta("shared")), owner)).toContain(
     "the Run is not controlled by a WorkflowRun",
   );
 });

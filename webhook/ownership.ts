@@ -28,24 +28,25 @@ export function missingProof(
   workspace: KubeObject,
   workflowRun: KubeObject | undefined,
 ): string | undefined {
-  const ofRun = controllingWorkflowRun(run);
-  const ofWorkspace = controllingWorkflowRun(workspace);
-  if (ofRun === undefined) return "the Run is not controlled by a WorkflowRun";
-  if (ofWorkspace === undefined) return "the workspace is not controlled by a WorkflowRun";
-  const { name, uid } = ofRun;
-  if (ofWorkspace.uid !== uid || ofWorkspace.name !== name)
+  const runOwner = controllingWorkflowRun(run);
+  const workspaceOwner = controllingWorkflowRun(workspace);
+  if (runOwner === undefined) return "the Run is not controlled by a WorkflowRun";
+  if (workspaceOwner === undefined) return "the workspace is not controlled by a WorkflowRun";
+  const { name, uid } = runOwner;
+  if (workspaceOwner.uid !== uid || workspaceOwner.name !== name)
     return "the Run and the workspace belong to different WorkflowRuns";
   if (workflowRun?.metadata.uid !== uid) return `there is no WorkflowRun ${name} with UID ${uid}`;
   if (workflowRun.metadata.deletionTimestamp !== undefined) return `WorkflowRun ${name} is being deleted`;
-  for (const [what, object] of [
+  for (const [subject, object] of [
     ["Run", run],
     ["workspace", workspace],
   ] as const) {
     if (object.metadata.labels?.[labels.workflowRunUID] !== uid) {
-      return `label ${labels.workflowRunUID} of the ${what} is not the UID of the WorkflowRun`;
+      return `label ${labels.workflowRunUID} of the ${subject} is not the UID of the WorkflowRun`;
     }
   }
-  const [jobOfRun, jobOfWorkspace] = [run, workspace].map(({ metadata }) => metadata.labels?.[labels.job]);
+  const jobOfRun = run.metadata.labels?.[labels.job];
+  const jobOfWorkspace = workspace.metadata.labels?.[labels.job];
   if (!jobOfRun || jobOfRun !== jobOfWorkspace)
     return `the Run and the workspace do not have the same ${labels.job} label`;
   return undefined;

@@ -28,23 +28,23 @@ async function paths(change: Omit<Review, "namespace">): Promise<readonly string
 const update = (kind: "Workflow" | "Action", oldObject: KubeObject, object: KubeObject) =>
   paths({ operation: "UPDATE", kind, oldObject, object });
 
-const good = workflow({ a: job() });
-const bad = workflow({ a: job(["missing"]) });
+const valid = workflow({ a: job() });
+const invalid = workflow({ a: job(["missing"]) });
 
 test("a Workflow that does not compile cannot be created", async () => {
-  expect(await paths({ operation: "CREATE", kind: "Workflow", object: bad })).toEqual(["spec.jobs.a.needs[0]"]);
-  expect(await paths({ operation: "CREATE", kind: "Workflow", object: good })).toEqual([]);
+  expect(await paths({ operation: "CREATE", kind: "Workflow", object: invalid })).toEqual(["spec.jobs.a.needs[0]"]);
+  expect(await paths({ operation: "CREATE", kind: "Workflow", object: valid })).toEqual([]);
 });
 
 test("a Workflow cannot be changed into one that does not compile", async () => {
-  expect(await update("Workflow", good, bad)).toEqual(["spec.jobs.a.needs[0]"]);
-  expect(await update("Workflow", good, workflow({ a: job(), b: job(["a"]) }))).toEqual([]);
+  expect(await update("Workflow", valid, invalid)).toEqual(["spec.jobs.a.needs[0]"]);
+  expect(await update("Workflow", valid, workflow({ a: job(), b: job(["a"]) }))).toEqual([]);
 });
 
 test("a Workflow that predates a rule can lose a label and be fixed gradually, but cannot gain new errors", async () => {
-  expect(await update("Workflow", bad, workflow({ a: job(["missing"]) }, { labels: { seen: "yes" } }))).toEqual([]);
-  expect(await update("Workflow", bad, workflow({ a: job(["missing"]), b: job() }))).toEqual([]);
-  expect(await update("Workflow", bad, workflow({ a: job(["missing"]), b: job(["none"]) }))).toEqual([
+  expect(await update("Workflow", invalid, workflow({ a: job(["missing"]) }, { labels: { seen: "yes" } }))).toEqual([]);
+  expect(await update("Workflow", invalid, workflow({ a: job(["missing"]), b: job() }))).toEqual([]);
+  expect(await update("Workflow", invalid, workflow({ a: job(["missing"]), b: job(["none"]) }))).toEqual([
     "spec.jobs.b.needs[0]",
   ]);
 });
@@ -100,15 +100,16 @@ test("only creating a Run in a workspace needs a permission check", async () => 
   });
   const inWorkspace = run({ spec: { ...run().spec, workspace: { name: "w" } } });
   // These calls would throw if anything were looked up.
-  const ask = (change: Omit<Review, "namespace" | "kind">) => review({ namespace: "n", kind: "Run", ...change }, deps);
-  expect(await ask({ operation: "CREATE", object: run() })).toMatchObject({ kind: "admitted" });
+  const reviewRun = (change: Omit<Review, "namespace" | "kind">) =>
+    review({ namespace: "n", kind: "Run", ...change }, deps);
+  expect(await reviewRun({ operation: "CREATE", object: run() })).toMatchObject({ kind: "admitted" });
   const touched = { ...inWorkspace, metadata: { ...inWorkspace.metadata, labels: { a: "b" }, ownerReferences: [] } };
-  expect(await ask({ operation: "UPDATE", oldObject: inWorkspace, object: touched })).toMatchObject({
+  expect(await reviewRun({ operation: "UPDATE", oldObject: inWorkspace, object: touched })).toMatchObject({
     kind: "admitted",
   });
-  expect(await ask({ operation: "CREATE", object: inWorkspace })).toMatchObject({ kind: "undecided" });
+  expect(await reviewRun({ operation: "CREATE", object: inWorkspace })).toMatchObject({ kind: "undecided" });
   // Without the old object, immutability cannot be checked.
-  expect(await ask({ operation: "UPDATE", object: run() })).toMatchObject({ kind: "undecided" });
+  expect(await reviewRun({ operation: "UPDATE", object: run() })).toMatchObject({ kind: "undecided" });
 });
 
 test("values that kubectl may have changed in a workflow get a warning with their path", async () => {

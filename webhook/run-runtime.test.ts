@@ -6,7 +6,7 @@ import type { Lookups } from "./lookups.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { lookups } from "./testing/objects.ts";
 
-const nothing = lookups({ runtime: async () => undefined });
+const noRuntime = lookups({ runtime: async () => undefined });
 
 const lists = (spec: Partial<Runtime["spec"]>): Lookups =>
   lookups({
@@ -29,39 +29,39 @@ const artifact: ArtifactRef = {
   digest: `sha256:${"0".repeat(64)}`,
 };
 
-const references: Record<string, { spec: Partial<RunSpec>; lookups: Lookups; refused: string[] }> = {
-  "a Secret that the Runtime lists": { spec: { env: fromSecret }, lookups: lists({ secrets: ["db"] }), refused: [] },
+const references: Record<string, { spec: Partial<RunSpec>; lookups: Lookups; rejected: string[] }> = {
+  "a Secret that the Runtime lists": { spec: { env: fromSecret }, lookups: lists({ secrets: ["db"] }), rejected: [] },
   "a Secret that it does not list, even an optional one": {
     spec: { env: fromSecret },
     lookups: lists({ secrets: ["other"], configMaps: ["db"] }),
-    refused: ["spec.env[1].valueFrom.secretKeyRef.name"],
+    rejected: ["spec.env[1].valueFrom.secretKeyRef.name"],
   },
   "a ConfigMap that it does not list": {
     spec: { env: [{ name: "A", valueFrom: { configMapKeyRef: { name: "c", key: "k" } } }] },
     lookups: lists({ secrets: ["c"] }),
-    refused: ["spec.env[0].valueFrom.configMapKeyRef.name"],
+    rejected: ["spec.env[0].valueFrom.configMapKeyRef.name"],
   },
   "credentials that it does not list": {
     spec: { source: { repoURL: "https://example.com/a", credentialsSecretName: "git" } },
     lookups: lists({}),
-    refused: ["spec.source.credentialsSecretName"],
+    rejected: ["spec.source.credentialsSecretName"],
   },
   "an artifact of another store": {
     spec: { artifactInputs: [{ ref: artifact, path: "a" }] },
     lookups: lists({ artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "two" } } }),
-    refused: ["spec.artifactInputs[0].ref"],
+    rejected: ["spec.artifactInputs[0].ref"],
   },
   "an artifact of its store": {
     spec: { artifactInputs: [{ ref: artifact, path: "a" }] },
     lookups: lists({ artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "one" } } }),
-    refused: [],
+    rejected: [],
   },
-  "a Runtime that is not there yet": { spec: { env: fromSecret }, lookups: nothing, refused: [] },
+  "a Runtime that does not exist yet": { spec: { env: fromSecret }, lookups: noRuntime, rejected: [] },
 };
 
-test.each(Object.entries(references))("a Run may refer to what its Runtime has: %s", async (_, one) => {
-  const spec = { runtime: "bash", source: { inline: "true" }, ...one.spec };
+test.each(Object.entries(references))("a Run may refer to what its Runtime has: %s", async (_, testCase) => {
+  const spec = { runtime: "bash", source: { inline: "true" }, ...testCase.spec };
   const object: Run = { metadata: { uid: "uid", name: "r", namespace: "n" }, spec };
-  const errors = await runtimeErrors(object, "n", one.lookups);
-  expect(errors.map(({ path }) => path)).toEqual(one.refused);
+  const errors = await runtimeErrors(object, "n", testCase.lookups);
+  expect(errors.map(({ path }) => path)).toEqual(testCase.rejected);
 });

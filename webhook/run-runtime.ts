@@ -15,8 +15,9 @@ import { verdictOf } from "./verdict.ts";
  */
 export async function runtimeErrors(run: Run, namespace: string, lookups: Lookups): Promise<FieldError[]> {
   const { artifactInputs = [] } = run.spec;
-  const asks = requiredKeys(run).length > 0 || artifactInputs.length > 0 || pauseFieldOf(run.spec) !== undefined;
-  const runtime = asks ? await lookups.runtime(namespace, run.spec.runtime) : undefined;
+  const needsRuntime =
+    requiredKeys(run).length > 0 || artifactInputs.length > 0 || pauseFieldOf(run.spec) !== undefined;
+  const runtime = needsRuntime ? await lookups.runtime(namespace, run.spec.runtime) : undefined;
   if (runtime === undefined) return [];
   return [
     ...unlistedErrors(referencesOf(run), run.spec.runtime, runtime.spec),

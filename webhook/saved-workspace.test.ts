@@ -38,9 +38,9 @@ test.each<[string, string, string, Partial<PersistentWorkspaceSpec>, Partial<Loo
   ["of a job's files by the controller", "admitted", controller, {}, {}],
   ["of other files by the controller", "forbidden", controller, otherArchive, {}],
   ["for a deleted WorkflowRun", "forbidden", controller, {}, { workflowRunWithJobs: async () => undefined }],
-])("a restore %s is %s", async (_, kind, username, spec, given) => {
+])("a restore %s is %s", async (_, kind, username, spec, overrides) => {
   const object = { ...workspace(childMeta("new")), spec: { runtime: "bash", restoreFrom, ...spec } };
-  const deps = { controller, lookups: lookups({ ...defaults, ...given }) };
+  const deps = { controller, lookups: lookups({ ...defaults, ...overrides }) };
   expect(await review({ ...request(username), operation: "CREATE", object }, deps)).toMatchObject({ kind });
 });
 

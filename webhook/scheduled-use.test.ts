@@ -36,7 +36,7 @@ test.each<[string, "Action" | "Workflow", string, Partial<Lookups>, string]>([
   ["with permission", "Action", "deploy", { mayStart: async () => ({ allowed: true }) }, "admitted"],
   ["while the permission cannot be checked", "Action", "deploy", { mayStart: unavailable }, "undecided"],
   ["while the Workflows cannot be listed", "Action", "lint", { workflowPage: unavailable }, "undecided"],
-])("writing %s", async (_, kind, name, given, verdict) => {
+])("writing %s", async (_, kind, name, overrides, verdict) => {
   const build = (run: string) => {
     const steps = [{ name: "step", run }];
     return kind === "Action"
@@ -44,7 +44,7 @@ test.each<[string, "Action" | "Workflow", string, Partial<Lookups>, string]>([
       : workflow(name, { "runs-on": "bash", steps });
   };
   const mayStart = async () => ({ allowed: false, why: "" }) as const;
-  const deps = { controller, lookups: lookups({ workflowPage, mayStart, ...given }) };
+  const deps = { controller, lookups: lookups({ workflowPage, mayStart, ...overrides }) };
   const request = { kind, namespace: "n", requester: { username: "author" }, object: build("new") };
   expect((await review({ ...request, operation: "UPDATE", oldObject: build("old") }, deps)).kind).toBe(verdict);
   // Deleting a template and creating it again has the same effect.

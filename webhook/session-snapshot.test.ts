@@ -15,13 +15,13 @@ const runtimeWith = (volumeClaimName?: string) => async () =>
     spec: { artifactStore: volumeClaimName && { driver: "Filesystem", filesystem: { volumeClaimName } } },
   }) as Runtime;
 
-async function decide(session: object, given: Partial<Lookups>): Promise<string> {
+async function decide(session: object, overrides: Partial<Lookups>): Promise<string> {
   const object = { metadata, spec: { runtime: "bash", mode: { session } } } as Run;
   const found = lookups({
     mayRestore: async () => ({ allowed: true }),
     sessionSnapshot: async () => snapshot,
     runtime: runtimeWith("store"),
-    ...given,
+    ...overrides,
   });
   const request = { operation: "CREATE", kind: "Run", namespace: "team", object } as const;
   const requester = { username: "ann", groups: [] };
@@ -46,8 +46,8 @@ test.each<[string, Partial<Lookups>, RegExp]>([
     /no SessionSnapshot base in namespace team/,
   ],
   ["needs the snapshot's store", { runtime: runtimeWith("other") }, /invalid.*Use Runtime bash/],
-])("a session that starts from a snapshot %s", async (_, given, verdict) => {
-  expect(await decide({ snapshot: "base" }, given)).toMatch(verdict);
+])("a session that starts from a snapshot %s", async (_, overrides, verdict) => {
+  expect(await decide({ snapshot: "base" }, overrides)).toMatch(verdict);
 });
 
 test.each(["pauseOnDrain", "pauseOnTimeout"])("%s requires an artifact store", async (field) => {

@@ -41,9 +41,9 @@ export const checkSnapshot: Check<Run> = async ({ object: { spec }, namespace, r
   }
 };
 
-const undecided = (why: string): Verdict => ({
+const undecided = (reason: string): Verdict => ({
   kind: "undecided",
-  message: `could not check permission to use the snapshot: ${why}`,
+  message: `could not check permission to use the snapshot: ${reason}`,
 });
 
 const invalidSnapshot = (message: string, advice: string): Verdict =>

@@ -14,12 +14,12 @@ const pathOf = (name: string) => fieldPath("spec", "github", "workflows", name);
 let validate: ValidateFunction | undefined;
 
 export function submittedSchemaErrors({ spec }: WorkflowRun): FieldError[] {
-  return Object.entries(spec.github?.workflows ?? {}).flatMap(([name, given]) => {
+  return Object.entries(spec.github?.workflows ?? {}).flatMap(([name, definition]) => {
     validate ??= new Ajv({ strict: false, validateFormats: false }).compile({
       ...WorkflowSpec,
       required: ["jobs", "github"],
     });
-    if (validate(given)) return [];
+    if (validate(definition)) return [];
     const { instancePath = "", message } = validate.errors?.[0] ?? {};
     const problem = `spec${instancePath.replaceAll("/", ".")} ${message}`;
     return [invalid(pathOf(name), problem, "Use the spec that krt workflow import prints.")];

@@ -19,18 +19,18 @@ export function recordSubmitter(review: Review, controller: string): Mutation {
   const wanted = wantedAnnotations(review, controller);
   const { metadata }: { readonly metadata?: unknown } = review.object;
   if (wanted === undefined || typeof metadata !== "object" || metadata === null) return { patch: [], warnings: [] };
-  const given = annotationsOf(review.object);
-  const wrong = [annotations.submitter, annotations.shareGroup].filter((key) => given?.[key] !== wanted[key]);
-  const changes = wrong.map((key) => {
+  const actual = annotationsOf(review.object);
+  const mismatchedKeys = [annotations.submitter, annotations.shareGroup].filter((key) => actual?.[key] !== wanted[key]);
+  const changes = mismatchedKeys.map((key) => {
     const path = `/metadata/annotations/${key.replace("/", "~1")}`;
     return wanted[key] === undefined ? { op: "remove", path } : { op: "add", path, value: wanted[key] };
   });
   const previous = review.oldObject && annotationsOf(review.oldObject);
-  const needsMap = given === undefined && changes.length > 0;
+  const needsMap = actual === undefined && changes.length > 0;
   return {
     patch: needsMap ? [{ op: "add", path: "/metadata/annotations", value: {} }, ...changes] : changes,
-    warnings: wrong
-      .filter((key) => given?.[key] !== undefined && given[key] !== previous?.[key])
+    warnings: mismatchedKeys
+      .filter((key) => actual?.[key] !== undefined && actual[key] !== previous?.[key])
       .map((key) => `metadata.annotations[${key}] is set by kruntimes, so your value was not used`),
   };
 }

@@ -30,8 +30,8 @@ export async function trialErrors(run: WorkflowRun, lookups: Lookups): Promise<F
 
 /** Requires a run that has no {@link trialErrors}. */
 export function trialWarnings(run: WorkflowRun): string[] {
-  return trialDefinitions(run.spec).flatMap(({ kind, name, spec: given }) => {
-    const spec = pruned(given, kinds[kind].spec);
+  return trialDefinitions(run.spec).flatMap(({ kind, name, spec: definition }) => {
+    const spec = pruned(definition, kinds[kind].spec);
     const warnings =
       kind === "Workflow" ? definitionWarnings(spec as WorkflowSpec) : stringConditionWarnings(spec as ActionSpec);
     return warnings.map((warning) => `${kind} ${name}: ${warningText(warning)}`);
@@ -41,12 +41,12 @@ export function trialWarnings(run: WorkflowRun): string[] {
 /** The paths of the errors are relative to a stored object. */
 async function definitionErrors(
   run: WorkflowRun,
-  { kind, name, spec: given }: TrialDefinition,
+  { kind, name, spec: definition }: TrialDefinition,
   lookups: Lookups,
 ): Promise<readonly FieldError[]> {
   const schema = kinds[kind].spec;
   const unknown: FieldError[] = [];
-  const spec = pruned(given, schema, (path) =>
+  const spec = pruned(definition, schema, (path) =>
     unknown.push(invalid(fieldPath("spec", ...path), "unknown field", "Remove it, or correct its name.")),
   );
   if (unknown.length > 0) return unknown;

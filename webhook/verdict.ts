@@ -14,7 +14,7 @@ export type Verdict =
       readonly kind: "admitted";
       readonly warnings: readonly Warning[];
     }
-  /** The object is invalid, whoever sends it. */
+  /** The object is invalid, regardless of who sends it. */
   | { readonly kind: "invalid"; readonly errors: readonly FieldError[] }
   /** The requester lacks permission. */
   | { readonly kind: "forbidden"; readonly message: string; readonly causes?: Cause[] }

@@ -59,20 +59,20 @@ test("Retry inputs are validated against the run's frozen Workflow", async () =>
 });
 
 test("what cannot be known at admission is left to the controller", async () => {
-  const wrong = action({ other: 1 });
-  expect(await errors(wrong, undefined)).toBe("admitted");
-  expect(await errors(wrong, run, false)).toBe("admitted");
-  expect(await errors(wrong, child)).toBe("admitted");
+  const invalid = action({ other: 1 });
+  expect(await errors(invalid, undefined)).toBe("admitted");
+  expect(await errors(invalid, run, false)).toBe("admitted");
+  expect(await errors(invalid, child)).toBe("admitted");
   expect(await errors(action({ other: 1 }, { uid: "another" }), run)).toBe("admitted");
 });
 
 test("neither an update nor a Retry without inputs by a user who may create runs looks up the run", async () => {
   const deps = { controller, lookups: lookups({ mayStart: async () => ({ allowed: true }) }) };
   const admitted = { kind: "admitted" };
-  const asked = { kind: "WorkflowAction", namespace: "n", requester } as const;
-  expect(await review({ ...asked, operation: "CREATE", object: action({}) }, deps)).toMatchObject(admitted);
+  const baseReview = { kind: "WorkflowAction", namespace: "n", requester } as const;
+  expect(await review({ ...baseReview, operation: "CREATE", object: action({}) }, deps)).toMatchObject(admitted);
   const object = action({ other: 1 });
-  expect(await review({ ...asked, operation: "UPDATE", object, oldObject: object }, deps)).toMatchObject(admitted);
+  expect(await review({ ...baseReview, operation: "UPDATE", object, oldObject: object }, deps)).toMatchObject(admitted);
 });
 
 const snapshot = withUid(snapshotOf(run, workflow));
@@ -94,12 +94,12 @@ test.each<[string, object, Partial<Lookups>, string]>([
   ["the code of an archived run", code, archived, "forbidden"],
   ["an input while the archive is unavailable", code, { ...missing, archivedRun: unavailable }, "undecided"],
   ["an input of a run that may appear later", ordinary, missing, "forbidden"],
-])("a Retry that sets %s", async (_, inputs, given, verdict) => {
+])("a Retry that sets %s", async (_, inputs, overrides, verdict) => {
   const found = lookups({
     workflowRun: async () => run,
     snapshot: async () => snapshot,
     mayStart: async () => ({ allowed: false, why: "" }),
-    ...given,
+    ...overrides,
   });
   const request = { operation: "CREATE", kind: "WorkflowAction", namespace: "n", requester } as const;
   const object = action(inputs, { uid: "w-uid" });
@@ -119,9 +119,9 @@ test.each<[string, Lookups["mayStart"]]>([
   expect(await review(request, { controller, lookups: lookups({ mayStart }) })).toMatchObject({ kind });
 });
 
-const ask = "suspend: {approvers: {users: [ann]}}";
-const gate = `gate: {steps: [{${ask}}]}`;
-const byOutput = `gate: {needs: a, if: "jobs.a.outputs.risk == 'high'", steps: [{${ask}}]}`;
+const restrictedGate = "suspend: {approvers: {users: [ann]}}";
+const gate = `gate: {steps: [{${restrictedGate}}]}`;
+const byOutput = `gate: {needs: a, if: "jobs.a.outputs.risk == 'high'", steps: [{${restrictedGate}}]}`;
 
 test.each<[string, string, "nothing" | "force" | "any input" | "any Retry"]>([
   ["has no condition", `${gate}, b: {needs: gate, if: inputs.force}`, "nothing"],
@@ -131,20 +131,28 @@ test.each<[string, string, "nothing" | "force" | "any input" | "any Retry"]>([
     `${gate}, b: {needs: gate, if: "always() && needs.gate.result == 'success'"}`,
     "nothing",
   ],
-  ["has the input in its if", `gate: {steps: [{if: "!inputs.FORCE", ${ask}}]}`, "force"],
-  ["reads it through env", `gate: {env: {F: "\${{ inputs.force }}"}, steps: [{if: env.F, ${ask}}]}`, "force"],
-  ["is in a tolerated job", `gate: {continue-on-error: "\${{ inputs.force }}", steps: [{${ask}}]}`, "force"],
-  ["is in a matrix", `gate: {strategy: {matrix: "\${{ fromJSON(inputs.force) }}"}, steps: [{${ask}}]}`, "force"],
+  ["has the input in its if", `gate: {steps: [{if: "!inputs.FORCE", ${restrictedGate}}]}`, "force"],
+  [
+    "reads it through env",
+    `gate: {env: {F: "\${{ inputs.force }}"}, steps: [{if: env.F, ${restrictedGate}}]}`,
+    "force",
+  ],
+  ["is in a tolerated job", `gate: {continue-on-error: "\${{ inputs.force }}", steps: [{${restrictedGate}}]}`, "force"],
+  [
+    "is in a matrix",
+    `gate: {strategy: {matrix: "\${{ fromJSON(inputs.force) }}"}, steps: [{${restrictedGate}}]}`,
+    "force",
+  ],
   [
     "is in a called Workflow",
     'a: {uses: inner, with: {ask: "${{ inputs.force }}", v: "${{ inputs.version }}"}}',
     "force",
   ],
-  ["a later step can pass", `gate: {steps: [{${ask}}, {if: success() || inputs.force, run: x}]}`, "force"],
+  ["a later step can pass", `gate: {steps: [{${restrictedGate}}, {if: success() || inputs.force, run: x}]}`, "force"],
   ["a later job can pass", `${gate}, b: {needs: gate, if: success() || inputs.force}`, "force"],
   [
     "an earlier job can skip",
-    `a: {if: inputs.force}, gate: {needs: a, steps: [{${ask}}]}, b: {needs: gate, if: "!failure() && !cancelled()"}`,
+    `a: {if: inputs.force}, gate: {needs: a, steps: [{${restrictedGate}}]}, b: {needs: gate, if: "!failure() && !cancelled()"}`,
     "force",
   ],
   ["depends on an output", `a: {}, ${byOutput}`, "any input"],
@@ -153,12 +161,12 @@ test.each<[string, string, "nothing" | "force" | "any input" | "any Retry"]>([
     `a: {steps: [{suspend: {outputs: {risk: {}}}}]}, ${byOutput}`,
     "any Retry",
   ],
-  ["depends on the attempt", `gate: {steps: [{if: run.attempt == 1, ${ask}}]}`, "any Retry"],
+  ["depends on the attempt", `gate: {steps: [{if: run.attempt == 1, ${restrictedGate}}]}`, "any Retry"],
 ])("the permission to retry a run with a gate that %s", async (_, jobs, restricted) => {
   const spec = parse(`{inputs: {version: {}, force: {}}, jobs: {${jobs}}}`);
   const inner = {
     metadata: { name: "inner", uid: "i" },
-    spec: parse(`jobs: {a: {steps: [{if: inputs.ask, ${ask}}]}}`),
+    spec: parse(`jobs: {a: {steps: [{if: inputs.ask, ${restrictedGate}}]}}`),
   };
   const found = lookups({
     workflowRun: async () => run,

@@ -22,10 +22,10 @@ const workflows: Readonly<Record<string, Workflow["spec"]>> = {
 };
 const lint: Action["spec"] = parse("{inputs: {level: {required: true}}, steps: [{name: s, run: x}]}");
 
-const asked: string[] = [];
+const requested: string[] = [];
 const lookups = {
   async workflow(namespace: string, name: string): Promise<Workflow | undefined> {
-    asked.push(`${namespace}/${name}`);
+    requested.push(`${namespace}/${name}`);
     const spec = workflows[name];
     return spec && { metadata: { uid: "uid", name }, spec };
   },
@@ -80,7 +80,7 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
     spec: "{workflowRef: {name: release}, inputs: {version: v1, count: 3, dry: true, level: high}}",
     want: [],
   },
-  "inputs as texts, as a command line has them": {
+  "inputs as strings, as on a command line": {
     spec: "{workflowRef: {name: release}, inputs: {version: 1, count: '3', dry: 'true'}}",
     want: [],
   },
@@ -98,7 +98,7 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
       /^spec\.inputs\.level: "middle" is not one of the options$/,
     ],
   },
-  "a Workflow that is not there": {
+  "a missing Workflow": {
     spec: "{workflowRef: {name: later}, inputs: {any: thing}}",
     want: [/^spec\.workflowRef\.name: there is no Workflow later in namespace n$/],
   },
@@ -108,13 +108,13 @@ const cases: Record<string, { spec: string; want: RegExp[] }> = {
       /^spec\.workflowRef\.name: Workflow broken does not compile: spec\.jobs\.a\.needs\[0\]: there is no job "b"/,
     ],
   },
-  "a Workflow that uses an Action that is not there": {
+  "a Workflow that uses a missing Action": {
     spec: "{workflowRef: {name: unready}}",
     want: [
       /^spec\.workflowRef\.name: Workflow unready does not compile: spec\.jobs\.a\.steps\[0\]\.uses: there is no Action "later"/,
     ],
   },
-  "an artifact of a job that is no need": {
+  "an artifact of a job that is not in needs": {
     spec: "{jobs: {a: {runs-on: b, steps: [{name: s, run: x}]}, b: {runs-on: b, steps: [{name: s, run: x, artifacts: [{from: jobs.a.artifacts.x, path: x}]}]}}}",
     want: [/^spec\.jobs\.b\.steps\[0\]\.artifacts\[0\]\.from: job "b" does not list job "a" in needs$/],
   },
@@ -144,12 +144,12 @@ test.each(Object.entries(cases))("%s", async (_, { spec, want }) => {
 });
 
 test("a child run is not validated against the live Workflow", async () => {
-  asked.length = 0;
+  requested.length = 0;
   const ownerReferences = [
     { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name: "p", uid: "u", controller: true },
   ];
   expect(await errorsOf(run("{workflowRef: {name: release}, inputs: {old: x}}", { ownerReferences }))).toEqual([]);
-  expect(asked).toEqual([]);
+  expect(requested).toEqual([]);
 });
 
 test("a Workflow may be created before what it uses, so a missing template is a warning", async () => {

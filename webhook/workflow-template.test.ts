@@ -9,13 +9,13 @@ const workflow = (cron?: string) => ({
   metadata: { uid: "uid", name: "w" },
   spec: { jobs, ...(cron && { true: { schedule: [{ cron }] } }) },
 });
-const no: Lookups["mayStart"] = async () => ({ allowed: false, why: "" });
+const deny: Lookups["mayStart"] = async () => ({ allowed: false, why: "" });
 
 test.each<[string, string | undefined, Lookups["mayStart"]]>([
   ["admitted", "0 0 * * *", async () => ({ allowed: true })],
-  ["forbidden", "0 0 * * *", no],
+  ["forbidden", "0 0 * * *", deny],
   ["undecided", "0 0 * * *", () => Promise.reject(new Error("away"))],
-  ["admitted", undefined, no],
+  ["admitted", undefined, deny],
 ])("a schedule needs permission to start runs: %s with %s", async (kind, cron, mayStart) => {
   const request = {
     kind: "Workflow",
@@ -32,13 +32,13 @@ test.each<[string, string | undefined, Lookups["mayStart"]]>([
 });
 
 test("replacing the Workflow of another repository causes a warning", async () => {
-  const of = (server_url: string) => {
+  const withServerUrl = (server_url: string) => {
     const settings = { context: { server_url, repository: "team/shop" } };
     const { specs } = importGithub("on: push\njobs: {a: {runs-on: bash, steps: [{run: x}]}}", undefined, { settings });
     return { ...workflow(), spec: specs.ci };
   };
-  const oldObject = of("https://one.example");
-  const object = of("https://two.example");
+  const oldObject = withServerUrl("https://one.example");
+  const object = withServerUrl("https://two.example");
   const request = {
     operation: "UPDATE",
     kind: "Workflow",

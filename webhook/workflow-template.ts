@@ -64,7 +64,8 @@ async function newErrors<T extends Workflow | Action>(
 ): Promise<readonly FieldError[]> {
   const before = oldObject === undefined ? [] : await compile(oldObject);
   // Ignore the messages, because they list alternatives that the update may change.
-  const isOld = ({ path, type }: FieldError) => before.some((was) => was.path === path && was.type === type);
+  const isOld = ({ path, type }: FieldError) =>
+    before.some((previous) => previous.path === path && previous.type === type);
   return (await compile(object)).filter((error) => !isOld(error));
 }
 

@@ -11,7 +11,7 @@ import { controllingWorkflowRun, missingProof } from "./ownership.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
 /** A new Run in a workspace, and the user who creates it. */
-export interface UseOfWorkspace {
+export interface WorkspaceUse {
   readonly namespace: string;
   readonly run: Run;
   /** Undefined if the request does not identify the user. */
@@ -40,7 +40,7 @@ export const checkWorkspace: Check<Run> = async ({ object: run, namespace, reque
  *
  * @param controller the controller's user name, which is the only identity that P4 and P5 apply to
  */
-export async function authorizeUse(use: UseOfWorkspace, lookups: Lookups, controller: string): Promise<Verdict> {
+export async function authorizeUse(use: WorkspaceUse, lookups: Lookups, controller: string): Promise<Verdict> {
   const { requester } = use;
   if (requester === undefined) return undecided("the request does not identify the user");
   try {
@@ -52,7 +52,7 @@ export async function authorizeUse(use: UseOfWorkspace, lookups: Lookups, contro
 }
 
 async function decide(
-  use: UseOfWorkspace & { readonly requester: Requester },
+  use: WorkspaceUse & { readonly requester: Requester },
   lookups: Lookups,
   controller: string,
 ): Promise<Verdict> {
@@ -74,7 +74,7 @@ async function decide(
  * against storage.
  */
 async function authorizeController(
-  use: UseOfWorkspace & { readonly requester: Requester },
+  use: WorkspaceUse & { readonly requester: Requester },
   lookups: Lookups,
 ): Promise<Verdict> {
   const recent = await checkOwnership(use, lookups.recentWorkspace, lookups.recentWorkflowRun);
@@ -82,7 +82,7 @@ async function authorizeController(
 }
 
 async function checkOwnership(
-  { namespace, run, requester }: UseOfWorkspace & { readonly requester: Requester },
+  { namespace, run, requester }: WorkspaceUse & { readonly requester: Requester },
   workspaceOf: Lookups["workspace"],
   workflowRunOf: Lookups["recentWorkflowRun"],
 ): Promise<Verdict> {
@@ -102,13 +102,13 @@ async function checkOwnership(
 const nameOf = ({ spec }: Run): string => spec.workspace?.name ?? "";
 
 const absent = (namespace: string, name: string): Verdict =>
-  wrong(`there is no PersistentWorkspace ${name} in namespace ${namespace}`, "Create it before the Run.");
+  invalidWorkspace(`there is no PersistentWorkspace ${name} in namespace ${namespace}`, "Create it before the Run.");
 
-/** A Run cannot use another Runtime's workspace, whoever creates it. */
+/** A Run cannot use another Runtime's workspace, regardless of who creates the Run. */
 function runtimeMismatch({ metadata, spec }: PersistentWorkspace, run: Run): Verdict | undefined {
   if (spec.runtime === run.spec.runtime) return undefined;
   const message = `workspace ${metadata.name} belongs to Runtime ${spec.runtime}, but the Run specifies Runtime ${run.spec.runtime}`;
-  return wrong(message, "Use the Runtime of the workspace, or another workspace.");
+  return invalidWorkspace(message, "Use the Runtime of the workspace, or another workspace.");
 }
 
 export function denied({ username }: Requester, namespace: string, name: string, why: string): Verdict {
@@ -127,7 +127,7 @@ export const undecided = (why: string): Verdict => ({
   message: `could not check permission to use the workspace: ${why}`,
 });
 
-const wrong = (message: string, advice: string): Verdict => ({
+const invalidWorkspace = (message: string, advice: string): Verdict => ({
   kind: "invalid",
   errors: [invalid("spec.workspace.name", message, advice)],
 });

@@ -23,17 +23,17 @@ export function collectRecord(informers: Informers, run: WorkflowRun, snapshot?:
           .byIndex("owner", metadata.uid)
           .flatMap((called) => [called, ...calledBy(called, level + 1)]);
   // A user in another namespace can write any UID into an owner reference.
-  const own = <T extends KubeObject>(objects: T[]) =>
+  const ownedByRun = <T extends KubeObject>(objects: T[]) =>
     objects.filter(({ metadata }) => metadata.namespace === run.metadata.namespace).map(trim);
-  const calledRuns = own(calledBy(run, 1));
+  const calledRuns = ownedByRun(calledBy(run, 1));
   const family = [run, ...calledRuns];
   return {
     workflowRun: trim(run),
     ...(snapshot && isChildOf(snapshot, run) && { snapshot: trim(snapshot) }),
     calledRuns,
-    runs: own(family.flatMap(({ metadata }) => informers.runs.byIndex("owner", metadata.uid))),
-    batches: own(family.flatMap(({ metadata }) => informers.batches.byIndex("owner", metadata.uid))),
-    actions: own(
+    runs: ownedByRun(family.flatMap(({ metadata }) => informers.runs.byIndex("owner", metadata.uid))),
+    batches: ownedByRun(family.flatMap(({ metadata }) => informers.batches.byIndex("owner", metadata.uid))),
+    actions: ownedByRun(
       family.flatMap((target) =>
         informers.workflowActions.byIndex("target", keyOf(target)).filter((action) => actedOn(action, target)),
       ),
@@ -94,18 +94,18 @@ export function missingParts(record: ArchiveRecord): string[] {
 
 /** Removes the metadata that only has a meaning in the cluster. */
 export function trim<T extends KubeObject>(object: T): T {
-  const all: ObjectMeta & { managedFields?: unknown } = object.metadata;
+  const fullMetadata: ObjectMeta & { managedFields?: unknown } = object.metadata;
   const {
     managedFields: _fields,
     finalizers: _finalizers,
     deletionTimestamp: _time,
     deletionGracePeriodSeconds: _grace,
     ...metadata
-  } = all;
+  } = fullMetadata;
   const {
     [archivedAnnotation]: _mark,
     "kubectl.kubernetes.io/last-applied-configuration": _applied,
     ...annotations
-  } = all.annotations ?? {};
-  return { ...object, metadata: { ...metadata, ...(all.annotations && { annotations }) } };
+  } = fullMetadata.annotations ?? {};
+  return { ...object, metadata: { ...metadata, ...(fullMetadata.annotations && { annotations }) } };
 }

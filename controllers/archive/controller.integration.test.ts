@@ -23,10 +23,10 @@ import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { type ArchiveSettings, deletionTimeoutMs } from "./controller.ts";
 import { restoreNamespace } from "./restore-command.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 let database: Archive;
 let controllers: Controllers;
-let life: AbortController | undefined;
+let lifetime: AbortController | undefined;
 let reasons: string[];
 /** `full` rejects only new records. `crash` stores a record and never responds. */
 let failure: "down" | "full" | "crash" | undefined;
@@ -34,25 +34,25 @@ let failure: "down" | "full" | "crash" | undefined;
 const containers = [{ name: "runtime", image: "x" }];
 
 beforeEach(async () => {
-  world = new ActionWorld();
+  fixture = new ActionWorld();
   database = sqliteArchive(":memory:");
   failure = undefined;
   reasons = [];
-  await world.plane.create(runtimes, {
+  await fixture.plane.create(runtimes, {
     metadata: { name: "bash", namespace },
     spec: { replicas: 0, template: { spec: { containers } } },
   });
   return async () => {
-    life?.abort();
-    world.stop();
+    lifetime?.abort();
+    fixture.stop();
     await database.close();
   };
 });
 
 /** Starts or restarts all controllers. */
 async function start(settings: ArchiveSettings = {}, isEnabled = true, retention?: RetentionSettings): Promise<void> {
-  life?.abort();
-  life = new AbortController();
+  lifetime?.abort();
+  lifetime = new AbortController();
   const archive: Archive = {
     ...database,
     expire: (...args) => (failure === "down" ? Promise.reject(new Error(failure)) : database.expire(...args)),
@@ -62,7 +62,7 @@ async function start(settings: ArchiveSettings = {}, isEnabled = true, retention
       if (failure === "crash") await new Promise(() => {});
     },
   };
-  const { client, clock } = world.plane;
+  const { client, clock } = fixture.plane;
   const recorder = { event: (_about: unknown, _type: string, reason: string) => void reasons.push(reason) };
   controllers = createControllers(
     { client, clock, logger, recorder, random: seededRandom(1), ...(isEnabled && { archive }) },
@@ -74,36 +74,36 @@ async function start(settings: ArchiveSettings = {}, isEnabled = true, retention
       retention,
     },
   );
-  await controllers.start(life.signal);
+  await controllers.start(lifetime.signal);
   await elapse(0);
 }
 
-const elapse = (ms: number) => world.plane.elapse(ms);
-const live = (name = "a") => world.plane.find(workflowRuns, name);
-const remove = () => world.plane.client.of(workflowRuns).delete({ namespace, name: "a" });
-const uidOf = async (name: string) => (await world.plane.client.of(namespaces).get({ name })).metadata.uid;
+const elapse = (ms: number) => fixture.plane.elapse(ms);
+const live = (name = "a") => fixture.plane.find(workflowRuns, name);
+const remove = () => fixture.plane.client.of(workflowRuns).delete({ namespace, name: "a" });
+const uidOf = async (name: string) => (await fixture.plane.client.of(namespaces).get({ name })).metadata.uid;
 const archived = async (name = "a", scope = namespace) =>
   database.find(await uidOf(scope), { kind: "WorkflowRun", name });
 const metric = (suffix: string) =>
   controllers.archiver.metrics().find(({ name }) => name.endsWith(suffix))?.samples[0]?.value;
 
 async function failedRun(spec: Parameters<ActionWorld["run"]>[2] = {}): Promise<void> {
-  await world.run("a", { build: job(["s"]) }, spec);
-  await world.finish("a", "build", "s", "Failed", { exitCode: 1 });
+  await fixture.run("a", { build: job(["s"]) }, spec);
+  await fixture.finish("a", "build", "s", "Failed", { exitCode: 1 });
 }
 
 test("a run is archived with its definition, called runs, steps and actions, and stays in the cluster", async () => {
   await start();
-  await world.plane.create(workflows, {
+  await fixture.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: { jobs: { build: job(["s"]) } },
   });
-  await world.run("a", { call: { uses: "inner" } });
+  await fixture.run("a", { call: { uses: "inner" } });
   await elapse(1000);
-  await world.ask("a", "Suspend");
-  await world.ask("a", "Resume", {}, { name: "resume" });
+  await fixture.ask("a", "Suspend");
+  await fixture.ask("a", "Resume", {}, { name: "resume" });
   await elapse(60_000); // longer than the TTL of actions
-  await world.finish((await world.status("a")).jobs?.call?.workflowRunName ?? "", "build", "s");
+  await fixture.finish((await fixture.status("a")).jobs?.call?.workflowRunName ?? "", "build", "s");
   await elapse(60_000);
   const record = await archived();
   expect(record).toMatchObject({
@@ -114,8 +114,8 @@ test("a run is archived with its definition, called runs, steps and actions, and
   });
   expect(record?.actions.map(({ spec }) => spec.action).sort()).toEqual(["Resume", "Suspend"]);
   expect(record?.runs[0]?.spec).not.toHaveProperty("env");
-  expect((await world.target("a")).metadata.finalizers ?? []).toEqual([]);
-  expect(await world.plane.find(workflowActions, "resume")).toBeUndefined();
+  expect((await fixture.target("a")).metadata.finalizers ?? []).toEqual([]);
+  expect(await fixture.plane.find(workflowActions, "resume")).toBeUndefined();
 });
 
 test("a search finds the implicit defaults of runs that an earlier release has archived", async () => {
@@ -150,7 +150,7 @@ test("the installation's retention waits for the archive", async () => {
   failure = "full";
   await failedRun();
   await elapse(2 * deletionTimeoutMs);
-  expect((await world.target("a")).metadata.deletionTimestamp).toBeUndefined();
+  expect((await fixture.target("a")).metadata.deletionTimestamp).toBeUndefined();
   failure = undefined;
   await elapse(180_000);
   expect([await live(), await archived()]).toEqual([undefined, expect.anything()]);
@@ -158,18 +158,18 @@ test("the installation's retention waits for the archive", async () => {
 
 test.each(["down", "full", "crash"] as const)(
   "the TTL waits for the latest attempt to be archived (%s)",
-  async (how) => {
+  async (mode) => {
     await start();
     await failedRun({ ttlSecondsAfterFinished: 5 });
-    failure = how;
-    await world.ask("a", "Retry");
+    failure = mode;
+    await fixture.ask("a", "Retry");
     await elapse(1000);
-    await world.finish("a", "build", "s");
+    await fixture.finish("a", "build", "s");
     await elapse(2 * deletionTimeoutMs);
-    expect((await world.target("a")).metadata.deletionTimestamp).toBeUndefined();
-    expect([metric("up"), metric("waiting_runs")]).toEqual([how === "down" ? 0 : 1, 1]);
+    expect((await fixture.target("a")).metadata.deletionTimestamp).toBeUndefined();
+    expect([metric("up"), metric("waiting_runs")]).toEqual([mode === "down" ? 0 : 1, 1]);
     failure = undefined;
-    if (how === "crash") await start();
+    if (mode === "crash") await start();
     await elapse(90_000);
     expect(await live()).toBeUndefined();
     expect((await database.list({ limit: 9 })).items).toMatchObject([
@@ -186,8 +186,8 @@ test("a schedule's history limit waits for the archive", async () => {
     on: { schedule: [{ cron: "0 0 1 6 *", successfulJobsHistoryLimit: 0 }] },
     jobs: { build: job(["s"], { if: "false" }) },
   };
-  await world.plane.create(workflows, { metadata: { name: "yearly", namespace }, spec });
-  await world.plane.create(workflowRuns, {
+  await fixture.plane.create(workflows, { metadata: { name: "yearly", namespace }, spec });
+  await fixture.plane.create(workflowRuns, {
     metadata: { name: "a", namespace, labels: { [labels.schedule]: "0" } },
     spec: { workflowRef: { name: "yearly" } },
   });
@@ -199,20 +199,20 @@ test("a schedule's history limit waits for the archive", async () => {
 
 test("an archived run stays while an agent that does not know the archive is in its namespace", async () => {
   const metadata = { name: "old", namespace, labels: { [labels.runtime]: "other" } };
-  await world.plane.create(pods, { metadata, spec: { containers } });
+  await fixture.plane.create(pods, { metadata, spec: { containers } });
   await start({ clusterRetentionSeconds: 0 });
   await failedRun();
   await elapse(60_000);
   expect([await live(), await archived()]).not.toContain(undefined);
-  await world.plane.client.of(pods).delete(metadata, { gracePeriodSeconds: 0 });
+  await fixture.plane.client.of(pods).delete(metadata, { gracePeriodSeconds: 0 });
   await elapse(60_000);
   expect(await live()).toBeUndefined();
 });
 
 test.each(["down", "full"] as const)(
   "an explicit deletion waits for a limited time, and is reported (%s)",
-  async (how) => {
-    failure = how;
+  async (mode) => {
+    failure = mode;
     await start();
     await failedRun();
     await remove();
@@ -227,9 +227,9 @@ test("a deleted run is archived with its deleted steps if the database returns i
   failure = "down";
   await start();
   await failedRun();
-  await world.plane.client.of(workflowRuns).delete({ namespace, name: "a" }, { propagationPolicy: "Foreground" });
+  await fixture.plane.client.of(workflowRuns).delete({ namespace, name: "a" }, { propagationPolicy: "Foreground" });
   await elapse(30_000);
-  expect((await world.plane.client.of(runs).list()).items).toEqual([]);
+  expect((await fixture.plane.client.of(runs).list()).items).toEqual([]);
   failure = undefined;
   await elapse(30_000);
   expect([await live(), (await archived())?.runs.length]).toEqual([undefined, 1]);
@@ -237,36 +237,36 @@ test("a deleted run is archived with its deleted steps if the database returns i
 
 /** Requests a Retry of the run with this UID, and returns a function that reads the action's status. */
 async function retry(uid: string) {
-  const { metadata } = await world.create("a", "Retry", { workflowRef: { name: "a", uid } });
-  return async () => (await world.action(metadata.name)).status;
+  const { metadata } = await fixture.create("a", "Retry", { workflowRef: { name: "a", uid } });
+  return async () => (await fixture.action(metadata.name)).status;
 }
 
 test("a Retry of a deleted run waits until that run is archived", async () => {
   failure = "full";
   await start();
   await failedRun();
-  const { uid } = (await world.target("a")).metadata;
+  const { uid } = (await fixture.target("a")).metadata;
   await remove();
   const result = await retry(uid);
   await elapse(5000);
   failure = undefined;
-  await world.plane.until(async () => (await result())?.phase !== "Pending");
+  await fixture.plane.until(async () => (await result())?.phase !== "Pending");
   expect(await result()).toMatchObject({ phase: "Succeeded", resultingWorkflow: { name: "a" } });
 });
 
 test("a record does not expire while a run that was restored from it needs its steps", async () => {
   await start({ clusterRetentionSeconds: 1, retentionSeconds: 100 });
-  await world.run("a", { build: job(["s"]), deploy: job(["s"], { needs: ["build"] }) });
-  await world.finish("a", "build", "s");
+  await fixture.run("a", { build: job(["s"]), deploy: job(["s"], { needs: ["build"] }) });
+  await fixture.finish("a", "build", "s");
   await elapse(1000);
-  await world.finish("a", "deploy", "s", "Failed");
-  const { uid } = (await world.target("a")).metadata;
-  const keptStep = (await world.child("a", "build", "s"))?.metadata.uid ?? "";
+  await fixture.finish("a", "deploy", "s", "Failed");
+  const { uid } = (await fixture.target("a")).metadata;
+  const keptStep = (await fixture.child("a", "build", "s"))?.metadata.uid ?? "";
   await elapse(90_000);
   await retry(uid);
   await elapse(90_000);
   expect(await database.referencedEntries(namespace, [keptStep])).toEqual([keptStep]);
-  await world.finish("a", "deploy", "s");
+  await fixture.finish("a", "deploy", "s");
   await elapse(60_000);
   expect((await database.list({ limit: 9 })).items).toMatchObject([{ workflowRun: { status: { attempt: 2 } } }]);
   expect(await database.referencedEntries(namespace, [keptStep])).toEqual([keptStep]);
@@ -279,11 +279,13 @@ test.each([1, 2])("a run whose step was deleted before attempt %i was archived i
   await failedRun();
   if (attempt === 2) {
     await elapse(1000);
-    await world.ask("a", "Retry");
+    await fixture.ask("a", "Retry");
     await elapse(1000);
-    await world.finish("a", "build", "s", "Failed", { exitCode: 1 });
+    await fixture.finish("a", "build", "s", "Failed", { exitCode: 1 });
   }
-  await world.plane.client.of(runs).delete((await world.child("a", "build", "s"))?.metadata ?? expect.unreachable());
+  await fixture.plane.client
+    .of(runs)
+    .delete((await fixture.child("a", "build", "s"))?.metadata ?? expect.unreachable());
   failure = undefined;
   await start();
   await elapse(61_000);
@@ -295,13 +297,13 @@ test("a large run that lost its pages before it was archived is reported, and is
   await start();
   const strategy = { matrix: { n: Array.from({ length: maxListedJobs / 2 }, (_, index) => index) } };
   const wide = job([], { strategy, steps: [{ name: "s", if: "false", run: "true" }] });
-  const { metadata } = await world.run("a", { build: job(["s"]), left: wide, right: wide });
-  await world.plane.until(async () => (await world.child("a", "build", "s")) !== undefined);
-  await world.finish("a", "build", "s", "Failed");
-  await world.plane.until(async () => (await world.status("a")).phase === "Failed");
-  const revisions = world.plane.client.of(controllerRevisions);
+  const { metadata } = await fixture.run("a", { build: job(["s"]), left: wide, right: wide });
+  await fixture.plane.until(async () => (await fixture.child("a", "build", "s")) !== undefined);
+  await fixture.finish("a", "build", "s", "Failed");
+  await fixture.plane.until(async () => (await fixture.status("a")).phase === "Failed");
+  const revisions = fixture.plane.client.of(controllerRevisions);
   for (const page of (await revisions.list()).items) await revisions.delete(page.metadata);
-  expect((await world.status("a")).jobDetails).toBeDefined();
+  expect((await fixture.status("a")).jobDetails).toBeDefined();
   await remove();
   failure = undefined;
   await start();
@@ -319,7 +321,7 @@ test("turning the archive off removes the finalizer and ignores the retention, a
   await failedRun();
   expect((await live())?.metadata.finalizers).toEqual([archiveFinalizer]);
   await start({ clusterRetentionSeconds: 0 }, false);
-  expect((await world.target("a")).metadata.finalizers ?? []).toEqual([]);
+  expect((await fixture.target("a")).metadata.finalizers ?? []).toEqual([]);
   failure = undefined;
   await start();
   expect(await archived()).toBeDefined();
@@ -328,7 +330,7 @@ test("turning the archive off removes the finalizer and ignores the retention, a
 test("a run that a user deleted from the archive is not archived again", async () => {
   await start();
   await failedRun();
-  expect(await database.delete(await uidOf(namespace), (await world.target("a")).metadata.uid)).toBe(true);
+  expect(await database.delete(await uidOf(namespace), (await fixture.target("a")).metadata.uid)).toBe(true);
   await start();
   await remove();
   await elapse(60_000);
@@ -337,13 +339,13 @@ test("a run that a user deleted from the archive is not archived again", async (
 
 test("a recreated namespace has the earlier runs only after a restore", async () => {
   await start();
-  const { client } = world.plane;
+  const { client } = fixture.plane;
   const metadata = { name: "team" };
   const { uid } = (await client.of(namespaces).create({ metadata })).metadata;
   await client
     .of(workflowRuns)
     .create({ metadata: { name: "a", namespace: "team" }, spec: { workflowRef: { name: "missing" } } });
-  await world.plane.until(async () => (await archived("a", "team")) !== undefined);
+  await fixture.plane.until(async () => (await archived("a", "team")) !== undefined);
   await client.of(namespaces).delete(metadata);
   await elapse(10_000);
   await expect(restoreNamespace(client, database, "team", uid)).rejects.toThrow("create it first");
@@ -357,17 +359,17 @@ test("a recreated namespace has the earlier runs only after a restore", async ()
 
 test("a run that is deleted unfinished stops at once, is archived as failed, and can be retried", async () => {
   await start();
-  const { metadata } = await world.run("a", {
+  const { metadata } = await fixture.run("a", {
     build: job(["s"]),
     test: job(["s", "t"]),
     deploy: job(["s"], { needs: ["test"] }),
   });
-  await world.finish("a", "build", "s");
+  await fixture.finish("a", "build", "s");
   await elapse(1000);
   failure = "down";
   await remove();
   await elapse(1000);
-  expect(await world.child("a", "test", "s")).toBeUndefined();
+  expect(await fixture.child("a", "test", "s")).toBeUndefined();
   failure = undefined;
   await elapse(30_000);
   const record = await archived();
@@ -382,7 +384,7 @@ test("a run that is deleted unfinished stops at once, is archived as failed, and
   expect(record?.runs.map(({ status }) => status?.phase).sort()).toEqual(["Cancelled", "Succeeded"]);
   await retry(metadata.uid);
   await elapse(1000);
-  expect((await world.status("a")).jobs).toMatchObject({
+  expect((await fixture.status("a")).jobs).toMatchObject({
     build: { phase: "Succeeded" },
     test: { phase: "Running", attempt: 2 },
   });
@@ -390,9 +392,9 @@ test("a run that is deleted unfinished stops at once, is archived as failed, and
 
 test("a run that started without the archive is archived if it is deleted while the controller is down", async () => {
   await start({}, false);
-  await world.run("a", { build: job(["s"]) });
+  await fixture.run("a", { build: job(["s"]) });
   await start();
-  life?.abort();
+  lifetime?.abort();
   await remove();
   await start();
   expect([await live(), (await archived())?.workflowRun.status?.phase]).toEqual([undefined, "Failed"]);
@@ -402,7 +404,7 @@ test("a run that is deleted without a finalizer is archived as failed", async ()
   await start();
   await elapse(2000);
   const run = { metadata: { name: "a", namespace }, spec: { jobs: { build: job(["s"]) } } };
-  await world.plane.client.of(workflowRuns).create(run);
+  await fixture.plane.client.of(workflowRuns).create(run);
   await remove();
   await elapse(1000);
   expect((await archived())?.workflowRun.status).toMatchObject({ phase: "Failed" });
@@ -411,8 +413,8 @@ test("a run that is deleted without a finalizer is archived as failed", async ()
 test.each(["a deletion", "a restart"])("a label that is added just before %s finds the archived run", async (event) => {
   await start();
   await failedRun();
-  if (event === "a restart") life?.abort();
-  await world.plane.client
+  if (event === "a restart") lifetime?.abort();
+  await fixture.plane.client
     .of(workflowRuns)
     .patch({ namespace, name: "a" }, { metadata: { labels: { incident: "7" } } });
   await (event === "a restart" ? start({ clusterRetentionSeconds: 0 }) : remove());
@@ -422,14 +424,14 @@ test.each(["a deletion", "a restart"])("a label that is added just before %s fin
 });
 
 const accept = (uid: string) =>
-  world.plane.client
+  fixture.plane.client
     .of(leases)
     .patch(archiveLease(), { metadata: { annotations: { [identityAnnotations.accept]: uid } } });
 /** Leaves the cluster as a release without archive identities did. */
-const removeRecord = () => world.plane.client.of(leases).delete(archiveLease());
+const removeRecord = () => fixture.plane.client.of(leases).delete(archiveLease());
 
 function review(): Promise<string[]> {
-  const { client, clock } = world.plane;
+  const { client, clock } = fixture.plane;
   return new ArchiveReader(database, { client, clock, logger, random: seededRandom(1) }).referencedEntries(namespace, [
     "x",
   ]);
@@ -451,7 +453,7 @@ test.each<[string, () => Promise<unknown>]>([
 ])("nothing is deleted until an operator accepts the database (%s)", async (cause, change) => {
   await start();
   await failedRun({ ttlSecondsAfterFinished: 5 });
-  life?.abort();
+  lifetime?.abort();
   await change();
   await expect(review()).rejects.toThrow("unavailable");
   await start({ clusterRetentionSeconds: 0 });
@@ -468,7 +470,7 @@ test.each<[string, () => Promise<unknown>]>([
 
 test("the archive of an earlier release is adopted, and correcting the database needs no acceptance", async () => {
   await start();
-  life?.abort();
+  lifetime?.abort();
   await removeRecord();
   await database.claim({ ...(await database.identity()), owner: "", revision: 1 });
   const original = database;
@@ -485,7 +487,7 @@ test.each([true, false])(
   "agents keep asking a lost archive until an operator turns it off (recorded: %s)",
   async (isRecorded) => {
     const ignoresArchive = async () =>
-      (await world.plane.client.of(replicaSets).list()).items.some(({ spec }) => sweepsWithoutArchive(spec.template));
+      (await fixture.plane.client.of(replicaSets).list()).items.some(({ spec }) => sweepsWithoutArchive(spec.template));
     await start();
     await failedRun({ ttlSecondsAfterFinished: 5 });
     if (!isRecorded) await removeRecord();

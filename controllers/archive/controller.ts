@@ -175,8 +175,8 @@ export function createArchiver(
       // A Retry from the archive does not recreate the Runs of the jobs that it keeps, but their logs must stay available.
       const originUid = run.status?.restoredFrom?.uid;
       const origin = originUid ? await to.find(scope.uid, { kind: "WorkflowRun", uid: originUid }) : undefined;
-      const whole = mergeRecords(origin && { ...origin, calledRuns: [] }, withFinalStatus(record, clock.now()));
-      await to.put(scope.uid, whole, await identity.expected());
+      const merged = mergeRecords(origin && { ...origin, calledRuns: [] }, withFinalStatus(record, clock.now()));
+      await to.put(scope.uid, merged, await identity.expected());
       // Record the new revision before the run can leave the cluster, so that a backup without this run is recognized.
       await identity.verify();
     } catch (error) {

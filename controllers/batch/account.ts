@@ -66,16 +66,16 @@ function record(ledger: Ledger, chunk: Chunk, report: ChunkReport): [Ledger, Chu
   const unfinished = subtract(chunk.indexes, reported);
   const indexes = intersect(unfinished, unpackIndexes(report.held));
   const first = firstSegmentOf(chunk.number);
-  const moved = {
+  const updatedLedger = {
     ...ledger,
     pending: unite(ledger.pending, subtract(unfinished, indexes)),
     failed: unite(ledger.failed, intersect(failed, chunk.indexes)),
     segments: unite(ledger.segments, span(first, first + report.segments)),
   };
-  if (sizeOf(unfinished) === sizeOf(chunk.indexes)) return [moved, { ...chunk, indexes }];
+  if (sizeOf(unfinished) === sizeOf(chunk.indexes)) return [updatedLedger, { ...chunk, indexes }];
   const itemMicroseconds = Math.ceil((1000 * report.workMs) / sizeOf(reported));
   return [
-    { ...recovered(moved), itemMicroseconds, startupMs: report.startupMs },
+    { ...recovered(updatedLedger), itemMicroseconds, startupMs: report.startupMs },
     { ...chunk, indexes },
   ];
 }

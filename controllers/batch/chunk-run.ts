@@ -26,7 +26,7 @@ interface ChunkSettings {
 const interpreters = { bash: ["bash"], python: ["python3", "-u"], node: ["node"] };
 
 /** Copies the fields that are set. */
-const only = <T extends object, K extends keyof T>(object: T, ...keys: readonly K[]) =>
+const pick = <T extends object, K extends keyof T>(object: T, ...keys: readonly K[]) =>
   Object.fromEntries(keys.flatMap((key) => (object[key] === undefined ? [] : [[key, object[key]]]))) as Pick<T, K>;
 
 /**
@@ -57,7 +57,7 @@ export function buildChunk(
       indexes: packIndexes(indexes),
       timeSliceMs: sliceMs,
       ...(store !== undefined && { store }),
-      ...only(spec, "handler", "itemTimeout", "backoffLimitPerIndex", "keepFiles"),
+      ...pick(spec, "handler", "itemTimeout", "backoffLimitPerIndex", "keepFiles"),
       ...(usesFiles && { usesFiles }),
       ...(combine && { combine }),
       ...(items && { items: items.inline === undefined ? items : { ...items, inline: trimmed(inline().join("")) } }),
@@ -70,7 +70,7 @@ export function buildChunk(
         namespace,
         labels: { [labels.batch]: name },
         annotations: {
-          ...only(metadata.annotations ?? {}, annotations.submitter),
+          ...pick(metadata.annotations ?? {}, annotations.submitter),
           [annotations.shareGroup]: metadata.annotations?.[annotations.shareGroup] || uid,
           // The Batch of a job must not take the capacity that another job keeps between its steps.
           ...(metadata.labels?.[labels.job] !== undefined && { [annotations.handoffSeconds]: "0" }),
@@ -79,8 +79,8 @@ export function buildChunk(
         ownerReferences: [{ apiVersion, kind: batches.kind, name, uid, controller: true }],
       },
       spec: {
-        ...only(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "priority"),
-        mode: { task: { ...only(spec, "args", "entrypoint"), chunk } },
+        ...pick(spec, "runtime", "source", "env", "artifactInputs", "install", "resources", "priority"),
+        mode: { task: { ...pick(spec, "args", "entrypoint"), chunk } },
       },
     };
   };

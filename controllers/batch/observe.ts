@@ -21,8 +21,8 @@ export const batchObservers: Observers<typeof batchMachine, Seen & Accounted & {
     if (batch.spec.cancel) return { message: "cancelled by user" };
     return workflow?.cancel ? { message: "its WorkflowRun is stopping" } : undefined;
   },
-  STORE_CHANGED: (seen) => {
-    const kept = resultsKept(seen, seen.ledger);
+  STORE_CHANGED: (observed) => {
+    const kept = resultsKept(observed, observed.ledger);
     return kept?.reason === "ResultStoreChanged" ? { message: kept.message } : undefined;
   },
   CHUNKS_FAILED: ({ batch, failures }) =>

@@ -3,19 +3,19 @@ import { sharedCoresAnnotation } from "#api/batches/children.ts";
 import { readLedger } from "#api/batches/ledger.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { makeRuntime } from "../scheduler/testing/builders.ts";
-import { handOut, parallelismOf } from "./plan.ts";
+import { assignChunks, parallelismOf } from "./plan.ts";
 
 const now = Date.parse("2026-07-06T12:00:00Z");
 
 test("a small Batch starts with one chunk, and uses its other slots if that chunk is slow", () => {
-  const probing = handOut(readLedger(undefined, 10), 4, 500, reconcileTime(now));
+  const probing = assignChunks(readLedger(undefined, 10), 4, 500, reconcileTime(now));
   expect(probing.chunks.map(({ indexes }) => indexes)).toEqual([[0, 3]]);
-  expect(handOut(probing, 4, 500, reconcileTime(now + 199))).toEqual(probing);
-  expect(handOut(probing, 4, 500, reconcileTime(now + 200)).chunks).toHaveLength(4);
+  expect(assignChunks(probing, 4, 500, reconcileTime(now + 199))).toEqual(probing);
+  expect(assignChunks(probing, 4, 500, reconcileTime(now + 200)).chunks).toHaveLength(4);
 });
 
 test("a large Batch uses all its slots from the start", () => {
-  expect(handOut(readLedger(undefined, 1000), 4, 500, reconcileTime(now)).chunks).toHaveLength(4);
+  expect(assignChunks(readLedger(undefined, 1000), 4, 500, reconcileTime(now)).chunks).toHaveLength(4);
 });
 
 test.each([
@@ -29,8 +29,8 @@ test.each([
   ["a handler uses every slot", { cores: "2", spec: { handler: "main.handle" } }, 32],
   ["an explicit parallelism applies", { cores: "2", spec: { parallelism: 20 } }, 20],
   ["an invalid annotation sets no limit", { cores: "two" }, 32],
-])("when Pods share their cores, %s", (_, given, expected) => {
-  const { cores, elapsedMs, spec, ...measured } = { elapsedMs: 0, spec: {}, ...given };
+])("when Pods share their cores, %s", (_, overrides, expected) => {
+  const { cores, elapsedMs, spec, ...measured } = { elapsedMs: 0, spec: {}, ...overrides };
   const base = makeRuntime("bash");
   const runtime = {
     ...base,

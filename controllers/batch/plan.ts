@@ -13,8 +13,9 @@ import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
 import { lowest, sizeOf, subtract } from "#util/index-set.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 
-/** Slices start short, so that the first results arrive early. The longest slice is how long another user can wait for a slot. */
+/** Slices start short, so that the first results arrive early. */
 const minSliceMs = 500;
+/** The longest slice is how long another user can wait for a slot. */
 const maxSliceMs = 8000;
 /** A program that loads slowly gets longer slices, up to this limit, so that it spends a tenth of its time loading. */
 const maxLoadingSliceMs = 300_000;
@@ -35,7 +36,7 @@ const shortCommandMicroseconds = 10_000;
 /** By this time, the first chunks have reported their items, unless the items are slow. */
 const firstReportMs = 1500;
 
-const clamp = (value: number, least: number, most: number) => Math.max(least, Math.min(most, value));
+const clamp = (value: number, min: number, max: number) => Math.max(min, Math.min(max, value));
 
 export function parallelismOf(
   spec: BatchSpec,
@@ -70,7 +71,7 @@ export function storeWorkOf({ items, combine }: BatchSpec, ledger: Ledger): "Lis
 }
 
 /** Returns the ledger with a chunk that has no items, once no other chunk is active. */
-export function handOutStoreWork(ledger: Ledger, { hasPassed }: ReconcileTime): Ledger {
+export function assignStoreWork(ledger: Ledger, { hasPassed }: ReconcileTime): Ledger {
   const { chunks, nextChunk, failures, retryTime } = ledger;
   if (chunks.length > 0 || !hasPassed(parseTime(retryTime) ?? 0)) return ledger;
   const chunk = { number: nextChunk, indexes: [], ...(failures !== undefined && { failures }) };
@@ -78,7 +79,7 @@ export function handOutStoreWork(ledger: Ledger, { hasPassed }: ReconcileTime): 
 }
 
 /** Returns the ledger with new chunks for the free share of the parallelism. */
-export function handOut(
+export function assignChunks(
   ledger: Ledger,
   parallelism: number,
   elapsedMs: number,

@@ -1,4 +1,4 @@
-/** One pass over a Batch, as a pure function: record the reports, advance the statechart, and hand out chunks. */
+/** One pass over a Batch, as a pure function: record the reports, advance the statechart, and assign chunks. */
 
 import { completionsOf, hasBatchEnded, hasItemDirectories, isBatchDone } from "#api/batches/children.ts";
 import { type Chunk, type Ledger, readLedger, resultStoreOf, succeededOf, writeLedger } from "#api/batches/ledger.ts";
@@ -22,7 +22,7 @@ import { parseTime } from "#util/time.ts";
 import { account, reopen } from "./account.ts";
 import { buildChunk, type NewChunk } from "./chunk-run.ts";
 import { batchObservers } from "./observe.ts";
-import { handOut, handOutStoreWork, parallelismOf, storeWorkOf, timeSliceMs } from "./plan.ts";
+import { assignChunks, assignStoreWork, parallelismOf, storeWorkOf, timeSliceMs } from "./plan.ts";
 import { chooseStore, resultsKept } from "./result-store.ts";
 import type { Seen } from "./seen.ts";
 
@@ -35,33 +35,34 @@ export function step(found: Seen, time: ReconcileTimer): Decision<BatchStatus, E
   const old = found.batch.status ?? batchStatus(restoreBatch(undefined));
   const recorded = account(found, readLedger(old.ledger, completionsOf(found.batch.spec)), now);
   // Once the items of an artifact are listed, the Batch continues as if its spec had that list.
-  const seen = { ...found, batch: { ...found.batch, spec: { ...found.batch.spec, ...recorded.ledger.listed } } };
-  const { batch, runtime } = seen;
-  const accounted = isBatchDone(batch) ? recorded : { ...recorded, ledger: chooseStore(seen, recorded.ledger) };
+  const observed = { ...found, batch: { ...found.batch, spec: { ...found.batch.spec, ...recorded.ledger.listed } } };
+  const { batch, runtime } = observed;
+  const accounted = isBatchDone(batch) ? recorded : { ...recorded, ledger: chooseStore(observed, recorded.ledger) };
   const { snapshot, taken } = settle({
     machine: batchMachine,
     snapshot: restoreBatch(withoutWaiting(old)),
     // The end of an attempt and the start of the next are separate writes, which is what the CRD's rule allows.
     observe: (current) =>
       hasBatchEnded(current.value) === hasBatchEnded(old.phase)
-        ? nextEvent(batchMachine, current, batchObservers, { ...seen, ...accounted, now })
+        ? nextEvent(batchMachine, current, batchObservers, { ...observed, ...accounted, now })
         : undefined,
   });
-  const moved = withHistory("Batch", batch, batchStatus(snapshot), taken, now);
-  const before = hasBatchEnded(old.phase) && moved.phase === "Running" ? reopen(accounted.ledger) : accounted.ledger;
+  const nextStatus = withHistory("Batch", batch, batchStatus(snapshot), taken, now);
+  const before =
+    hasBatchEnded(old.phase) && nextStatus.phase === "Running" ? reopen(accounted.ledger) : accounted.ledger;
   let ledger = before;
   const effects: Effect[] = [];
-  if (moved.phase === "Running" && runtime !== undefined) {
-    const start = parseTime(moved.startTime) ?? now;
+  if (nextStatus.phase === "Running" && runtime !== undefined) {
+    const start = parseTime(nextStatus.startTime) ?? now;
     const elapsedMs = now - start;
     const hasRunFor = (ms: number) => time.hasPassed(start + ms);
     const storeWork = storeWorkOf(batch.spec, before);
     const maxSize = hasItemDirectories(batch.spec) ? maxChunkDirectories : undefined;
     ledger = storeWork
-      ? handOutStoreWork(before, time)
-      : handOut(before, parallelismOf(batch.spec, runtime, before, hasRunFor), elapsedMs, time, maxSize);
+      ? assignStoreWork(before, time)
+      : assignChunks(before, parallelismOf(batch.spec, runtime, before, hasRunFor), elapsedMs, time, maxSize);
     const build = buildChunk(batch, runtime, {
-      attempt: moved.attempt ?? 1,
+      attempt: nextStatus.attempt ?? 1,
       sliceMs: timeSliceMs(before, elapsedMs),
       failed: sizeOf(ledger.failed),
       store: resultStoreOf(ledger),
@@ -70,8 +71,8 @@ export function step(found: Seen, time: ReconcileTimer): Decision<BatchStatus, E
     const create = (chunk: Chunk): Effect => ({ type: "create", number: chunk.number, run: build(chunk) });
     effects.push(...ledger.chunks.slice(before.chunks.length).map(create));
   }
-  const status = withKstatus("Batch", report(seen, moved, ledger, now), now);
-  return { changed: !jsonEqual(old, status), status, effects: [...effects, ...cleanUp(seen, moved, ledger)] };
+  const status = withKstatus("Batch", report(observed, nextStatus, ledger, now), now);
+  return { changed: !jsonEqual(old, status), status, effects: [...effects, ...cleanUp(observed, nextStatus, ledger)] };
 }
 
 /** Cancels the chunks that must not run, and deletes the Runs that the ledger no longer needs. */
@@ -98,23 +99,23 @@ function withoutWaiting(status: BatchStatus): BatchStatus {
 
 /** Explains why an open Batch makes no progress. */
 function waiting({ batch, runtime, runs }: Seen, status: BatchStatus, ledger: Ledger) {
-  const because = (reason: Reason, message: string) => ({ reason, message });
+  const waitReason = (reason: Reason, message: string) => ({ reason, message });
   if (status.phase === "Suspended")
-    return because("BatchSuspended", batch.spec.suspend ? "spec.suspend is true" : "its WorkflowRun is suspended");
-  if (runtime === undefined) return because("RuntimeNotFound", `Runtime ${batch.spec.runtime} does not exist`);
-  if (ledger.problem !== undefined) return because("BackingOff", ledger.problem);
+    return waitReason("BatchSuspended", batch.spec.suspend ? "spec.suspend is true" : "its WorkflowRun is suspended");
+  if (runtime === undefined) return waitReason("RuntimeNotFound", `Runtime ${batch.spec.runtime} does not exist`);
+  if (ledger.problem !== undefined) return waitReason("BackingOff", ledger.problem);
   const active = ledger.chunks.flatMap(({ number }) => runs.get(number) ?? []);
   const { reason, message = "" } = active[0]?.status ?? {};
   return reason !== undefined && active.every(isWaiting) ? { reason, message } : undefined;
 }
 
-function report(seen: Seen, status: BatchStatus, ledger: Ledger, now: number): BatchStatus {
-  const { metadata, spec } = seen.batch;
+function report(observed: Seen, status: BatchStatus, ledger: Ledger, now: number): BatchStatus {
+  const { metadata, spec } = observed.batch;
   const completions = completionsOf(spec);
   const succeeded = succeededOf(ledger, completions);
   return {
     ...status,
-    ...(isOpen(status) && waiting(seen, status, ledger)),
+    ...(isOpen(status) && waiting(observed, status, ledger)),
     ...(metadata.generation !== undefined && { observedGeneration: metadata.generation }),
     completions,
     succeeded: sizeOf(succeeded),
@@ -123,13 +124,13 @@ function report(seen: Seen, status: BatchStatus, ledger: Ledger, now: number): B
     completedIndexes: formatIndexes(succeeded, maxRangesLength),
     failedIndexes: formatIndexes(ledger.failed, maxRangesLength),
     ledger: writeLedger(ledger),
-    conditions: [...conditionsOf(seen, status, ledger, now)],
+    conditions: [...conditionsOf(observed, status, ledger, now)],
   };
 }
 
-function conditionsOf(seen: Seen, status: BatchStatus, ledger: Ledger, now: number): readonly Condition[] {
+function conditionsOf(observed: Seen, status: BatchStatus, ledger: Ledger, now: number): readonly Condition[] {
   const { phase, message = "", conditions: before = [] } = status;
-  const kept = resultsKept(seen, ledger);
+  const kept = resultsKept(observed, ledger);
   const conditions = kept === undefined ? before : setCondition(before, { type: "ResultsKept", ...kept }, now);
   if (hasBatchEnded(phase)) {
     const end = { reason: status.reason as Reason, message };

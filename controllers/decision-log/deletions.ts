@@ -66,14 +66,14 @@ export class DeletionTracker {
     if (metadata.deletionTimestamp !== undefined) return request();
     const state = this.#stateOf(metadata.uid);
     if (state.isLogged || state.isRequesting) return request();
-    const unanswered = state.logDecision;
+    const unconfirmedDecision = state.logDecision;
     state.logDecision = logDecision;
     state.isRequesting = true;
     try {
       await request();
       logOnce(state, logDecision);
     } catch (error) {
-      if (error instanceof StatusError && error.code < 500) state.logDecision = unanswered;
+      if (error instanceof StatusError && error.code < 500) state.logDecision = unconfirmedDecision;
       if (state.logOtherClient !== undefined) logOnce(state, state.logDecision ?? state.logOtherClient);
       else if (state.logDecision === undefined) this.forget(metadata.uid);
       throw error;

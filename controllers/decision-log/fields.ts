@@ -1,5 +1,5 @@
 /**
- * Selects what the log says about an object. The log has only names, reasons and numbers. It never has a status message, because
+ * Selects what the log records about an object. The log has only names, reasons and numbers. It never has a status message, because
  * messages quote a program's output, the values of expressions, and users' comments.
  */
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";

@@ -10,7 +10,7 @@ import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { scalingOfPool } from "#controllers/runtime-pool/events.ts";
 import { whySuperseded } from "#controllers/workflow-run/concurrency/memberships.ts";
 import { isBad } from "#machines/work/derive.ts";
-import { firstBad } from "#machines/workflow-run/status.ts";
+import { firstFailedJob } from "#machines/workflow-run/status.ts";
 import { formatDuration } from "#util/duration.ts";
 import type { LogEntry, LogFields } from "./fields.ts";
 
@@ -58,13 +58,13 @@ export function workflowRunEntries(old: WorkflowRun, next: WorkflowRun): LogEntr
   const { phase, jobs = {}, jobDetails } = next.status ?? {};
   // A summary omits jobs, which would look like transitions.
   const isSummary = jobDetails !== undefined || old.status?.jobDetails !== undefined;
-  const ofJobs = Object.entries(isSummary ? {} : jobs).flatMap(([id, job]) =>
+  const jobLogEntries = Object.entries(isSummary ? {} : jobs).flatMap(([id, job]) =>
     jobEntries(id, old.status?.jobs?.[id], job),
   );
-  const ofRun = phaseEntries(old, next).map((entry) =>
+  const runLogEntries = phaseEntries(old, next).map((entry) =>
     withFields(entry, { ...stopCause(old, next), ...(phase === "Failed" && failedJob(jobs)) }),
   );
-  return phase === "Running" ? [...ofRun, ...ofJobs] : [...ofJobs, ...ofRun];
+  return phase === "Running" ? [...runLogEntries, ...jobLogEntries] : [...jobLogEntries, ...runLogEntries];
 }
 
 /** No WorkflowAction explains these stops. The name of a group is omitted, because it can contain inputs. */
@@ -76,7 +76,7 @@ function stopCause(old: WorkflowRun, next: WorkflowRun): LogFields {
 }
 
 function failedJob(jobs: Readonly<Record<string, JobStatus>>): LogFields {
-  const [failedJob, job] = firstBad(jobs) ?? [];
+  const [failedJob, job] = firstFailedJob(jobs) ?? [];
   return { failedJob, ...failedStep(job?.steps) };
 }
 

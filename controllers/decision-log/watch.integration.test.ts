@@ -7,27 +7,27 @@ import { memoryLogger } from "#system/testing/memory-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 let logger: ReturnType<typeof memoryLogger>;
-let life: AbortController | undefined;
+let lifetime: AbortController | undefined;
 
 const template = { spec: { containers: [{ name: "runtime", image: "x" }] } };
 
 beforeEach(async () => {
-  world = new ActionWorld();
-  await world.plane.create(runtimes, { metadata: { name: "bash", namespace }, spec: { replicas: 0, template } });
+  fixture = new ActionWorld();
+  await fixture.plane.create(runtimes, { metadata: { name: "bash", namespace }, spec: { replicas: 0, template } });
   return () => {
-    life?.abort();
-    world.stop();
+    lifetime?.abort();
+    fixture.stop();
   };
 });
 
 /** Starts or restarts all controllers, with an empty log. */
 async function start(settings: Partial<ControllerSettings> = {}, archive?: Archive): Promise<void> {
-  life?.abort();
-  life = new AbortController();
+  lifetime?.abort();
+  lifetime = new AbortController();
   logger = memoryLogger();
-  const { client, clock } = world.plane;
+  const { client, clock } = fixture.plane;
   const controllers = createControllers(
     { client, clock, logger, archive, random: seededRandom(1) },
     {
@@ -37,8 +37,8 @@ async function start(settings: Partial<ControllerSettings> = {}, archive?: Archi
       ...settings,
     },
   );
-  await controllers.start(life.signal);
-  await world.plane.elapse(0);
+  await controllers.start(lifetime.signal);
+  await fixture.plane.elapse(0);
 }
 
 const linesOf = (kind: string, level = "info") =>
@@ -48,13 +48,13 @@ const deletionsOf = (kind: string) => linesOf(kind).filter(({ message }) => mess
 test("the log alone explains why a run failed, who retried it, and what deleted it", async () => {
   await start();
   const spec = { jobs: { report: job(["fetch", "parse"]) }, ttlSecondsAfterFinished: 60 };
-  await world.run("sales", spec.jobs, spec);
-  await world.finish("sales", "report", "fetch");
-  await world.finish("sales", "report", "parse", "Failed", { exitCode: 3 });
-  await world.ask("sales", "Retry", { requester: { username: "ann" } });
-  await world.finish("sales", "report", "fetch");
-  await world.finish("sales", "report", "parse");
-  await world.plane.elapse(61_000);
+  await fixture.run("sales", spec.jobs, spec);
+  await fixture.finish("sales", "report", "fetch");
+  await fixture.finish("sales", "report", "parse", "Failed", { exitCode: 3 });
+  await fixture.ask("sales", "Retry", { requester: { username: "ann" } });
+  await fixture.finish("sales", "report", "fetch");
+  await fixture.finish("sales", "report", "parse");
+  await fixture.plane.elapse(61_000);
 
   const cause = { failedStep: "parse", stepReason: "ExitNonZero", exitCode: 3 };
   expect(linesOf("WorkflowRun")).toMatchObject([
@@ -85,9 +85,9 @@ test("the log alone explains why a run failed, who retried it, and what deleted 
 
 test("a deletion by another client is logged, for the run and for its children", async () => {
   await start();
-  await world.run("sales", { report: job(["parse"]) });
-  await world.plane.client.of(workflowRuns).delete({ namespace, name: "sales" });
-  await world.plane.elapse(1000);
+  await fixture.run("sales", { report: job(["parse"]) });
+  await fixture.plane.client.of(workflowRuns).delete({ namespace, name: "sales" });
+  await fixture.plane.elapse(1000);
   expect(deletionsOf("WorkflowRun")).toMatchObject([
     { reason: expect.stringMatching(/^another client deleted it; .* only if the cluster has an audit log$/) },
   ]);
@@ -98,17 +98,17 @@ test("a deletion by another client is logged, for the run and for its children",
 
 test("a restart does not log stored transitions again", async () => {
   await start();
-  await world.run("sales", { report: job(["parse"]) });
+  await fixture.run("sales", { report: job(["parse"]) });
   await start();
   expect(linesOf("WorkflowRun")).toEqual([]);
-  await world.finish("sales", "report", "parse");
+  await fixture.finish("sales", "report", "parse");
   expect(linesOf("WorkflowRun").map(({ to }) => to)).toEqual(["Succeeded", "Succeeded"]);
 });
 
 test("an automatic retry of a job is logged with the reason of the failed attempt", async () => {
   await start();
-  await world.run("sales", { report: job(["parse"], { retry: { attempts: 2 } }) });
-  await world.finish("sales", "report", "parse", "Failed", { exitCode: 3 });
+  await fixture.run("sales", { report: job(["parse"], { retry: { attempts: 2 } }) });
+  await fixture.finish("sales", "report", "parse", "Failed", { exitCode: 3 });
   expect(linesOf("WorkflowRun").at(-1)).toMatchObject({ job: "report", attempt: 2, previousReason: "StepFailed" });
 });
 
@@ -118,15 +118,15 @@ test.each([
 ])("the log reports that a run was stopped by %s", async (stoppedBy, entry, settings) => {
   await start();
   const spec = { on: { schedule: [{ cron: "* * * * *", ...entry }] }, jobs: { report: job(["parse"]) }, ...settings };
-  await world.plane.create(workflows, { metadata: { name: "sales", namespace }, spec });
-  await world.plane.elapse(150_000);
+  await fixture.plane.create(workflows, { metadata: { name: "sales", namespace }, spec });
+  await fixture.plane.elapse(150_000);
   expect(linesOf("WorkflowRun")).toContainEqual(expect.objectContaining({ reason: "Stopped", stoppedBy }));
 });
 
 test("no level has inputs, outputs, a program's output, or a user's comment", async () => {
   await start();
   const input = "${{ inputs.password }}";
-  await world.plane.create(workflows, {
+  await fixture.plane.create(workflows, {
     metadata: { name: "sales", namespace },
     spec: {
       inputs: { password: { type: "string" } },
@@ -139,13 +139,13 @@ test("no level has inputs, outputs, a program's output, or a user's comment", as
     },
   });
   const spec = { workflowRef: { name: "sales" }, inputs: { password: "hunter2" } };
-  await world.plane.create(workflowRuns, { metadata: { name: "sales", namespace }, spec });
-  await world.plane.elapse(1000);
+  await fixture.plane.create(workflowRuns, { metadata: { name: "sales", namespace }, spec });
+  await fixture.plane.elapse(1000);
   const failure = { exitCode: 1, message: "exit code 1: hunter2 is wrong", outputs: { password: "hunter2" } };
-  await world.finish("sales", "report", "parse", "Failed", failure);
-  await world.ask("sales", "Stop", { stop: { message: "hunter2 has leaked" } });
-  await world.plane.elapse(60_000);
-  expect((await world.status("sales")).jobs?.report?.message).toContain("hunter2");
+  await fixture.finish("sales", "report", "parse", "Failed", failure);
+  await fixture.ask("sales", "Stop", { stop: { message: "hunter2 has leaked" } });
+  await fixture.plane.elapse(60_000);
+  expect((await fixture.status("sales")).jobs?.report?.message).toContain("hunter2");
   expect(linesOf("WorkflowRun")).toContainEqual(expect.objectContaining({ job: "invalid", to: "Failed" }));
   expect(JSON.stringify(logger.lines)).not.toContain("hunter2");
 });
@@ -156,8 +156,8 @@ test.each([
 ])("the retention names the limit that deleted a Run: %j", async (retention, setting) => {
   await start({ retention });
   const spec = { runtime: "bash", source: { inline: "true" } };
-  await world.plane.create(runs, { metadata: { name: "task", namespace }, spec }, { phase: "Cancelled" });
-  await world.plane.elapse(11 * 60_000);
+  await fixture.plane.create(runs, { metadata: { name: "task", namespace }, spec }, { phase: "Cancelled" });
+  await fixture.plane.elapse(11 * 60_000);
   expect(linesOf("Run")).toMatchObject([
     { to: "Cancelled" },
     { message: "deleted", reason: expect.stringContaining(setting) },
@@ -168,9 +168,9 @@ test("the archive's retentions are logged when a run leaves the cluster and the 
   const archive = sqliteArchive(":memory:");
   onTestFinished(() => archive.close());
   await start({ archive: { clusterRetentionSeconds: 10, retentionSeconds: 40 } }, archive);
-  await world.run("sales", { report: job(["parse"]) });
-  await world.finish("sales", "report", "parse");
-  await world.plane.elapse(90_000);
+  await fixture.run("sales", { report: job(["parse"]) });
+  await fixture.finish("sales", "report", "parse");
+  await fixture.plane.elapse(90_000);
   expect(linesOf("WorkflowRun").slice(-2)).toMatchObject([
     { message: "deleted", reason: expect.stringContaining("archive.clusterRetention") },
     { message: "deleted from the archive", key: "default/sales", reason: expect.stringContaining("archive.retention") },
@@ -181,16 +181,16 @@ test("a schedule names the history limit that deleted a run", async () => {
   await start();
   const schedule = [{ cron: "* * * * *", failedJobsHistoryLimit: 0 }];
   const spec = { on: { schedule }, jobs: { report: job(["parse"], { if: "fromJSON(run.name)" }) } };
-  await world.plane.create(workflows, { metadata: { name: "sales", namespace }, spec });
-  await world.plane.elapse(5 * 60_000);
+  await fixture.plane.create(workflows, { metadata: { name: "sales", namespace }, spec });
+  await fixture.plane.elapse(5 * 60_000);
   expect(deletionsOf("WorkflowRun")[0]).toMatchObject({ reason: expect.stringContaining("failedJobsHistoryLimit") });
 });
 
 test("a pool logs its size, and each change to its ReplicaSets", async () => {
   await start();
   const patch = async (spec: object) => {
-    await world.plane.client.of(runtimes).patch({ namespace, name: "bash" }, { spec });
-    await world.plane.elapse(5000);
+    await fixture.plane.client.of(runtimes).patch({ namespace, name: "bash" }, { spec });
+    await fixture.plane.elapse(5000);
   };
   await patch({ replicas: 2 });
   await patch({ template: { spec: { containers: [{ name: "runtime", image: "y" }] } } });
@@ -212,10 +212,10 @@ test("a Function logs its size, and each replica that it creates or retires", as
     mode: { function: { handler: "main.handle" } },
   };
   const metadata = { name: "greet", namespace };
-  await world.plane.create(functions, { metadata, spec: { replicas: 1, template: { spec: replica } } });
-  await world.plane.elapse(1000);
-  await world.plane.client.of(functions).patch(metadata, { spec: { replicas: 0 } });
-  await world.plane.elapse(1000);
+  await fixture.plane.create(functions, { metadata, spec: { replicas: 1, template: { spec: replica } } });
+  await fixture.plane.elapse(1000);
+  await fixture.plane.client.of(functions).patch(metadata, { spec: { replicas: 0 } });
+  await fixture.plane.elapse(1000);
   expect(linesOf("Function").filter(({ message }) => message === "desired replicas changed")).toMatchObject([
     { from: 0, to: 1, reason: "spec.replicas is 1" },
     { from: 1, to: 0, reason: "spec.replicas is 0" },

@@ -59,7 +59,7 @@ export function createFunctionController(
   /** The Functions that were loading their only replicas in the previous pass. */
   const waking = new Set<string>();
   /** The unfinished replicas that have left the cache. */
-  const vanished = new Map<string, Set<KubeObject>>();
+  const deletedReplicas = new Map<string, Set<KubeObject>>();
 
   informers.functions.onChange((old, next) => {
     if (next !== undefined) controller.enqueue(keyOf(next));
@@ -67,12 +67,13 @@ export function createFunctionController(
     needs.delete(old.metadata.uid);
     waking.delete(old.metadata.uid);
     rejections.delete(old.metadata.uid);
-    vanished.delete(old.metadata.uid);
+    deletedReplicas.delete(old.metadata.uid);
   });
   informers.runs.onChange((old, next) => {
     if (old !== undefined && next === undefined && !isTerminal(old.status?.phase)) {
       const [owner] = informers.functions.byIndex("uid", controllingFunction(old)?.uid ?? "");
-      if (owner) vanished.set(owner.metadata.uid, (vanished.get(owner.metadata.uid) ?? new Set()).add(old));
+      if (owner)
+        deletedReplicas.set(owner.metadata.uid, (deletedReplicas.get(owner.metadata.uid) ?? new Set()).add(old));
     }
     wakeOwner(old ?? next);
   });
@@ -117,7 +118,7 @@ export function createFunctionController(
     if (metadata.deletionTimestamp === undefined && !metadata.finalizers?.includes(functionFinalizer)) {
       await setFinalizer(effectDeps, { metadata }, true);
     }
-    const unconfirmed = vanished.get(metadata.uid);
+    const unconfirmed = deletedReplicas.get(metadata.uid);
     for (const run of unconfirmed ?? []) {
       await confirmGone(effectDeps, run);
       unconfirmed?.delete(run);
@@ -152,7 +153,7 @@ export function createFunctionController(
     const deployed = status && deployedRevision(status);
     // A replica that is loading is not idle, even if the call that woke the Function has stopped waiting.
     const isWaking =
-      ready.length === 0 && replicas.some((one) => one.state === "starting" && one.hash === deployed?.hash);
+      ready.length === 0 && replicas.some((replica) => replica.state === "starting" && replica.hash === deployed?.hash);
     const hasWoken = waking.delete(uid) && ready.length > 0;
     if (isWaking) waking.add(uid);
     // A replica that has just loaded stays for the idle timeout, because a call usually follows soon.
@@ -173,21 +174,21 @@ export function createFunctionController(
 
   function step(gathered: Gathered, time: ReconcileTimer): Decision<FunctionStatus, Effect> {
     const { now } = time;
-    const seen = { ...gathered, desired: desiredReplicas(gathered, time) };
-    const old = seen.owner.status ?? functionStatus(restoreFunction(undefined));
+    const observed = { ...gathered, desired: desiredReplicas(gathered, time) };
+    const old = observed.owner.status ?? functionStatus(restoreFunction(undefined));
     const settled = settle({
       machine: functionMachine,
-      snapshot: restoreFunction(recordFailures(seen, old, time)),
-      observe: (snapshot) => nextEvent(functionMachine, snapshot, functionObservers, { ...seen, now }),
+      snapshot: restoreFunction(recordFailures(observed, old, time)),
+      observe: (snapshot) => nextEvent(functionMachine, snapshot, functionObservers, { ...observed, now }),
     });
-    const moved = withHistory("Function", seen.owner, functionStatus(settled.snapshot), settled.taken, now);
-    const status = report(seen, moved, now);
+    const nextStatus = withHistory("Function", observed.owner, functionStatus(settled.snapshot), settled.taken, now);
+    const status = report(observed, nextStatus, now);
     const dropsRevision = old.revisions?.some(({ name }) => !status.revisions?.some((kept) => kept.name === name));
     return {
       changed: !jsonEqual(old, status),
       status,
       effects: [
-        ...plan(seen, status, time),
+        ...plan(observed, status, time),
         ...settled.effects,
         ...(dropsRevision ? [{ type: "pruneRevisions", status } as const] : []),
       ],
@@ -220,7 +221,7 @@ export function createFunctionController(
         return controller.enqueue(keyOf(owner));
       }
       case "retire":
-        return retireReplica(effectDeps, effect.run, effect.why);
+        return retireReplica(effectDeps, effect.run, effect.reason);
       case "delete":
         return deleteReplica(effectDeps, effect.run);
       case "pruneRevisions":

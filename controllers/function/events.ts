@@ -9,7 +9,7 @@ export function functionEvents(old: FunctionStatus | undefined, status: Function
     events.push({ type: "Normal", reason: "RollingOut", message: `rolling out revision ${status.revision}` });
   }
   for (const { number, failure } of status.revisions ?? []) {
-    if (failure === undefined || old?.revisions?.some((was) => was.failure?.run === failure.run)) continue;
+    if (failure === undefined || old?.revisions?.some((previous) => previous.failure?.run === failure.run)) continue;
     const message = `replica ${failure.run} of revision ${number} failed: ${failure.message}`;
     events.push({ type: "Warning", reason: failure.reason as Reason, message });
   }

@@ -18,7 +18,7 @@ const maxBackoffMs = 300_000;
 /** A revision's failures are forgotten when it has worked for this long after the back-off. */
 const stableMs = 60_000;
 
-/** These reasons say nothing about the revision, so the replica is replaced without a delay. */
+/** These reasons are unrelated to the revision, so the replica is replaced without a delay. */
 const losses: ReadonlySet<string | undefined> = new Set<Reason>([
   "PodDeleted",
   "PodEvicted",
@@ -40,28 +40,32 @@ export const retryTime = ({ failure }: FunctionRevision): number =>
     : (parseTime(failure.time) ?? 0) + exponentialDelay(failure.count, firstBackoffMs, maxBackoffMs);
 
 /** Whether a replica of the revision failed, and nothing shows that the revision works again. */
-export const isFailing = (seen: Seen, revision: FunctionRevision): boolean =>
-  rollout.isFailing(revision, replicasOf(seen, revision.hash));
+export const isFailing = (observed: Seen, revision: FunctionRevision): boolean =>
+  rollout.isFailing(revision, replicasOf(observed, revision.hash));
 
 /** Returns when the revision's failure is forgotten, or undefined if the revision has to load first. */
-export function forgetTime(seen: Seen, status: FunctionStatus, revision: FunctionRevision): number | undefined {
+export function forgetTime(observed: Seen, status: FunctionStatus, revision: FunctionRevision): number | undefined {
   if (revision.failure === undefined) return undefined;
-  const isIdle = seen.desired === 0 && revision.number === status.deployedRevision;
-  return isIdle || !isFailing(seen, revision) ? retryTime(revision) + stableMs : undefined;
+  const isIdle = observed.desired === 0 && revision.number === status.deployedRevision;
+  return isIdle || !isFailing(observed, revision) ? retryTime(revision) + stableMs : undefined;
 }
 
 /** Returns the status with new failures recorded, and old failures removed. */
-export function recordFailures(seen: Seen, status: FunctionStatus, { now, hasPassed }: ReconcileTime): FunctionStatus {
+export function recordFailures(
+  observed: Seen,
+  status: FunctionStatus,
+  { now, hasPassed }: ReconcileTime,
+): FunctionStatus {
   if (status.revisions === undefined) return status;
   const revisions = status.revisions.map((revision) => {
     const { failure, ...rest } = revision;
-    const newest = newestFailure(seen, revision.hash);
+    const newest = newestFailure(observed, revision.hash);
     // Comparing indexes counts each failure once, without relying on the clocks of other nodes.
     if (newest !== undefined && (failure === undefined || replicaIndex(newest.run) > replicaIndex(failure.run))) {
       return { ...rest, failure: { ...newest, count: (failure?.count ?? 0) + 1, time: timestamp(now) } };
     }
     // The planner deletes the failed Run first. Otherwise it would be counted again.
-    return newest === undefined && hasPassed(forgetTime(seen, status, revision)) ? rest : revision;
+    return newest === undefined && hasPassed(forgetTime(observed, status, revision)) ? rest : revision;
   });
   return { ...status, revisions };
 }

@@ -5,9 +5,9 @@ import type { Replicas } from "#machines/function/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { readyReplicas, type Seen } from "./seen.ts";
 
-export const replicasOf = (seen: Seen, hash: string): Replicas => ({
-  desired: seen.desired,
-  ready: readyReplicas(seen, hash).map(({ index }) => index),
+export const replicasOf = (observed: Seen, hash: string): Replicas => ({
+  desired: observed.desired,
+  ready: readyReplicas(observed, hash).map(({ index }) => index),
 });
 
 export const functionObservers: Observers<typeof functionMachine, Seen & { readonly now: number }> = {
@@ -16,10 +16,11 @@ export const functionObservers: Observers<typeof functionMachine, Seen & { reado
     const upload = owner.spec.template.spec.source?.upload?.digest;
     return { hash, name: revisionName(owner.metadata, hash), ...(upload !== undefined && { upload }), now };
   },
-  REPLICAS_SEEN: (seen) => ({
-    ...replicasOf(seen, seen.hash),
+  REPLICAS_SEEN: (observed) => ({
+    ...replicasOf(observed, observed.hash),
     // A retiring replica accepts calls until its agent has changed the phase.
-    oldServing: seen.replicas.filter(({ hash, run }) => hash !== seen.hash && run.status?.phase === "Ready").length,
+    oldServing: observed.replicas.filter(({ hash, run }) => hash !== observed.hash && run.status?.phase === "Ready")
+      .length,
   }),
   FINALIZER_LEFT: ({ owner, replicas }) =>
     owner.metadata.finalizers?.includes(functionFinalizer)

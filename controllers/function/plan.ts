@@ -12,7 +12,7 @@ import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedRepli
 /** One change to the replicas. Each change is idempotent, and is recomputed from the observed state. */
 export type ReplicaChange =
   | { readonly type: "create"; readonly revision: FunctionRevision; readonly index: number }
-  | { readonly type: "retire"; readonly run: Run; readonly why: string }
+  | { readonly type: "retire"; readonly run: Run; readonly reason: string }
   | { readonly type: "delete"; readonly run: Run };
 
 /** How long a new replica waits for a free slot before an older replica gives up its slot. */
@@ -35,40 +35,46 @@ const keptFailedMs = 30_000;
  *   the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has restored the old one.
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
  */
-export function plan(seen: Seen, status: FunctionStatus, { now, hasPassed, wakeAt }: ReconcileTimer): ReplicaChange[] {
+export function plan(
+  observed: Seen,
+  status: FunctionStatus,
+  { now, hasPassed, wakeAt }: ReconcileTimer,
+): ReplicaChange[] {
   const latest = latestRevision(status);
   const deployed = deployedRevision(status);
-  const wanted = wantedReplicas(seen, status);
-  const desired = Math.min(seen.desired, wanted);
-  const crowded = status.phase === "Deployed" ? crowdedReplica(seen) : undefined;
-  const live = byPreference(seen.replicas.filter(({ state }) => state === "starting" || isReady({ state })));
-  const staying = live.filter((replica) => !replica.isLeaving && replica !== crowded);
+  const wanted = wantedReplicas(observed, status);
+  const desired = Math.min(observed.desired, wanted);
+  const colocated = status.phase === "Deployed" ? colocatedReplica(observed) : undefined;
+  const live = byPreference(observed.replicas.filter(({ state }) => state === "starting" || isReady({ state })));
+  const remaining = live.filter((replica) => !replica.isLeaving && replica !== colocated);
 
-  const current = staying.filter(({ hash }) => hash === latest?.hash).slice(0, wanted);
+  const current = remaining.filter(({ hash }) => hash === latest?.hash).slice(0, wanted);
   const missing = Math.max(0, desired - current.filter(isReady).length);
-  const outdated = staying.filter(({ hash }) => hash !== latest?.hash);
-  const leaving = live.filter((replica) => !staying.includes(replica));
-  const standIns = [...outdated, ...leaving].filter(isReady).slice(0, missing);
+  const outdated = remaining.filter(({ hash }) => hash !== latest?.hash);
+  const leaving = live.filter((replica) => !remaining.includes(replica));
+  const substitutes = [...outdated, ...leaving].filter(isReady).slice(0, missing);
 
   const waiting = status.phase === "Progressing" ? current.find(waitsForSlot) : undefined;
-  const blocked = waiting && seen.replicas.some((other) => fitsInPlaceOf(waiting, other)) ? waiting : undefined;
-  const maySpareOne = blocked !== undefined && (desired > 1 || seen.isRuntimeStuck());
-  const minimum = maySpareOne ? Math.max(0, desired - 1) : desired;
+  const blocked = waiting && observed.replicas.some((other) => fitsInPlaceOf(waiting, other)) ? waiting : undefined;
+  const canRetireOne = blocked !== undefined && (desired > 1 || observed.isRuntimeStuck());
+  const minimum = canRetireOne ? Math.max(0, desired - 1) : desired;
   // No event reports that the Runtime has become stuck.
   if (blocked !== undefined) wakeAt(now + slotWaitMs);
-  const serving = [...current, ...standIns].filter((replica) => isReady(replica) && staying.includes(replica)).length;
+  const serving = [...current, ...substitutes].filter(
+    (replica) => isReady(replica) && remaining.includes(replica),
+  ).length;
   const gap = Math.max(0, minimum - serving);
   const fallbacks = outdated.filter((replica) => !isReady(replica) && replica.hash === deployed?.hash).slice(0, gap);
 
-  const kept = new Set([...current, ...standIns, ...fallbacks]);
-  if (blocked !== undefined && serving > minimum && kept.size === live.length && !freesSlotSoon(seen)) {
-    const inTheWay = standIns.findLast((other) => !other.isLeaving && fitsInPlaceOf(blocked, other));
-    if (inTheWay !== undefined && hasPassed(createdAt(blocked) + slotWaitMs)) kept.delete(inTheWay);
+  const kept = new Set([...current, ...substitutes, ...fallbacks]);
+  if (blocked !== undefined && serving > minimum && kept.size === live.length && !freesSlotSoon(observed)) {
+    const blocker = substitutes.findLast((other) => !other.isLeaving && fitsInPlaceOf(blocked, other));
+    if (blocker !== undefined && hasPassed(createdAt(blocked) + slotWaitMs)) kept.delete(blocker);
   }
 
   const start = (revision: FunctionRevision | undefined, count: number): FunctionRevision[] => {
     if (revision === undefined || count <= 0 || !hasPassed(retryTime(revision))) return [];
-    if (!isFailing(seen, revision)) return Array.from({ length: count }, () => revision);
+    if (!isFailing(observed, revision)) return Array.from({ length: count }, () => revision);
     return [...kept].some((replica) => replica.hash === revision.hash && !isReady(replica)) ? [] : [revision];
   };
   const starts = [
@@ -81,8 +87,8 @@ export function plan(seen: Seen, status: FunctionStatus, { now, hasPassed, wakeA
     ...starts.map((revision, offset) => ({ type: "create", revision, index: first + offset }) as const),
     ...live
       .filter((replica) => !kept.has(replica))
-      .map((replica) => ({ type: "retire", run: replica.run, why: whyRetired(replica, seen, status) }) as const),
-    ...expiredReplicas(seen, status, hasPassed).map(({ run }) => ({ type: "delete", run }) as const),
+      .map((replica) => ({ type: "retire", run: replica.run, reason: whyRetired(replica, observed, status) }) as const),
+    ...expiredReplicas(observed, status, hasPassed).map(({ run }) => ({ type: "delete", run }) as const),
   ];
 }
 
@@ -128,28 +134,28 @@ function byPreference(replicas: readonly Replica[]): Replica[] {
 }
 
 /** Returns a replica that shares its Pod, and was created before an unused Pod became ready. */
-function crowdedReplica(seen: Seen): Replica | undefined {
-  const byPod = Map.groupBy(readyReplicas(seen, seen.hash), podOf);
+function colocatedReplica(observed: Seen): Replica | undefined {
+  const byPod = Map.groupBy(readyReplicas(observed, observed.hash), podOf);
   const shared = [...byPod.values()].filter((together) => together.length > 1);
-  const unused = shared.length === 0 ? [] : seen.openPods().filter(({ uid }) => !byPod.has(uid));
+  const unused = shared.length === 0 ? [] : observed.openPods().filter(({ uid }) => !byPod.has(uid));
   const newest = Math.max(...unused.map(({ readySince }) => readySince));
   return shared.find((together) => together.every((replica) => createdAt(replica) <= newest))?.[0];
 }
 
-function whyRetired({ hash, isLeaving }: Replica, seen: Seen, { phase, revision }: FunctionStatus): string {
+function whyRetired({ hash, isLeaving }: Replica, observed: Seen, { phase, revision }: FunctionStatus): string {
   if (phase === "Terminating") return "the Function is being deleted";
-  if (hash !== seen.hash) return `revision ${revision} replaces this replica`;
+  if (hash !== observed.hash) return `revision ${revision} replaces this replica`;
   return isLeaving ? "the Pod is draining or is not ready" : "the Function no longer needs this replica";
 }
 
 /** Returns the finished replicas, except for the newest ones and those that a recent or current failure refers to. */
-function expiredReplicas(seen: Seen, status: FunctionStatus, hasPassed: (time: number) => boolean): Replica[] {
+function expiredReplicas(observed: Seen, status: FunctionStatus, hasPassed: (time: number) => boolean): Replica[] {
   if (status.phase === "Terminating") return []; // the garbage collector deletes them
   const cited = [latestRevision(status), deployedRevision(status)].flatMap((revision) => {
-    const time = revision && forgetTime(seen, status, revision);
+    const time = revision && forgetTime(observed, status, revision);
     return time !== undefined && hasPassed(time) ? [] : (revision?.failure?.run ?? []);
   });
-  const finished = seen.replicas.filter(
+  const finished = observed.replicas.filter(
     ({ state, run }) => state === "finished" && run.metadata.deletionTimestamp === undefined,
   );
   const isStale = ({ hash, run }: Replica): boolean => {

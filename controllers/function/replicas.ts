@@ -32,7 +32,7 @@ export function replicaOf(run: Run, pod: Pod | undefined): Replica {
     hash: run.metadata.labels?.[labels.functionRevision] ?? "",
     index: replicaIndex(run.metadata.name),
     state,
-    isLeaving: isOnPod && (isEarly ? isGoingAway(pod) : !keepsReplicas(pod)),
+    isLeaving: isOnPod && (isEarly ? isShuttingDown(pod) : !keepsReplicas(pod)),
   };
 }
 
@@ -42,10 +42,10 @@ function stateOf(run: Run): Replica["state"] {
   return acceptsCalls(run) ? "ready" : "starting";
 }
 
-const isGoingAway = (pod: Pod): boolean => isDraining(pod) || isDeleting(pod) || hasEnded(pod);
+const isShuttingDown = (pod: Pod): boolean => isDraining(pod) || isDeleting(pod) || hasEnded(pod);
 
 /** Whether replicas can stay on the Pod. */
-export const keepsReplicas = (pod: Pod): boolean => isReady(pod) && !isGoingAway(pod);
+export const keepsReplicas = (pod: Pod): boolean => isReady(pod) && !isShuttingDown(pod);
 
 /** Returns the metadata that ties a replica or a ControllerRevision to its Function. */
 export function childMetadata(
@@ -72,7 +72,7 @@ export function buildReplica(
   const {
     [annotations.submitter]: _submitter,
     [annotations.shareGroup]: _group,
-    ...given
+    ...userAnnotations
   } = template.metadata?.annotations ?? {};
   const submitter = owner.metadata.annotations?.[annotations.submitter];
   const mode = template.spec.mode?.function;
@@ -80,7 +80,7 @@ export function buildReplica(
     metadata: {
       ...metadata,
       labels: { ...template.metadata?.labels, ...metadata.labels },
-      annotations: { ...given, ...(submitter !== undefined && { [annotations.submitter]: submitter }) },
+      annotations: { ...userAnnotations, ...(submitter !== undefined && { [annotations.submitter]: submitter }) },
     },
     spec: {
       ...template.spec,
@@ -92,16 +92,16 @@ export function buildReplica(
 
 /** Adds a preference for Pods and nodes that have no replica of the same revision. */
 function spread(affinity: RunSpec["affinity"], matchLabels: Record<string, string>): NonNullable<RunSpec["affinity"]> {
-  const apart = ([runtimePodTopology, nodeTopology] as const).map((topologyKey) => ({
+  const spreadTerms = ([runtimePodTopology, nodeTopology] as const).map((topologyKey) => ({
     weight: 100,
     runAffinityTerm: { labelSelector: { matchLabels }, topologyKey },
   }));
-  const given = affinity?.runAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+  const userTerms = affinity?.runAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
   return {
     ...affinity,
     runAntiAffinity: {
       ...affinity?.runAntiAffinity,
-      preferredDuringSchedulingIgnoredDuringExecution: [...given, ...apart],
+      preferredDuringSchedulingIgnoredDuringExecution: [...userTerms, ...spreadTerms],
     },
   };
 }

@@ -13,13 +13,25 @@ import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedRepli
 const defaultHistoryLimit = 5;
 
 type Verdict = Pick<ConditionState, "status" | "reason" | "message">;
-const yes = (reason: Reason, message: string): Verdict => ({ status: "True", reason, message: clip(message) });
-const no = (reason: Reason, message: string): Verdict => ({ status: "False", reason, message: clip(message) });
+const conditionTrue = (reason: Reason, message: string): Verdict => ({
+  status: "True",
+  reason,
+  message: clip(message),
+});
+const conditionFalse = (reason: Reason, message: string): Verdict => ({
+  status: "False",
+  reason,
+  message: clip(message),
+});
 
-export function report(seen: Seen, status: FunctionStatus, now: number): FunctionStatus {
-  const { owner, replicas, rejection } = seen;
+export function report(observed: Seen, status: FunctionStatus, now: number): FunctionStatus {
+  const { owner, replicas, rejection } = observed;
   const { generation: observedGeneration = 0, name } = owner.metadata;
-  const verdicts = { Ready: ready(seen, status), Available: available(seen, status), Degraded: degraded(seen, status) };
+  const verdicts = {
+    Ready: ready(observed, status),
+    Available: available(observed, status),
+    Degraded: degraded(observed, status),
+  };
   const conditions = Object.entries(verdicts).reduce<readonly Condition[]>(
     (list, [type, verdict]) => setCondition(list, { type, ...verdict, observedGeneration }, now),
     status.conditions ?? [],
@@ -33,9 +45,9 @@ export function report(seen: Seen, status: FunctionStatus, now: number): Functio
     observedGeneration,
     revisions: keptRevisions(status, owner.spec.revisionHistoryLimit ?? defaultHistoryLimit),
     replicas: replicas.filter(({ state }) => state === "starting" || state === "ready").length,
-    readyReplicas: readyReplicas(seen).length,
-    updatedReplicas: readyReplicas(seen, seen.hash).length,
-    desiredReplicas: seen.desired,
+    readyReplicas: readyReplicas(observed).length,
+    updatedReplicas: readyReplicas(observed, observed.hash).length,
+    desiredReplicas: observed.desired,
     selector: replicaSelector(name),
     createdReplicas: Math.max(status.createdReplicas ?? 0, ...indexes),
     conditions: [...conditions],
@@ -55,50 +67,60 @@ function keptRevisions({ revisions = [], deployedRevision }: FunctionStatus, lim
   return revisions.filter((revision) => !dropped.includes(revision));
 }
 
-function ready(seen: Seen, status: FunctionStatus): Verdict {
+function ready(observed: Seen, status: FunctionStatus): Verdict {
   const latest = latestRevision(status);
   if (latest === undefined || status.phase === "Terminating") {
-    return no("DrainingReplicas", "the Function is being deleted, and its replicas are finishing their calls");
+    return conditionFalse(
+      "DrainingReplicas",
+      "the Function is being deleted, and its replicas are finishing their calls",
+    );
   }
   if (status.phase === "Failed") {
     const deployed = deployedRevision(status);
-    const serves = deployed === undefined || deployed === latest ? "" : `; revision ${deployed.number} stays deployed`;
-    return no("RevisionFailed", `revision ${latest.number} failed to load${serves}: ${causeOf(latest)}`);
+    const deployedNote =
+      deployed === undefined || deployed === latest ? "" : `; revision ${deployed.number} stays deployed`;
+    return conditionFalse(
+      "RevisionFailed",
+      `revision ${latest.number} failed to load${deployedNote}: ${causeOf(latest)}`,
+    );
   }
-  const { minReplicas, maxReplicas } = scalingOf(seen.owner.spec);
-  if (maxReplicas === 0 && readyReplicas(seen).length === 0) return yes("ScaledToZero", "spec.replicas is 0");
-  if (seen.desired > 0 && isFailing(seen, latest)) return no("ReplicasFailing", causeOf(latest));
-  const count = readyReplicas(seen, latest.hash).length;
+  const { minReplicas, maxReplicas } = scalingOf(observed.owner.spec);
+  if (maxReplicas === 0 && readyReplicas(observed).length === 0)
+    return conditionTrue("ScaledToZero", "spec.replicas is 0");
+  if (observed.desired > 0 && isFailing(observed, latest)) return conditionFalse("ReplicasFailing", causeOf(latest));
+  const count = readyReplicas(observed, latest.hash).length;
   // Replicas that autoscaling adds do not affect readiness.
   if (status.phase === "Deployed" && count >= minReplicas) {
-    return yes("Deployed", `revision ${latest.number} is deployed`);
+    return conditionTrue("Deployed", `revision ${latest.number} is deployed`);
   }
-  const progress = `${count} of ${wantedReplicas(seen, status)} replicas of revision ${latest.number} are ready`;
-  const waiting = whyUnscheduled(seen);
-  if (waiting !== undefined) return no("ReplicasUnschedulable", `${progress}; ${waiting}`);
-  return no(status.phase === "Deployed" ? "ReplicasStarting" : "RollingOut", progress);
+  const progress = `${count} of ${wantedReplicas(observed, status)} replicas of revision ${latest.number} are ready`;
+  const waiting = whyUnscheduled(observed);
+  if (waiting !== undefined) return conditionFalse("ReplicasUnschedulable", `${progress}; ${waiting}`);
+  return conditionFalse(status.phase === "Deployed" ? "ReplicasStarting" : "RollingOut", progress);
 }
 
-function available(seen: Seen, status: FunctionStatus): Verdict {
-  if (readyReplicas(seen).length > 0) return yes("Serving", "at least one replica accepts calls");
-  const { minReplicas, maxReplicas } = scalingOf(seen.owner.spec);
-  if (maxReplicas === 0) return no("ScaledToZero", "spec.replicas is 0");
+function available(observed: Seen, status: FunctionStatus): Verdict {
+  if (readyReplicas(observed).length > 0) return conditionTrue("Serving", "at least one replica accepts calls");
+  const { minReplicas, maxReplicas } = scalingOf(observed.owner.spec);
+  if (maxReplicas === 0) return conditionFalse("ScaledToZero", "spec.replicas is 0");
   const deployed = deployedRevision(status);
   const canWake = minReplicas === 0 && status.phase !== "Terminating" && deployed !== undefined;
-  if (canWake && !isFailing(seen, deployed) && whyUnscheduled(seen) === undefined) {
-    return yes("ScaledToZero", "the Function is idle, and a call starts a replica");
+  if (canWake && !isFailing(observed, deployed) && whyUnscheduled(observed) === undefined) {
+    return conditionTrue("ScaledToZero", "the Function is idle, and a call starts a replica");
   }
-  const problem = degraded(seen, status);
+  const problem = degraded(observed, status);
   return problem.status === "True"
-    ? no(problem.reason, problem.message)
-    : no("ReplicasStarting", "no replica is ready");
+    ? conditionFalse(problem.reason, problem.message)
+    : conditionFalse("ReplicasStarting", "no replica is ready");
 }
 
-function degraded(seen: Seen, status: FunctionStatus): Verdict {
-  const failing = [latestRevision(status), deployedRevision(status)].find((each) => each && isFailing(seen, each));
-  if (failing !== undefined) return yes("ReplicasFailing", `revision ${failing.number}: ${causeOf(failing)}`);
-  const waiting = whyUnscheduled(seen);
-  return waiting === undefined ? no("NoFailures", "no replica is failing") : yes("ReplicasUnschedulable", waiting);
+function degraded(observed: Seen, status: FunctionStatus): Verdict {
+  const failing = [latestRevision(status), deployedRevision(status)].find((each) => each && isFailing(observed, each));
+  if (failing !== undefined) return conditionTrue("ReplicasFailing", `revision ${failing.number}: ${causeOf(failing)}`);
+  const waiting = whyUnscheduled(observed);
+  return waiting === undefined
+    ? conditionFalse("NoFailures", "no replica is failing")
+    : conditionTrue("ReplicasUnschedulable", waiting);
 }
 
 function causeOf({ failure }: FunctionRevision): string {

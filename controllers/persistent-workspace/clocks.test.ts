@@ -42,9 +42,9 @@ afterEach(() => plane.stop());
 
 /** Ends the Run now, according to a clock with the given skew. */
 async function endRun(skewMs: number): Promise<void> {
-  const one = await plane.client.of(runs).get({ name: "r", namespace });
+  const run = await plane.client.of(runs).get({ name: "r", namespace });
   const status = { phase: "Cancelled" as const, completionTime: timestamp(plane.clock.now() + skewMs) };
-  await plane.client.of(runs).update({ ...one, status }, "status");
+  await plane.client.of(runs).update({ ...run, status }, "status");
   await plane.settle();
 }
 

@@ -76,9 +76,9 @@ async function run(name: string) {
 }
 
 async function endRun(name: string) {
-  const one = await plane.client.of(runs).get({ name, namespace });
+  const current = await plane.client.of(runs).get({ name, namespace });
   const status = { phase: "Cancelled" as const, completionTime: timestamp(plane.clock.now()) };
-  await plane.client.of(runs).update({ ...one, status }, "status");
+  await plane.client.of(runs).update({ ...current, status }, "status");
   await plane.settle();
 }
 
@@ -114,7 +114,7 @@ test("a workspace waits for a ready Pod, gets its finalizer, and is bound with P
   const set = await pool();
   await workspace();
   expect((await read())?.status).toMatchObject({ phase: "Pending", reason: "NoReadyRuntimePods" });
-  const made = await pod("p", set);
+  const created = await pod("p", set);
   await plane.settle();
   const bound = await read();
   expect(bound?.metadata.finalizers).toEqual([workspaceFinalizer]);
@@ -122,7 +122,7 @@ test("a workspace waits for a ready Pod, gets its finalizer, and is bound with P
     phase: "Bound",
     runtime: "bash",
     boundPod: "p",
-    boundPodUID: made.metadata.uid,
+    boundPodUID: created.metadata.uid,
     path: "/workspace/persistent/ws",
   });
 });
@@ -147,8 +147,8 @@ test("the finalizer is added before binding, and Released is written before dele
     if (!resource.startsWith("persistentworkspaces.") || !["patch", "update", "delete"].includes(verb))
       return undefined;
     const { metadata, status } = (body ?? {}) as { metadata?: { finalizers?: string[] }; status?: { phase?: string } };
-    const what = subresource === "status" ? status?.phase : verb === "patch" ? metadata?.finalizers?.join() : "";
-    done.push(`${verb} ${what}`.trim());
+    const detail = subresource === "status" ? status?.phase : verb === "patch" ? metadata?.finalizers?.join() : "";
+    done.push(`${verb} ${detail}`.trim());
     return undefined;
   };
   await pod("p", await pool());
@@ -168,9 +168,9 @@ test("Pods that are not ready, draining, terminating or finished are not candida
   const draining = await pod("draining", set);
   const drain = { metadata: { annotations: { [annotations.draining]: timestamp(plane.clock.now()) } } };
   await plane.client.of(pods).patch(draining.metadata, drain);
-  const going = await pod("going", set);
-  await plane.client.of(pods).patch(going.metadata, { metadata: { finalizers: ["example.com/held"] } });
-  await plane.client.of(pods).delete(going.metadata, { gracePeriodSeconds: 0 });
+  const terminating = await pod("going", set);
+  await plane.client.of(pods).patch(terminating.metadata, { metadata: { finalizers: ["example.com/held"] } });
+  await plane.client.of(pods).delete(terminating.metadata, { gracePeriodSeconds: 0 });
   const ended = await pod("ended", set);
   const status = { ...ended.status, phase: "Failed" as const };
   await plane.client.of(pods).update({ ...(await plane.client.of(pods).get(ended.metadata)), status }, "status");
@@ -273,25 +273,25 @@ test("without a TTL it is kept forever", async () => {
 });
 
 test("the binding survives an unready Pod, and the conditions track the Pod's readiness", async () => {
-  const made = await pod("p", await pool());
+  const created = await pod("p", await pool());
   await workspace();
-  const shown = async () => {
+  const readiness = async () => {
     const { status } = (await read()) ?? {};
     const ready = status?.conditions?.find(({ type }) => type === "PodReady");
     return [status?.phase, status?.boundPod, status?.boundPodUID, ready?.status];
   };
-  const become = async (status: "True" | "False") => {
-    const live = await plane.client.of(pods).get(made.metadata);
+  const setReady = async (status: "True" | "False") => {
+    const live = await plane.client.of(pods).get(created.metadata);
     const conditions = [{ type: "Ready", status }];
     await plane.client.of(pods).update({ ...live, status: { ...live.status, conditions } } as Pod, "status");
   };
-  expect(await shown()).toEqual(["Bound", "p", made.metadata.uid, "True"]);
-  await become("False");
+  expect(await readiness()).toEqual(["Bound", "p", created.metadata.uid, "True"]);
+  await setReady("False");
   await plane.elapse(3_600_000);
-  expect(await shown()).toEqual(["Bound", "p", made.metadata.uid, "False"]);
-  await become("True");
+  expect(await readiness()).toEqual(["Bound", "p", created.metadata.uid, "False"]);
+  await setReady("True");
   await plane.settle();
-  expect(await shown()).toEqual(["Bound", "p", made.metadata.uid, "True"]);
+  expect(await readiness()).toEqual(["Bound", "p", created.metadata.uid, "True"]);
 });
 
 test("lastUsedTime is written once each time it becomes unused, and is the latest end of its Runs", async () => {
@@ -347,14 +347,14 @@ test("steps that follow each other within a second cause no write to the workspa
   await run("one");
   await plane.elapse(10_000);
   plane.api.counters.reset();
-  for (const [ending, coming] of [
+  for (const [ending, starting] of [
     ["one", "two"],
     ["two", "three"],
     ["three", "four"],
   ] as const) {
     await endRun(ending);
     await plane.elapse(500);
-    await run(coming);
+    await run(starting);
     await plane.elapse(200);
   }
   expect(plane.api.counters.writes("persistentworkspaces.kruntimes.io")).toBe(0);
@@ -441,10 +441,10 @@ test("Retain keeps it forever, but an explicit deletion still removes its data",
 
 test("deletion waits while the Pod is not ready, and continues when the Pod is deleted", async () => {
   const set = await pool();
-  const made = await pod("p", set);
+  const created = await pod("p", set);
   await workspace();
-  const status = { ...made.status, conditions: [{ type: "Ready", status: "False" as const }] };
-  await plane.client.of(pods).update({ ...(await plane.client.of(pods).get(made.metadata)), status }, "status");
+  const status = { ...created.status, conditions: [{ type: "Ready", status: "False" as const }] };
+  await plane.client.of(pods).update({ ...(await plane.client.of(pods).get(created.metadata)), status }, "status");
   await plane.client.of(persistentWorkspaces).delete({ name: "ws", namespace });
   await plane.elapse(600_000);
   expect(await phase()).toBe("Released");

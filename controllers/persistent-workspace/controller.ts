@@ -13,7 +13,7 @@ import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
 import { hasEnded, isDeleting, isDraining, isIsolated, isReady, reservationOf, spaceOf } from "#controllers/pods.ts";
 import { featuresOfPod } from "#controllers/scheduler/pod-view.ts";
-import { isUpToDate, promisedFeatures } from "#controllers/scheduler/up-to-date.ts";
+import { desiredFeatures, isUpToDate } from "#controllers/scheduler/up-to-date.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
@@ -51,7 +51,7 @@ const destinationCheckMs = 1000;
 
 export interface WorkspaceController extends Controller {
   /** Reports that the API server has rejected the ReplicaSet for a workspace's containers. No object records that. */
-  onPodRefused(runtime: string, workspaceUid: string, message: string): void;
+  onPodRejected(runtime: string, workspaceUid: string, message: string): void;
 }
 
 /**
@@ -70,7 +70,7 @@ export function createPersistentWorkspace(
   const pace = new UsagePace();
   const lastUse = new LastUse();
   /** The last rejection of each workspace's ReplicaSet, by workspace UID. After a restart, the pool reports it again. */
-  const refusals = new Map<string, string>();
+  const rejections = new Map<string, string>();
   const resyncKeys = () => keysOf(informers.workspaces);
   const controller = createController({ name: "persistent-workspace", reconcile, resyncKeys, workers: 4, ...deps });
 
@@ -79,7 +79,7 @@ export function createPersistentWorkspace(
     else if (old !== undefined) {
       pace.forget(old.metadata.uid);
       lastUse.forget(keyOf(old));
-      refusals.delete(old.metadata.uid);
+      rejections.delete(old.metadata.uid);
     }
   });
   informers.runs.onChange((old, next) => {
@@ -134,19 +134,19 @@ export function createPersistentWorkspace(
   function wakeClaimant(set: ReplicaSet | undefined): void {
     const uid = reservationOf(set);
     if (set === undefined || uid === undefined) return;
-    refusals.delete(uid);
+    rejections.delete(uid);
     const workspace = claimant(runtimeOf(set) ?? "", uid);
     if (workspace !== undefined) controller.enqueue(keyOf(workspace));
   }
 
   function claimant(runtime: string, uid: string): PersistentWorkspace | undefined {
-    return informers.workspaces.byIndex("needsPod", runtime).find((one) => one.metadata.uid === uid);
+    return informers.workspaces.byIndex("needsPod", runtime).find((workspace) => workspace.metadata.uid === uid);
   }
 
-  function onPodRefused(runtime: string, uid: string, message: string): void {
+  function onPodRejected(runtime: string, uid: string, message: string): void {
     const workspace = claimant(runtime, uid);
     if (workspace === undefined) return;
-    refusals.set(uid, message);
+    rejections.set(uid, message);
     controller.enqueue(keyOf(workspace));
   }
 
@@ -168,8 +168,8 @@ export function createPersistentWorkspace(
 
   function lacksDestination(workspace: PersistentWorkspace): boolean | undefined {
     if (!needsDestination(workspace, informers)) return undefined;
-    const all = informers.pods.byIndex("runtime", `${workspace.metadata.namespace}/${workspace.spec.runtime}`);
-    return !hasDestination(workspace, all.filter(isCandidate).filter(isOfPool), informers);
+    const poolPods = informers.pods.byIndex("runtime", `${workspace.metadata.namespace}/${workspace.spec.runtime}`);
+    return !hasDestination(workspace, poolPods.filter(isCandidate).filter(isOfPool), informers);
   }
 
   /** The mark remains after a destination has appeared, so that autoscaling keeps that Pod. */
@@ -200,7 +200,7 @@ export function createPersistentWorkspace(
     // The scheduler has already preferred up-to-date Pods for a first Run.
     const upToDate = awaitsFirstRun(workspace) ? ready : ready.filter(isPodUpToDate);
     const candidates = upToDate.length > 0 ? upToDate : ready;
-    const seen: Gathered = {
+    const observed: Gathered = {
       cacheIsStale: false,
       workspace,
       runtimeExists: informers.runtimes.get(runtime) !== undefined,
@@ -217,10 +217,10 @@ export function createPersistentWorkspace(
       ...(isDedicated(workspace) && gatherDedicated(workspace, informers.runtimes.get(runtime))),
     };
     const isFinal = status.phase === "Lost" && pendingSave(status) === undefined;
-    if (isFinal || lossOfPod(seen, status) === undefined) return seen;
+    if (isFinal || lossOfPod(observed, status) === undefined) return observed;
     // Lost is permanent, so read the Pod from the API server first.
     const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
-    return { ...seen, cacheIsStale: true, podNamed: () => live };
+    return { ...observed, cacheIsStale: true, podNamed: () => live };
   }
 
   function gatherSaving({ metadata, status }: PersistentWorkspace, runtime: Runtime | undefined): Seen["saving"] {
@@ -237,12 +237,14 @@ export function createPersistentWorkspace(
     if (runtime === undefined || !isPending(workspace)) return { isTaken };
     const set = informers.replicaSets
       .byIndex("reservedFor", uid)
-      .find((one) => controllerOf(one).includes(runtime.metadata.uid));
+      .find((candidate) => controllerOf(candidate).includes(runtime.metadata.uid));
     const pod = informers.pods
       .byIndex("owner", set?.metadata.uid ?? "")
-      .find((one) => !isDeleting(one) && !hasEnded(one));
+      .find((candidate) => !isDeleting(candidate) && !hasEnded(candidate));
     const hasIsolatedPods = informers.replicaSets.byIndex("runtime", keyOf(runtime)).some(isIsolated);
-    return { dedicated: { workspace, runtime, hasContainers, hasIsolatedPods, set, pod, refusal: refusals.get(uid) } };
+    return {
+      dedicated: { workspace, runtime, hasContainers, hasIsolatedPods, set, pod, refusal: rejections.get(uid) },
+    };
   }
 
   /** Reads the ReplicaSet's template, because the cached Pods have no agent container or volumes. */
@@ -252,7 +254,7 @@ export function createPersistentWorkspace(
     return (
       set !== undefined &&
       runtime !== undefined &&
-      isUpToDate(featuresOfPod(set.spec.template), promisedFeatures(runtime.spec))
+      isUpToDate(featuresOfPod(set.spec.template), desiredFeatures(runtime.spec))
     );
   }
 
@@ -269,15 +271,15 @@ export function createPersistentWorkspace(
   }
 
   function step(gathered: Gathered, time: ReconcileTime) {
-    const seen = { ...gathered, ...time };
+    const observed = { ...gathered, ...time };
     const settled = settle({
       machine: persistentWorkspaceMachine,
-      snapshot: restorePersistentWorkspace(seen.workspace.status),
-      observe: (snapshot) => nextEvent(persistentWorkspaceMachine, snapshot, workspaceObservers, seen),
+      snapshot: restorePersistentWorkspace(observed.workspace.status),
+      observe: (snapshot) => nextEvent(persistentWorkspaceMachine, snapshot, workspaceObservers, observed),
     });
     const status = persistentWorkspaceStatus(settled.snapshot);
     // Helm and Flux wait until the status reflects an edit. Only the controller edits the workspace of a job.
-    const { generation, ownerReferences, deletionTimestamp } = seen.workspace.metadata;
+    const { generation, ownerReferences, deletionTimestamp } = observed.workspace.metadata;
     const isOfJob = ownerReferences?.some(({ kind }) => kind === "WorkflowRun");
     const wasEdited =
       !isOfJob &&
@@ -286,7 +288,7 @@ export function createPersistentWorkspace(
       (status.observedGeneration ?? generation) !== generation;
     return {
       changed: settled.changed || wasEdited,
-      status: withHistory("PersistentWorkspace", seen.workspace, status, settled.taken, time.now),
+      status: withHistory("PersistentWorkspace", observed.workspace, status, settled.taken, time.now),
       // The new phase repeats an effect until the object shows its result.
       effects: [...new Map(settled.effects.map((effect) => [effect.type, effect])).values()],
     };
@@ -306,7 +308,9 @@ export function createPersistentWorkspace(
       case "addFinalizer":
         return setFinalizers(workspace, (finalizers) => [...finalizers, workspaceFinalizer]);
       case "removeFinalizer":
-        return setFinalizers(workspace, (finalizers) => finalizers.filter((one) => one !== workspaceFinalizer));
+        return setFinalizers(workspace, (finalizers) =>
+          finalizers.filter((finalizer) => finalizer !== workspaceFinalizer),
+        );
       case "requestDeletion":
         return requestDeletion(workspace);
       default:
@@ -331,8 +335,8 @@ export function createPersistentWorkspace(
       const { uid, resourceVersion } = live.metadata;
       const patch = { metadata: { uid, resourceVersion, finalizers } };
       const written = await workspaceClient.patch(live.metadata, patch);
-      const gone = written.metadata.deletionTimestamp !== undefined && finalizers.length === 0;
-      if (!gone) informers.workspaces.noteWrite(written, resourceVersion);
+      const isRemoved = written.metadata.deletionTimestamp !== undefined && finalizers.length === 0;
+      if (!isRemoved) informers.workspaces.noteWrite(written, resourceVersion);
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
@@ -353,9 +357,10 @@ export function createPersistentWorkspace(
     }
   }
 
-  function nextWake({ phase }: PersistentWorkspaceStatus, seen: Gathered): Outcome {
-    if (seen.lacksDestination !== undefined) return after(destinationCheckMs, "a change in the capacity of other Pods");
-    return seen.cacheIsStale && phase !== "Lost" ? after(recheckIntervalMs, "a delayed watch event") : done;
+  function nextWake({ phase }: PersistentWorkspaceStatus, observed: Gathered): Outcome {
+    if (observed.lacksDestination !== undefined)
+      return after(destinationCheckMs, "a change in the capacity of other Pods");
+    return observed.cacheIsStale && phase !== "Lost" ? after(recheckIntervalMs, "a delayed watch event") : done;
   }
 
   const runtimeOf = ({ metadata }: Pod | ReplicaSet) => {
@@ -363,7 +368,7 @@ export function createPersistentWorkspace(
     return name === undefined ? undefined : `${metadata.namespace}/${name}`;
   };
 
-  return { ...controller, onPodRefused };
+  return { ...controller, onPodRejected };
 }
 
 const isCandidate = (pod: Pod) =>

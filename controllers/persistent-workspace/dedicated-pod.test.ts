@@ -10,7 +10,7 @@ import { podProgress, type SeenPod } from "./dedicated-pod.ts";
 const start = Date.parse("2026-01-01T00:00:00Z");
 const running = { running: { startedAt: timestamp(start) } };
 const runtime = makeRuntime();
-const seen: SeenPod = {
+const observed: SeenPod = {
   workspace: {
     metadata: { name: "w", uid: "w" },
     spec: { runtime: "bash", mode: "DedicatedPod", pod: { services: [{ name: "db", image: "redis" }] } },
@@ -22,9 +22,9 @@ const seen: SeenPod = {
 };
 const exit = { terminated: { exitCode: 3, message: "no password\n" } };
 
-const progressAt = (given: SeenPod, now: number) =>
+const progressAt = (state: SeenPod, now: number) =>
   timed(now, (time) => {
-    const { problems, message } = podProgress(given, time);
+    const { problems, message } = podProgress(state, time);
     const { snapshot } = step(persistentWorkspaceMachine, restorePersistentWorkspace(undefined), {
       type: "POD_FAILED",
       problems,
@@ -49,7 +49,7 @@ test.each<[string, Partial<ContainerStatus>, number | undefined, RegExp]>([
       containerStatuses: [{ name: "service-db", image: "redis", ready: false, restartCount: 0, ...status }],
     },
   };
-  const at = (ms: number) => progressAt({ ...seen, pod }, start + ms);
+  const at = (ms: number) => progressAt({ ...observed, pod }, start + ms);
   expect(at(failsAfterMs ?? 1e9)).toMatchObject({ hasFailed: failsAfterMs !== undefined, message });
   expect(at(failsAfterMs ?? 1e9).message).toMatch(message);
   if (failsAfterMs) expect(at(failsAfterMs - 1)).toMatchObject({ hasFailed: false, nextDeadlineMs: 1 });
@@ -58,9 +58,9 @@ test.each<[string, Partial<ContainerStatus>, number | undefined, RegExp]>([
 test("a workspace waits for a slot or a quota, but fails if a policy rejects its Pod", () => {
   const rejected = (message: string) => {
     const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message }] };
-    return progressAt({ ...seen, set: { ...makeReplicaSet(), status } }, start);
+    return progressAt({ ...observed, set: { ...makeReplicaSet(), status } }, start);
   };
-  expect(progressAt({ ...seen, set: undefined }, start).message).toContain("allows 3 in isolatedPods.max");
+  expect(progressAt({ ...observed, set: undefined }, start).message).toContain("allows 3 in isolatedPods.max");
   expect(rejected('pods "p" is forbidden: exceeded quota: q').hasFailed).toBe(false);
   expect(rejected('pods "p" is forbidden: violates PodSecurity')).toEqual({
     hasFailed: true,
@@ -74,27 +74,27 @@ test.each([
   "etcdserver: request timed out",
 ])("a workspace waits if the creation of its Pod fails temporarily: %s", (message) => {
   const status = { replicas: 0, conditions: [{ type: "ReplicaFailure", status: "True" as const, message }] };
-  expect(progressAt({ ...seen, set: { ...makeReplicaSet(), status } }, start).hasFailed).toBe(false);
+  expect(progressAt({ ...observed, set: { ...makeReplicaSet(), status } }, start).hasFailed).toBe(false);
 });
 
 test("a ready Pod has not failed, even if pulling the image of a service took longer than the limit", () => {
   const containerStatuses = [{ name: "runtime", image: "bash", ready: true, restartCount: 0, state: running }];
   const after = (ready: boolean) => {
     const pod = makePod("p", { ready });
-    return progressAt({ ...seen, pod: { ...pod, status: { ...pod.status, containerStatuses } } }, start + 600_000);
+    return progressAt({ ...observed, pod: { ...pod, status: { ...pod.status, containerStatuses } } }, start + 600_000);
   };
   expect([after(true).hasFailed, after(false).hasFailed]).toEqual([false, true]);
 });
 
 test("a workspace reports no wait while the pool is choosing its Pod, but reports a failing pull at once", () => {
-  const workspace = { ...seen.workspace, metadata: { name: "w", uid: "w", creationTimestamp: timestamp(start) } };
-  expect(progressAt({ ...seen, workspace, set: undefined }, start)).toEqual({
+  const workspace = { ...observed.workspace, metadata: { name: "w", uid: "w", creationTimestamp: timestamp(start) } };
+  expect(progressAt({ ...observed, workspace, set: undefined }, start)).toEqual({
     hasFailed: false,
     nextDeadlineMs: 2000,
   });
   const service = { name: "service-db", ready: false, restartCount: 0, state: { waiting: { reason: "ErrImagePull" } } };
   const pod = { metadata: { name: "p", uid: "p" }, spec: { containers: [] }, status: { containerStatuses: [service] } };
-  expect(progressAt({ ...seen, pod }, start)).toMatchObject({
+  expect(progressAt({ ...observed, pod }, start)).toMatchObject({
     hasFailed: false,
     message: expect.stringContaining("ErrImagePull"),
   });

@@ -37,17 +37,17 @@ export interface SeenPod {
 
 const blockedBy = (problem: PodProblem): PodProgress => ({ problems: [problem], message: problem.message });
 
-export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): PodProgress {
-  const { workspace, runtime, hasContainers, set, pod } = seen;
+export function podProgress(observed: SeenPod, { now, hasPassed }: ReconcileTime): PodProgress {
+  const { workspace, runtime, hasContainers, set, pod } = observed;
   const { pod: requested } = workspace.spec;
   const containers = requested && customPodOf(requested, runtime);
   const rejection = requested && whyPodIsRejected(requested, runtime, hasContainers);
   if (rejection !== undefined) return blockedBy({ kind: "NotAllowedByRuntime", message: rejection });
-  if (set === undefined && seen.refusal !== undefined)
+  if (set === undefined && observed.refusal !== undefined)
     return blockedBy({
       kind: "ReplicaSetRejected",
-      response: seen.refusal,
-      message: `Kubernetes rejected the isolated Pod: ${seen.refusal}`,
+      response: observed.refusal,
+      message: `Kubernetes rejected the isolated Pod: ${observed.refusal}`,
     });
   if (set === undefined) {
     const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;
@@ -57,12 +57,12 @@ export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): P
     return {
       problems: [],
       message: `waiting for an isolated Pod; ${limit}`,
-      isQueued: max > 0 && seen.hasIsolatedPods === true,
+      isQueued: max > 0 && observed.hasIsolatedPods === true,
     };
   }
-  const refusal = conditionOf(set.status?.conditions, "ReplicaFailure");
-  if (pod === undefined && refusal?.status === "True") {
-    const { message = "" } = refusal;
+  const replicaFailure = conditionOf(set.status?.conditions, "ReplicaFailure");
+  if (pod === undefined && replicaFailure?.status === "True") {
+    const { message = "" } = replicaFailure;
     return blockedBy({
       kind: "PodRejected",
       response: message,
@@ -74,13 +74,13 @@ export function podProgress(seen: SeenPod, { now, hasPassed }: ReconcileTime): P
   if (placed?.status === "False") return { problems: [], message: `the isolated Pod has no node: ${placed.message}` };
   const starting = { problems: [], message: "the isolated Pod is starting" };
   if (pod === undefined || containers === undefined || isReady(pod)) return starting;
-  const own = (pod.status?.containerStatuses ?? []).filter(
+  const workspaceContainers = (pod.status?.containerStatuses ?? []).filter(
     ({ name, ready }) => !ready && (name.startsWith(servicePrefix) || name === podContainers.runtime),
   );
   const started = parseTime(conditionOf(pod.status?.conditions, "Initialized")?.lastTransitionTime ?? undefined) ?? now;
-  const problems = own.flatMap((container) => problemsOf(container, started, now));
+  const problems = workspaceContainers.flatMap((container) => problemsOf(container, started, now));
   const running = pod.status?.containerStatuses?.find(({ name }) => name === podContainers.runtime)?.state?.running;
-  if (own.length === 0 && running !== undefined) {
+  if (workspaceContainers.length === 0 && running !== undefined) {
     const message = "the job's container did not become ready within 5 minutes; check that its image has sh";
     problems.push({ kind: "ContainerNotReady", forMs: now - (parseTime(running.startedAt) ?? now), message });
   }

@@ -44,16 +44,16 @@ export function hasDestination(workspace: PersistentWorkspace, ready: readonly P
   const runtime = runtimeKeyOf(workspace);
   const jobs = informers.workspaces
     .byIndex("runtime", runtime)
-    .filter((one) => isOfRunningJob(one) && !isDedicated(one));
+    .filter((other) => isOfRunningJob(other) && !isDedicated(other));
   const used = pods.map((pod) => {
     const runs = informers.runs.byIndex("pod", keyOf(pod));
     const hasRun = ({ metadata }: PersistentWorkspace) =>
       runs.some(({ spec }) => spec.workspace?.name === metadata.name);
-    const betweenSteps = jobs.filter((one) => one.status?.boundPodUID === pod.metadata.uid && !hasRun(one));
-    return [...runs.map((run) => workloadOf(run, 0)), ...betweenSteps.map((one) => requestOfJob(one, informers))];
+    const betweenSteps = jobs.filter((other) => other.status?.boundPodUID === pod.metadata.uid && !hasRun(other));
+    return [...runs.map((run) => workloadOf(run, 0)), ...betweenSteps.map((other) => requestOfJob(other, informers))];
   });
-  const moving = jobs.filter((one) => isLeaving(one) || (isPending(one) && one.spec.restoreFrom !== undefined));
-  const requests = [...moving, workspace].map((one) => requestOfJob(one, informers));
+  const moving = jobs.filter((other) => isLeaving(other) || (isPending(other) && other.spec.restoreFrom !== undefined));
+  const requests = [...moving, workspace].map((other) => requestOfJob(other, informers));
   const capacity = capacityOf(informers.runtimes.get(runtime)?.spec ?? {}) ?? {};
   return pack(used, requests, capacity, Number.POSITIVE_INFINITY).length === pods.length;
 }

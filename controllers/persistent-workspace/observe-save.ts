@@ -58,7 +58,7 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
   RESTORED(context, status) {
     const report = restoreReport(context, status);
     // If the Pod is leaving, the archive remains the better copy.
-    const pod = report && livingPod(context, status);
+    const pod = report && activePod(context, status);
     return pod && !isDeleting(pod) && report?.error === undefined ? { now: context.now } : undefined;
   },
   RESTORE_FAILED(context, status) {
@@ -78,7 +78,7 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
     if (pendingSave(status) === undefined) return undefined;
     const message = reportOn(workspace, pendingSave(status))?.error;
     if (message !== undefined) return { message, now };
-    return livingPod(context, status) ? undefined : { message: "the Pod ended before the save had finished", now };
+    return activePod(context, status) ? undefined : { message: "the Pod ended before the save had finished", now };
   },
   SAVE_NEEDED(context, status) {
     const { workspace, activeRuns, saving, now, hasPassed } = context;
@@ -108,7 +108,7 @@ const restoreReport = ({ workspace }: Context, { restoreTime }: WorkspaceFields)
   restoreTime === undefined ? reportOn(workspace, pendingRestore(workspace)) : undefined;
 
 /** Returns the bound Pod if its agent may still be running. */
-function livingPod({ podNamed, hasPassed }: Context, { boundPod = "", boundPodUID }: WorkspaceFields): Pod | undefined {
+function activePod({ podNamed, hasPassed }: Context, { boundPod = "", boundPodUID }: WorkspaceFields): Pod | undefined {
   const pod = podNamed(boundPod);
   if (pod === undefined || pod.metadata.uid !== boundPodUID || hasEnded(pod) || isTainted(pod)) return undefined;
   const end = parseTime(pod.metadata.deletionTimestamp);
@@ -122,7 +122,7 @@ function saveReason(context: Context, status: WorkspaceFields): WorkspaceSave["r
   if (!spec.save && (saving === undefined || isOfFinishedJob(workspace))) return undefined;
   if (metadata.deletionTimestamp !== undefined || (spec.restoreFrom && status.restoreTime === undefined))
     return undefined;
-  const pod = livingPod(context, status);
+  const pod = activePod(context, status);
   if (pod === undefined) return undefined;
   if (isDeleting(pod)) return "PodDeletion";
   if (context.lacksDestination) return spec.save ? "Requested" : undefined;

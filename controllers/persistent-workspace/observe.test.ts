@@ -17,9 +17,9 @@ import { type Seen, workspaceObservers } from "./observe.ts";
 const now = Date.parse("2026-01-01T00:00:00Z");
 const ago = (ms: number) => timestamp(now - ms);
 
-const observe = (given: Seen, status: PersistentWorkspaceStatus, time: number) =>
+const observe = (observed: Seen, status: PersistentWorkspaceStatus, time: number) =>
   nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
-    ...given,
+    ...observed,
     ...reconcileTime(time),
   });
 
@@ -36,15 +36,15 @@ function pod(
   };
 }
 
-interface Given extends Partial<Omit<Seen, "workspace" | "podNamed">> {
+interface StateOptions extends Partial<Omit<Seen, "workspace" | "podNamed">> {
   /** The Pod named `a`. */
   boundPod?: Pod | undefined;
   spec?: Partial<PersistentWorkspaceSpec>;
   meta?: Partial<ObjectMeta>;
 }
 
-function seen({ spec = {}, meta = {}, ...given }: Given = {}): Seen {
-  const { boundPod, ...rest } = { boundPod: pod("a"), ...given };
+function observedState({ spec = {}, meta = {}, ...options }: StateOptions = {}): Seen {
+  const { boundPod, ...rest } = { boundPod: pod("a"), ...options };
   return {
     workspace: { metadata: { name: "w", uid: "w-uid", ...meta }, spec: { runtime: "bash", ...spec } },
     runtimeExists: true,
@@ -72,81 +72,81 @@ const bound: PersistentWorkspaceStatus = {
 const finalizers = [workspaceFinalizer];
 const deletionTimestamp = ago(0);
 
-const cases: Record<string, { given: Given; status: PersistentWorkspaceStatus; want: string | undefined }> = {
+const cases: Record<string, { options: StateOptions; status: PersistentWorkspaceStatus; want: string | undefined }> = {
   "a namesake with another uid loses it": {
-    given: { boundPod: pod("a", { uid: "other" }) },
+    options: { boundPod: pod("a", { uid: "other" }) },
     status: bound,
     want: "LOSE BoundPodReplaced",
   },
   "explicit deletion releases it immediately, even while Runs are active": {
-    given: { activeRuns: 2, meta: { deletionTimestamp, finalizers } },
+    options: { activeRuns: 2, meta: { deletionTimestamp, finalizers } },
     status: bound,
     want: "DELETED",
   },
   "unused for its TTL since it was bound, it is released": {
-    given: { spec: { ttlSecondsAfterUnused: 100 } },
+    options: { spec: { ttlSecondsAfterUnused: 100 } },
     status: bound,
     want: "TTL_SEEN",
   },
   "the TTL counts from the last use": {
-    given: { spec: { ttlSecondsAfterUnused: 100 }, lastCompletion: now - 99_000 },
+    options: { spec: { ttlSecondsAfterUnused: 100 }, lastCompletion: now - 99_000 },
     status: { ...bound, activeRuns: 0, lastUsedTime: ago(99_000) },
     want: undefined,
   },
-  "the TTL counts from the last use that is written, when nothing else is known of it any more": {
-    given: { spec: { ttlSecondsAfterUnused: 100 } },
+  "the TTL counts from the stored last use if no later use is known": {
+    options: { spec: { ttlSecondsAfterUnused: 100 } },
     status: { ...bound, activeRuns: 0, lastUsedTime: ago(99_000) },
     want: undefined,
   },
   "the TTL counts from a last use that is not written yet": {
-    given: { spec: { ttlSecondsAfterUnused: 100 }, lastCompletion: now - 500 },
+    options: { spec: { ttlSecondsAfterUnused: 100 }, lastCompletion: now - 500 },
     status: { ...bound, activeRuns: 1 },
     want: undefined,
   },
-  "an active Run holds the TTL up": {
-    given: { spec: { ttlSecondsAfterUnused: 1 }, activeRuns: 1 },
+  "an active Run prevents expiry": {
+    options: { spec: { ttlSecondsAfterUnused: 1 }, activeRuns: 1 },
     status: { ...bound, activeRuns: 1 },
     want: undefined,
   },
   "without a TTL there is no automatic deletion": {
-    given: {},
+    options: {},
     status: { ...bound, boundTime: ago(1e10) },
     want: undefined,
   },
   "a TTL of zero deletes an unused workspace immediately": {
-    given: { spec: { ttlSecondsAfterUnused: 0 } },
+    options: { spec: { ttlSecondsAfterUnused: 0 } },
     status: bound,
     want: "TTL_SEEN",
   },
   "Retain switches the TTL off": {
-    given: { spec: { ttlSecondsAfterUnused: 1, cleanupPolicy: "Retain" } },
+    options: { spec: { ttlSecondsAfterUnused: 1, cleanupPolicy: "Retain" } },
     status: bound,
     want: undefined,
   },
-  "released for its TTL and not deleted, the deletion is asked for again": {
-    given: { meta: { finalizers } },
+  "the deletion of an expired workspace is requested again": {
+    options: { meta: { finalizers } },
     status: { ...bound, phase: "Released", reason: "TTLExpired" },
     want: "NOT_DELETED",
   },
   "released without ever being bound, its finalizer goes": {
-    given: { meta: { finalizers, deletionTimestamp } },
+    options: { meta: { finalizers, deletionTimestamp } },
     status: { phase: "Released" },
     want: "FINALIZER_LEFT",
   },
 };
 
-test.each(Object.entries(cases))("%s", (_, { given, status, want }) => {
-  const stored = seen(given);
+test.each(Object.entries(cases))("%s", (_, { options, status, want }) => {
+  const stored = observedState(options);
   const event = observe({ ...stored, workspace: { ...stored.workspace, status } }, status, now);
   expect(event && "reason" in event ? `${event.type} ${event.reason}` : event?.type).toBe(want);
 });
 
 test("binding settles in one pass", () => {
-  const given = seen({ candidates: [pod("b")], meta: { finalizers } });
+  const observed = observedState({ candidates: [pod("b")], meta: { finalizers } });
   const settled = settle({
     machine: persistentWorkspaceMachine,
     snapshot: restorePersistentWorkspace(pending),
-    observe: (snapshot) => observe(given, persistentWorkspaceStatus(snapshot), now),
+    observe: (snapshot) => observe(observed, persistentWorkspaceStatus(snapshot), now),
   });
   expect(persistentWorkspaceStatus(settled.snapshot)).toMatchObject({ phase: "Bound", boundPod: "b" });
 });
@@ -154,7 +154,7 @@ test("binding settles in one pass", () => {
 test("the choice of Pod ignores candidate order and varies across workspaces", () => {
   const candidates = ["a", "b", "c"].map((name) => pod(name));
   const pick = (uid: string, pods: Pod[]) => {
-    const event = observe(seen({ candidates: pods, meta: { uid } }), pending, now);
+    const event = observe(observedState({ candidates: pods, meta: { uid } }), pending, now);
     return event?.type === "BIND" ? event.pod : undefined;
   };
   const picks = Array.from({ length: 50 }, (_, n) => {
@@ -166,14 +166,14 @@ test("the choice of Pod ignores candidate order and varies across workspaces", (
 });
 
 test("the path matches the specification literally", () => {
-  const event = observe(seen({ candidates: [pod("b")] }), pending, now);
+  const event = observe(observedState({ candidates: [pod("b")] }), pending, now);
   expect(event).toMatchObject({ path: "/workspace/persistent/w" });
 });
 
-function due(given: Given, status: PersistentWorkspaceStatus): number | undefined {
+function due(options: StateOptions, status: PersistentWorkspaceStatus): number | undefined {
   const time = reconcileTime(now);
   nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
-    ...seen(given),
+    ...observedState(options),
     ...time,
   });
   return time.nextDeadline();

@@ -40,9 +40,9 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
   DELETED: ({ workspace, now }) => (isDeleted(workspace) ? { now } : undefined),
   NOT_DELETED: ({ workspace }) => (isDeleted(workspace) ? undefined : {}),
   FINALIZER_LEFT: ({ workspace }) => (hasFinalizer(workspace) ? {} : undefined),
-  BIND: (seen) => {
-    const { workspace, now } = seen;
-    const pod = choosePod(seen);
+  BIND: (observed) => {
+    const { workspace, now } = observed;
+    const pod = choosePod(observed);
     if (pod === undefined) return undefined;
     return {
       runtime: workspace.spec.runtime,
@@ -53,17 +53,17 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
       now,
     };
   },
-  WAIT: (seen, status) => {
-    const wait = choosePod(seen) === undefined ? whyUnbound(seen, status) : undefined;
-    return wait && { ...wait, now: seen.now };
+  WAIT: (observed, status) => {
+    const wait = choosePod(observed) === undefined ? whyUnbound(observed, status) : undefined;
+    return wait && { ...wait, now: observed.now };
   },
-  POD_FAILED: (seen) => {
-    const problems = seen.dedicated && podProgress(seen.dedicated, seen).problems;
-    return problems?.length ? { problems, now: seen.now } : undefined;
+  POD_FAILED: (observed) => {
+    const problems = observed.dedicated && podProgress(observed.dedicated, observed).problems;
+    return problems?.length ? { problems, now: observed.now } : undefined;
   },
-  LOSE: (seen, status) => {
-    const loss = lossOfPod(seen, status);
-    return loss && { ...loss, now: seen.now };
+  LOSE: (observed, status) => {
+    const loss = lossOfPod(observed, status);
+    return loss && { ...loss, now: observed.now };
   },
   TTL_SEEN: (
     { workspace, activeRuns, lastCompletion = 0, now, hasPassed },
@@ -83,17 +83,17 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Se
       : { isEvictable: evictionThresholdOf(workspace) !== undefined, activeRuns, message, now },
   USE: ({ activeRuns, usageDue, now, hasPassed }, { boundPod }) =>
     boundPod !== undefined && activeRuns > 0 && hasPassed(usageDue) ? { activeRuns, now } : undefined,
-  UNUSED: (seen, status) => {
-    const { lastCompletion, now } = seen;
-    if (status.boundPod === undefined || !seen.hasPassed(unusedDue(seen, status, now))) return undefined;
+  UNUSED: (observed, status) => {
+    const { lastCompletion, now } = observed;
+    if (status.boundPod === undefined || !observed.hasPassed(unusedDue(observed, status, now))) return undefined;
     // Runs that were deleted while no controller was running leave no completionTime, so they count as ending now.
     return { lastUsedTime: timestamp(lastCompletion ?? now), now };
   },
-  POD_READY: (seen, status) => (isPodReady(seen, status) ? { now: seen.now } : undefined),
-  POD_NOT_READY: (seen, status) => {
-    if (isPodReady(seen, status)) return undefined;
-    const { workspace, now } = seen;
-    const crash = crashingService(workspace, seen.podNamed(status.boundPod ?? ""));
+  POD_READY: (observed, status) => (isPodReady(observed, status) ? { now: observed.now } : undefined),
+  POD_NOT_READY: (observed, status) => {
+    if (isPodReady(observed, status)) return undefined;
+    const { workspace, now } = observed;
+    const crash = crashingService(workspace, observed.podNamed(status.boundPod ?? ""));
     return crash === undefined
       ? { reason: "PodNotReady", message: `Pod ${status.boundPod} is not ready; its files are still there`, now }
       : { reason: "ServiceCrashing", message: crash, now };
@@ -107,16 +107,16 @@ const isDeleted = (workspace: PersistentWorkspace) => workspace.metadata.deletio
 
 /** Determines why the bound Pod no longer holds the files. Returns undefined if it still does, or if there never was one. */
 export function lossOfPod(
-  seen: Seen,
+  observed: Seen,
   { boundPod: name, boundPodUID }: WorkspaceFields,
 ): { reason: LoseReason; message: string } | undefined {
   if (name === undefined) return undefined;
-  const pod = seen.podNamed(name);
+  const pod = observed.podNamed(name);
   if (pod === undefined) return { reason: "BoundPodDeleted", message: `Pod ${name} no longer exists` };
   if (pod.metadata.uid !== boundPodUID) {
     return { reason: "BoundPodReplaced", message: `Pod ${name} was replaced by another Pod with the same name` };
   }
-  if (seen.isTaken?.(pod)) return { reason: "BoundPodReplaced", message: `an isolated Run took Pod ${name} first` };
+  if (observed.isTaken?.(pod)) return { reason: "BoundPodReplaced", message: `an isolated Run took Pod ${name} first` };
   if (isDeleting(pod)) return { reason: "BoundPodDeleting", message: `Pod ${name} is being deleted` };
   if (hasEnded(pod))
     return {
@@ -126,8 +126,8 @@ export function lossOfPod(
   return undefined;
 }
 
-function isPodReady(seen: Seen, { boundPod = "" }: WorkspaceFields): boolean {
-  const pod = seen.podNamed(boundPod);
+function isPodReady(observed: Seen, { boundPod = "" }: WorkspaceFields): boolean {
+  const pod = observed.podNamed(boundPod);
   return pod !== undefined && isReady(pod);
 }
 

@@ -76,8 +76,8 @@ export function createRetention(deps: ControllerDeps, informers: Informers, sett
 
   function* spareRuns(): Generator<WorkflowRun> {
     for (const workflow of informers.workflows.values()) {
-      const all = informers.workflowRuns.byIndex("workflow", keyOf(workflow));
-      for (const entry of recordedEntries(workflow) ?? []) yield* runsBeyondDefaultLimits(entry, all);
+      const workflowHistory = informers.workflowRuns.byIndex("workflow", keyOf(workflow));
+      for (const entry of recordedEntries(workflow) ?? []) yield* runsBeyondDefaultLimits(entry, workflowHistory);
     }
   }
 

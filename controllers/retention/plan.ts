@@ -63,10 +63,10 @@ function excessWork<T extends FinishedWork>(
   // Spare runs are counted last, so that the longer history of a schedule never displaces other work.
   const byPriority = newestFirst.toSorted((a, b) => Number(a.isSpare ?? false) - Number(b.isSpare ?? false));
   const excess = new Set<T>();
-  let counted = 0;
+  let objectCount = 0;
   for (const work of byPriority) {
-    if (counted >= maxObjects) excess.add(work);
-    counted += work.objects;
+    if (objectCount >= maxObjects) excess.add(work);
+    objectCount += work.objects;
   }
   let reserve = maxObjects * reserveFraction;
   for (const work of latestRuns(newestFirst, runsPerWorkflow)) {
@@ -82,8 +82,8 @@ function excessWork<T extends FinishedWork>(
  * gets a second run. Small runs are first, so that one huge run cannot displace the runs of many Workflows.
  */
 function latestRuns<T extends FinishedWork>(newestFirst: readonly T[], count: number): T[] {
-  const ofWorkflows = newestFirst.filter((work) => work.series !== undefined);
-  return [...Map.groupBy(ofWorkflows, (work) => work.series).values()]
+  const workflowWork = newestFirst.filter((work) => work.series !== undefined);
+  return [...Map.groupBy(workflowWork, (work) => work.series).values()]
     .flatMap((runs) => runs.slice(0, count).map((work, rank) => ({ work, rank })))
     .sort((a, b) => a.rank - b.rank || a.work.objects - b.work.objects)
     .map(({ work }) => work);

@@ -4,7 +4,7 @@ import { deadlineOf } from "#api/runs/spec.ts";
 import { isDeleting, isDraining } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 
-/** Whether a session has asked to be paused when its Pod drains, and that has begun. */
+/** Whether a session has asked to be paused when its Pod drains, and the drain has started. */
 export function mustPauseForDrain({ spec, status }: Run, pod: Pod | undefined): boolean {
   if (!spec.mode?.session?.pauseOnDrain || spec.paused || spec.termination !== undefined) return false;
   if (status?.phase !== "Ready" || pod === undefined || pod.metadata.uid !== status.assignedPodUID) return false;

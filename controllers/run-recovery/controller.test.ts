@@ -70,11 +70,11 @@ test("a Pod loses its Runs even if the watch missed both its creation and its de
 test("a Pod's last known status is used if the Pod is deleted before it is read again", async () => {
   plane.api.faults.onWatchEvent = ({ resource }, { type }) =>
     resource !== "pods" ? undefined : type === "DELETED" ? { drop: true } : { delayMs: 1000 };
-  const made = await makePod();
-  await running("run", made.metadata.uid);
+  const created = await makePod();
+  await running("run", created.metadata.uid);
   await plane.elapse(2000);
   const status = { phase: "Failed", reason: "Evicted", message: "too many files" } as const;
-  await plane.client.of(pods).update({ ...made, status }, "status");
+  await plane.client.of(pods).update({ ...created, status }, "status");
   await plane.client.of(pods).delete({ name: "p", namespace }, { gracePeriodSeconds: 0 });
   await plane.elapse(2000);
   const run = await plane.find(runs, "run");
@@ -102,9 +102,9 @@ test("an agent that is silent for a minute after the timeout loses its Run", asy
 test.each([
   ["behind", 3_600_000],
   ["ahead", -3_600_000],
-])("with an agent's clock an hour %s, silence still counts from when the attempt was observed", async (_, behind) => {
+])("with an agent's clock an hour %s, silence still counts from when the attempt was observed", async (_, skew) => {
   const { uid = "" } = (await makePod()).metadata;
-  await running("a", uid, { timeout: "10s" }, behind);
+  await running("a", uid, { timeout: "10s" }, skew);
   await plane.elapse(69_000);
   expect(await status("a")).toMatchObject({ phase: "Running" });
   await plane.elapse(2000);

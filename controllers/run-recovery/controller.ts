@@ -21,15 +21,15 @@ import { settle } from "#machines/lib/settle.ts";
 import { type RunSnapshot, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { mustPauseForDrain, pauseDeadline } from "./auto-pause.ts";
 import { recoveryObservers, type Seen } from "./observe.ts";
-import { Sightings } from "./sightings.ts";
+import { FirstSeenTimes } from "./sightings.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
 interface Gathered extends Seen {
   readonly cacheIsStale: boolean;
 }
 
-const observe = (seen: Seen, snapshot: RunSnapshot, time: ReconcileTime) =>
-  nextEvent(runMachine, snapshot, recoveryObservers, { ...seen, ...time }, "controller");
+const observe = (observed: Seen, snapshot: RunSnapshot, time: ReconcileTime) =>
+  nextEvent(runMachine, snapshot, recoveryObservers, { ...observed, ...time }, "controller");
 
 /** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions automatically. */
 export function createRunRecovery(deps: ControllerDeps, informers: Informers): Controller {
@@ -37,12 +37,12 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
   const runClient = client.of(runs);
   const resyncKeys = () => keysOf(informers.runs, isAtRisk);
   const controller = createController({ name: "run-recovery", reconcile, resyncKeys, workers: 8, ...deps });
-  const sightings = new Sightings();
+  const firstSeenTimes = new FirstSeenTimes();
 
   informers.runs.onChange((old, next) => {
     const run = next ?? old;
     if (run === undefined) return;
-    sightings.note(run.metadata.uid, next?.status, clock.now());
+    firstSeenTimes.note(run.metadata.uid, next?.status, clock.now());
     // Remove a finished Run from the queue, where it could otherwise wait hours for its deadline.
     if (
       (next !== undefined && isAtRisk(next)) ||
@@ -92,13 +92,13 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     return reconcileObject<Gathered, RunStatus, never>(
       {
         gather: () => gather(key),
-        step: (seen, time) => {
+        step: (observed, time) => {
           const settled = settle({
             machine: runMachine,
-            snapshot: restoreRun(seen.run.status),
-            observe: (snapshot) => observe(seen, snapshot, time),
+            snapshot: restoreRun(observed.run.status),
+            observe: (snapshot) => observe(observed, snapshot, time),
           });
-          const status = withHistory("Run", seen.run, runStatus(settled.snapshot), settled.taken, time.now);
+          const status = withHistory("Run", observed.run, runStatus(settled.snapshot), settled.taken, time.now);
           return { changed: settled.changed, status: withKstatus("Run", status, time.now), effects: [] };
         },
         persist: async ({ run }, status) => {
@@ -125,7 +125,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       run,
       pod: informers.pods.get(inNamespace(run.status?.assignedPod)),
       runtimeExists: informers.runtimes.get(inNamespace(run.spec.runtime)) !== undefined,
-      runningSince: sightings.since(run),
+      runningSince: firstSeenTimes.since(run),
     };
     if (observe(cached, restoreRun(run.status), reconcileTime(clock.now())) === undefined) return cached;
     const namespace = run.metadata.namespace;
@@ -146,7 +146,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
       run: live,
       pod: pod ?? lastSeen,
       runtimeExists: runtime !== undefined,
-      runningSince: sightings.since(live),
+      runningSince: firstSeenTimes.since(live),
     };
   }
 

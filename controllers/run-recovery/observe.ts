@@ -23,9 +23,9 @@ export interface Seen {
 }
 
 export const recoveryObservers: Observers<typeof runMachine, Seen & ReconcileTime> = {
-  POD_LOST: (seen, status) => {
-    const { run, runtimeExists, now } = seen;
-    const lost = lostPod(seen, status) ?? silent(seen, status);
+  POD_LOST: (observed, status) => {
+    const { run, runtimeExists, now } = observed;
+    const lost = lostPod(observed, status) ?? silent(observed, status);
     if (lost === undefined) return undefined;
     // The Pod was deleted along with its Runtime.
     const reason = runtimeExists ? lost.reason : "RuntimeDeleted";
@@ -61,8 +61,8 @@ function lostPod({ pod, hasPassed }: Seen & ReconcileTime, status: RunFields): L
 
 const endReason = (pod: Pod): LostReason => (isEvicted(pod) ? "PodEvicted" : "PodDeleted");
 
-function silent(seen: Seen & ReconcileTime, status: RunFields): Lost | undefined {
-  if (!seen.hasPassed(silenceDeadline(seen, status))) return undefined;
+function silent(observed: Seen & ReconcileTime, status: RunFields): Lost | undefined {
+  if (!observed.hasPassed(silenceDeadline(observed, status))) return undefined;
   return {
     reason: "NodeLost",
     message: `the attempt is long past its timeout, and the kruntimes agent in Pod ${status.assignedPod} has not reported a result`,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { Sightings } from "./sightings.ts";
+import { FirstSeenTimes } from "./sightings.ts";
 
 const running = (attempt: number) => ({
   metadata: { name: "a", uid: "u" },
@@ -9,10 +9,10 @@ const running = (attempt: number) => ({
 test.each([undefined, { phase: "Succeeded" as const, attempt: 2 }])(
   "an attempt counts from when it is first observed, and is forgotten at %j",
   (end) => {
-    const sightings = new Sightings();
-    for (const [now, attempt] of [1, 2, 2].entries()) sightings.note("u", running(attempt).status, now);
-    expect([sightings.since(running(1)), sightings.since(running(2))]).toEqual([undefined, 1]);
-    sightings.note("u", end, 3);
-    expect(sightings.since(running(2))).toBeUndefined();
+    const firstSeenTimes = new FirstSeenTimes();
+    for (const [now, attempt] of [1, 2, 2].entries()) firstSeenTimes.note("u", running(attempt).status, now);
+    expect([firstSeenTimes.since(running(1)), firstSeenTimes.since(running(2))]).toEqual([undefined, 1]);
+    firstSeenTimes.note("u", end, 3);
+    expect(firstSeenTimes.since(running(2))).toBeUndefined();
   },
 );

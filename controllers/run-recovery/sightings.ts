@@ -1,7 +1,7 @@
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 
 /** Records when each running attempt was first observed, by the controller's clock. */
-export class Sightings {
+export class FirstSeenTimes {
   readonly #byUid = new Map<string, { readonly attempt: number | undefined; readonly since: number }>();
 
   /** @param status the current status, or undefined if the Run was deleted */
@@ -13,7 +13,7 @@ export class Sightings {
 
   /** Returns the time in milliseconds since the epoch, or undefined if the attempt is not known to be running. */
   since({ metadata, status }: Pick<Run, "metadata" | "status">): number | undefined {
-    const sighting = this.#byUid.get(metadata.uid);
-    return sighting?.attempt === status?.attempt ? sighting?.since : undefined;
+    const entry = this.#byUid.get(metadata.uid);
+    return entry?.attempt === status?.attempt ? entry?.since : undefined;
   }
 }

@@ -16,8 +16,8 @@ function deadline(
   const run = { metadata: { uid: "uid", name: "r" }, spec: { runtime: "bash", ...spec } };
   const pod = { metadata: { uid: "u1", name: "p", ...deletion }, spec: { containers: [] } };
   const time = reconcileTime(now);
-  const seen = { run, pod, runtimeExists: true, runningSince: now, ...time };
-  nextEvent(runMachine, restoreRun({ phase, assignedPodUID: "u1" }), recoveryObservers, seen, "controller");
+  const observed = { run, pod, runtimeExists: true, runningSince: now, ...time };
+  nextEvent(runMachine, restoreRun({ phase, assignedPodUID: "u1" }), recoveryObservers, observed, "controller");
   return time.nextDeadline();
 }
 

@@ -6,7 +6,7 @@ import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
-import { autoscale, markKey, type ScaledPod, type SeenScaled } from "./autoscale.ts";
+import { autoscale, markKey, type ObservedScaling, type ScaledPod } from "./autoscale.ts";
 import { plainRequest, type Request } from "./demand.ts";
 import { drainingSince } from "./observe.ts";
 
@@ -65,7 +65,7 @@ function pool(pods: readonly ScaledPod[], replicas = pods.length, observed = pod
 const observedMarks = (pods: readonly ScaledPod[]) =>
   new Map(pods.map((one) => [markKey(one), drainingSince(one) ?? now]));
 
-const plan = (change: Partial<SeenScaled>) =>
+const plan = (change: Partial<ObservedScaling>) =>
   timed(now, (time) =>
     autoscale(
       {
@@ -79,7 +79,7 @@ const plan = (change: Partial<SeenScaled>) =>
 const timedOut = new Map(["a", "b", "withoutPod"].map((key) => [key, now - policy.idleTimeoutMs]));
 const settled = pod("a", { markedFor: settleMs });
 
-const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
+const cases: Record<string, [Partial<ObservedScaling>, ...string[]]> = {
   "a new pool starts with the Pods that its backlog needs": [{ current: undefined, waiting: times(5) }, "create 2"],
   "a backlog is covered in one step": [{ waiting: times(21) }, "grow 6"],
   "the pool stops at its maximum": [{ waiting: times(10_000) }, "grow 10"],
@@ -154,20 +154,20 @@ const cases: Record<string, [Partial<SeenScaled>, ...string[]]> = {
   ],
 };
 
-test.each(Object.entries(cases))("%s", (_, [seen, ...want]) => {
-  const words = plan(seen).changes.map((change) => {
+test.each(Object.entries(cases))("%s", (_, [observed, ...want]) => {
+  const descriptions = plan(observed).changes.map((change) => {
     const pods = "pod" in change ? [change.pod] : "pods" in change ? change.pods : [];
     const size = "replicas" in change ? [change.replicas] : [];
     return [change.kind, ...size, ...pods.map(({ metadata }) => metadata.name)].join(" ");
   });
-  expect(words).toEqual(want);
+  expect(descriptions).toEqual(want);
 });
 
 test("the idle time starts again when a Pod is needed for spare slots", () => {
   const spare = { policy: { ...policy, spareSlots: 1 } };
   const full = plan({ ...spare, current: pool([pod("a", { runs: 4 }), pod("b")]), idleSince: timedOut });
-  const calmer = plan({ ...spare, current: pool([pod("a", { runs: 3 }), pod("b")]), idleSince: full.idleSince });
-  expect(calmer).toMatchObject({ changes: [], replicas: 2, nextDeadlineMs: policy.idleTimeoutMs });
+  const underLessLoad = plan({ ...spare, current: pool([pod("a", { runs: 3 }), pod("b")]), idleSince: full.idleSince });
+  expect(underLessLoad).toMatchObject({ changes: [], replicas: 2, nextDeadlineMs: policy.idleTimeoutMs });
 });
 
 test("a pass reads only as much of the backlog as the largest pool can hold", () => {

@@ -8,15 +8,15 @@ import type { ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { concat, pack, plainRequest, type Request } from "./demand.ts";
 import {
+  acceptsWork,
   drainingSince,
-  isGone,
+  isInactive,
   isLeaving,
   newTemplateReason,
+  type ObservedState,
   type Plan,
   type PoolChange,
   type PoolPod,
-  type Seen,
-  takesWork,
 } from "./observe.ts";
 
 export interface ScaledPod extends PoolPod {
@@ -43,7 +43,7 @@ const withoutPod = "withoutPod";
 /** The key in {@link IdleSince} for the time at which a Pod's mark was first observed. The mark was stored before that time. */
 export const markKey = ({ pod }: PoolPod): string => `marked/${pod.metadata.uid}`;
 
-export interface SeenScaled {
+export interface ObservedScaling {
   readonly policy: Autoscaling;
   readonly capacity: Amounts;
   /** The waiting Runs that any shared Pod could take. */
@@ -51,7 +51,7 @@ export interface SeenScaled {
   /** Whether a workspace is bound as soon as a suitable Pod is ready. */
   readonly isBinding: boolean;
   readonly current: { readonly set: ReplicaSet; readonly pods: readonly ScaledPod[] } | undefined;
-  readonly old: Seen["old"];
+  readonly old: ObservedState["old"];
   /** The size of the pool before a rollout removed old Pods to free capacity. */
   readonly rolloutReplicas?: number | undefined;
   /** The result of the previous pass. If it is lost, the idle timeouts start again. */
@@ -64,8 +64,8 @@ export interface ScalePlan extends Plan {
   readonly idleSince: IdleSince;
 }
 
-const isBusy = (one: ScaledPod) => one.runs.length > 0 || one.hasLiveWorkspace;
-const isDraining = (one: ScaledPod) => drainingSince(one) !== undefined;
+const isBusy = (poolPod: ScaledPod) => poolPod.runs.length > 0 || poolPod.hasLiveWorkspace;
+const isDraining = (poolPod: ScaledPod) => drainingSince(poolPod) !== undefined;
 
 /**
  * The order in which the scheduler fills Pods. Draining Pods come last, so they are reused only instead of a new Pod. If only some
@@ -88,26 +88,26 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * - A4: Remove the marked Pods when the marks have settled (see `api/runtimes/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.
  */
-export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): ScalePlan {
-  const { policy, current } = seen;
-  const living = (current?.pods ?? []).filter((one) => !isGone(one)).sort(fullestFirst);
-  const kept = living.slice(0, policy.maxReplicas);
-  const { needed, missing } = demandOf(seen, kept);
+export function autoscale(observed: ObservedScaling, { now, hasPassed }: ReconcileTime): ScalePlan {
+  const { policy, current } = observed;
+  const activePods = (current?.pods ?? []).filter((poolPod) => !isInactive(poolPod)).sort(fullestFirst);
+  const kept = activePods.slice(0, policy.maxReplicas);
+  const { needed, missing } = demandOf(observed, kept);
   if (current === undefined) {
     const changes = [{ kind: "create", replicas: missing, reason: newTemplateReason } as const];
     return { changes, replicas: missing, idleSince: new Map() };
   }
   const { set } = current;
-  const asked = set.spec.replicas ?? 1;
-  if (living.length > asked) {
+  const specReplicas = set.spec.replicas ?? 1;
+  if (activePods.length > specReplicas) {
     // The ReplicaSet is deleting Pods, so it is too late to reuse them. Their deletion triggers another pass.
-    return { changes: [], replicas: asked, idleSince: seen.idleSince };
+    return { changes: [], replicas: specReplicas, idleSince: observed.idleSince };
   }
 
   const changes: PoolChange[] = [];
   const idleSince = new Map<string, number>();
   const firstSeen = (key: string) => {
-    const since = seen.idleSince.get(key) ?? now;
+    const since = observed.idleSince.get(key) ?? now;
     idleSince.set(key, since);
     return since;
   };
@@ -115,22 +115,23 @@ export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): 
 
   const leaving = new Set<ScaledPod>();
   let settledAt = 0;
-  for (const [index, one] of living.entries()) {
-    const { pod } = one;
+  for (const [index, poolPod] of activePods.entries()) {
+    const { pod } = poolPod;
     const isExcess = index >= kept.length;
-    const isUnwanted = isExcess || (!needed.has(one) && (isLeaving(one) || hasTimedOut(pod.metadata.uid)));
-    if (isUnwanted && one.runs.length === 0 && !one.hasProtectedWorkspace) {
-      leaving.add(one);
-      if (!isLeaving(one) || !isDraining(one)) changes.push({ kind: "retire", pod });
-      else settledAt = Math.max(settledAt, firstSeen(markKey(one)) + settleMs);
-    } else if (isLeaving(one) || (isDraining(one) && !isExcess)) changes.push({ kind: "undrain", pod });
-    else if (isExcess && !isDraining(one)) changes.push({ kind: "drain", pod });
+    const isUnwanted = isExcess || (!needed.has(poolPod) && (isLeaving(poolPod) || hasTimedOut(pod.metadata.uid)));
+    if (isUnwanted && poolPod.runs.length === 0 && !poolPod.hasProtectedWorkspace) {
+      leaving.add(poolPod);
+      if (!isLeaving(poolPod) || !isDraining(poolPod)) changes.push({ kind: "retire", pod });
+      else settledAt = Math.max(settledAt, firstSeen(markKey(poolPod)) + settleMs);
+    } else if (isLeaving(poolPod) || (isDraining(poolPod) && !isExcess)) changes.push({ kind: "undrain", pod });
+    else if (isExcess && !isDraining(poolPod)) changes.push({ kind: "drain", pod });
   }
 
-  const wanted = living.length + missing;
-  const hasSurplus = wanted < asked && (asked > policy.maxReplicas || hasTimedOut(withoutPod));
-  if (wanted > asked) changes.push({ kind: "grow", set, replicas: wanted, reason: "autoscaling needs more Pods" });
-  else if (changes.length === 0 && (leaving.size > 0 || hasSurplus) && canShrink(seen, living)) {
+  const wanted = activePods.length + missing;
+  const hasSurplus = wanted < specReplicas && (specReplicas > policy.maxReplicas || hasTimedOut(withoutPod));
+  if (wanted > specReplicas)
+    changes.push({ kind: "grow", set, replicas: wanted, reason: "autoscaling needs more Pods" });
+  else if (changes.length === 0 && (leaving.size > 0 || hasSurplus) && canShrink(observed, activePods)) {
     // The ReplicaSet cannot tell marked Pods apart, so they are all removed together.
     if (hasPassed(settledAt)) {
       const pods = [...leaving].map(({ pod }) => pod);
@@ -140,49 +141,53 @@ export function autoscale(seen: SeenScaled, { now, hasPassed }: ReconcileTime): 
   }
   return {
     changes,
-    replicas: kept.filter((one) => !leaving.has(one)).length + missing,
+    replicas: kept.filter((poolPod) => !leaving.has(poolPod)).length + missing,
     idleSince,
   };
 }
 
 /** Returns the existing Pods that are needed, and the number of additional Pods. */
-function demandOf(seen: SeenScaled, pods: readonly ScaledPod[]): { needed: Set<ScaledPod>; missing: number } {
-  const { minReplicas, maxReplicas, spareSlots } = seen.policy;
+function demandOf(observed: ObservedScaling, pods: readonly ScaledPod[]): { needed: Set<ScaledPod>; missing: number } {
+  const { minReplicas, maxReplicas, spareSlots } = observed.policy;
   const spare = Array<Request>(spareSlots).fill(plainRequest({ runs: 1 }));
   const counts = pack(
     // The free slots of a Pod with a full disk are unusable. If that Pod is idle, it recovers or is replaced.
-    pods.map((one) => [
-      ...one.runs,
-      ...(one.booked ?? []),
-      ...(hasDiskPressure(one.pod) && isBusy(one) ? [plainRequest(seen.capacity)] : []),
+    pods.map((poolPod) => [
+      ...poolPod.runs,
+      ...(poolPod.booked ?? []),
+      ...(hasDiskPressure(poolPod.pod) && isBusy(poolPod) ? [plainRequest(observed.capacity)] : []),
     ]),
-    concat(seen.waiting, spare),
-    seen.capacity,
+    concat(observed.waiting, spare),
+    observed.capacity,
     maxReplicas,
     pods.map(({ pod }) => spaceOf(pod)),
   );
-  const needed = new Set(pods.filter((one, index) => isBusy(one) || (counts[index] ?? 0) > 0));
+  const needed = new Set(pods.filter((poolPod, index) => isBusy(poolPod) || (counts[index] ?? 0) > 0));
   const added = counts.length - pods.length;
   // A rollout replaces each working Pod.
-  const replaced = seen.old.flatMap((old) => old.pods).filter((one) => !isGone(one) && takesWork(one)).length;
+  const replaced = observed.old
+    .flatMap((old) => old.pods)
+    .filter((poolPod) => !isInactive(poolPod) && acceptsWork(poolPod)).length;
   const floor = Math.min(
     maxReplicas,
-    Math.max(minReplicas, replaced, seen.rolloutReplicas ?? 0, seen.isBinding ? 1 : 0),
+    Math.max(minReplicas, replaced, observed.rolloutReplicas ?? 0, observed.isBinding ? 1 : 0),
   );
-  for (const one of pods) if (needed.size + added < floor) needed.add(one);
+  for (const poolPod of pods) if (needed.size + added < floor) needed.add(poolPod);
   return { needed, missing: Math.max(added, floor - needed.size) };
 }
 
 /** Whether lowering the replica count would delete only Pods that have no work. */
-function canShrink({ current, isBinding }: SeenScaled, living: readonly ScaledPod[]): boolean {
+function canShrink({ current, isBinding }: ObservedScaling, activePods: readonly ScaledPod[]): boolean {
   // A binding that is in flight may have chosen a Pod just before it was marked.
-  if (isBinding && living.some(({ pod }) => isReady(pod))) return false;
+  if (isBinding && activePods.some(({ pod }) => isReady(pod))) return false;
   // The ReplicaSet has Pods that the cache does not show yet.
-  if ((current?.set.status?.replicas ?? 0) > living.length) return false;
+  if ((current?.set.status?.replicas ?? 0) > activePods.length) return false;
   // The workspaces of finished jobs are evicted first, because a Retry could take one back at any time.
-  if (living.some((one) => isLeaving(one) && one.hasBoundWorkspace)) return false;
+  if (activePods.some((poolPod) => isLeaving(poolPod) && poolPod.hasBoundWorkspace)) return false;
   // A ReplicaSet deletes Pods that are not ready first, whatever their deletion cost.
-  return living.every(
-    (one) => isReady(one.pod) || (one.runs.length === 0 && !one.hasProtectedWorkspace && !one.hasBoundWorkspace),
+  return activePods.every(
+    (poolPod) =>
+      isReady(poolPod.pod) ||
+      (poolPod.runs.length === 0 && !poolPod.hasProtectedWorkspace && !poolPod.hasBoundWorkspace),
   );
 }

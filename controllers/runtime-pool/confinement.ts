@@ -8,7 +8,7 @@ import { hasEnded, isDeleting } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { Problem } from "./problem.ts";
 
-export interface SeenConfinement {
+export interface ObservedConfinement {
   /** Absent if confinement is disabled. */
   readonly condition?: Omit<ConditionState, "type">;
   /** Set if a Pod cannot become ready. */
@@ -22,10 +22,10 @@ export function observeConfinement(
   { spec: { confinement = "Disabled" } }: Runtime,
   pods: readonly Pod[],
   reportOf: (pod: Pod) => ConfinementReport | undefined,
-): SeenConfinement {
+): ObservedConfinement {
   if (confinement === "Disabled") return {};
-  const living = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
-  const reports = living.flatMap((pod) => {
+  const activePods = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
+  const reports = activePods.flatMap((pod) => {
     const report = reportOf(pod);
     return report ? [{ ...report, pod }] : [];
   });
@@ -36,7 +36,7 @@ export function observeConfinement(
     const problem = { reason: "LandlockUnavailable", message } as const;
     return { condition: { status: "False", ...problem }, ...(confinement === "Required" && { problem }) };
   }
-  if (living.some((pod) => modeOf(pod) === undefined)) {
+  if (activePods.some((pod) => modeOf(pod) === undefined)) {
     const message = "some Pods were created before confinement was turned on, and have not been replaced yet";
     return { condition: { status: "False", reason: "ConfinementPending", message } };
   }
@@ -54,7 +54,7 @@ function describeAbi(abi: number): Pick<ConditionState, "reason" | "message"> {
   return { reason: "PartlyConfined", message: `${protection}, but Runs can signal each other${truncation}` };
 }
 
-export function withConfinement(status: RuntimeStatus, { condition }: SeenConfinement, now: number): RuntimeStatus {
+export function withConfinement(status: RuntimeStatus, { condition }: ObservedConfinement, now: number): RuntimeStatus {
   const conditions = condition
     ? setCondition(status.conditions, { type: "Confined", ...condition }, now)
     : removeCondition(status.conditions, "Confined");

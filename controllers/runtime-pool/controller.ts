@@ -27,7 +27,7 @@ import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
 import { type ReconcileTimer, reconcileTime } from "#kube/reconcile-time.ts";
 import { hash8 } from "#util/hash.ts";
 import { jsonEqual } from "#util/json.ts";
-import { autoscale, type SeenScaled } from "./autoscale.ts";
+import { autoscale, type ObservedScaling } from "./autoscale.ts";
 import { claimsOf } from "./claims.ts";
 import { observeConfinement, withConfinement } from "./confinement.ts";
 import {
@@ -44,10 +44,18 @@ import { poolEffects } from "./effects.ts";
 import { eventsOf, scalingEventsOf } from "./events.ts";
 import { observeEviction } from "./eviction.ts";
 import { createIdentityKeeper } from "./identity-keeper.ts";
-import { observeIsolated, type SeenIsolated } from "./isolated.ts";
+import { type ObservedIsolatedPods, observeIsolated } from "./isolated.ts";
 import { isolatedTemplate } from "./isolated-template.ts";
 import { watchNodes } from "./node-watch.ts";
-import { observe, observeOld, observeQuota, type Plan, type PoolChange, rolloutOf, type Seen } from "./observe.ts";
+import {
+  type ObservedState,
+  observe,
+  observeOld,
+  observeQuota,
+  type Plan,
+  type PoolChange,
+  rolloutOf,
+} from "./observe.ts";
 import { isOrphanOf, observeOrphans } from "./orphans.ts";
 import { type PoolSettings, podTemplate } from "./pod-template.ts";
 import { type Problem, problemRetryMs } from "./problem.ts";
@@ -77,13 +85,13 @@ const delayOf = (runtime: Runtime | undefined) => Math.floor((runtime?.status?.r
 /**
  * Creates the controller that manages each Runtime's pool: its ReplicaSets, the draining of its Pods, and its status.
  *
- * @param onPodRefused called when the API server rejects the ReplicaSet for the containers of a workspace
+ * @param onPodRejected called when the API server rejects the ReplicaSet for the containers of a workspace
  */
 export function createRuntimePool(
   deps: ControllerDeps,
   informers: Informers,
   settings: PoolSettings,
-  onPodRefused?: (runtime: string, workspaceUid: string, message: string) => void,
+  onPodRejected?: (runtime: string, workspaceUid: string, message: string) => void,
 ): Controller {
   const { client, clock } = deps;
   const change = poolEffects(deps, informers);
@@ -95,7 +103,7 @@ export function createRuntimePool(
   const refills = new Map<string, number | undefined>();
   /** The idle times of each Runtime's Pods, for autoscaling and for eviction. */
   const unneededSince = new Map<string, Map<string, number>>();
-  const worklessSince = new Map<string, Map<string, number>>();
+  const evictionIdleSince = new Map<string, Map<string, number>>();
   /** Pods and Runs change much more often than their Runtime. */
   const templates = new WeakMap<Runtime, { readonly template: PodTemplateSpec; readonly hash: string }>();
   const resyncKeys = () => keysOf(informers.runtimes);
@@ -125,7 +133,8 @@ export function createRuntimePool(
     // A short Run can start and end between two passes, and must still restart its Pod's idle time.
     const run = next ?? old;
     const pool = `${run?.metadata.namespace}/${run?.spec.runtime}`;
-    for (const memory of [unneededSince, worklessSince]) memory.get(pool)?.delete(run?.status?.assignedPodUID ?? "");
+    for (const byRuntime of [unneededSince, evictionIdleSince])
+      byRuntime.get(pool)?.delete(run?.status?.assignedPodUID ?? "");
     // The Run is the first user of a workspace that needs a Pod.
     const workspace =
       old === undefined && informers.workspaces.get(`${run?.metadata.namespace}/${run?.spec.workspace?.name}`);
@@ -153,9 +162,9 @@ export function createRuntimePool(
     // An operator can turn off the archive while the controller runs.
     if (known !== undefined && sweepsWithoutArchive(known.template) === !settings.hasArchive) return known;
     const template = podTemplate(runtime, settings);
-    const made = { template, hash: hash8(template) };
-    templates.set(runtime, made);
-    return made;
+    const entry = { template, hash: hash8(template) };
+    templates.set(runtime, entry);
+    return entry;
   }
 
   function wakeLater(user: Run | PersistentWorkspace | undefined): void {
@@ -185,17 +194,18 @@ export function createRuntimePool(
     }
     const time = reconcileTime(clock.now());
     const { template, hash } = templateOf(runtime);
-    const { split, ...seen } = gather(runtime, hash);
+    const { split, ...observed } = gather(runtime, hash);
     const demand = usage.demandOf(runtime, time);
-    const { replicas, plans: shared } = planShared(runtime, seen, demand, time);
+    const { replicas, plans: shared } = planShared(runtime, observed, demand, time);
     const plans = withMaintenance(shared, split, time);
     const isolatedHash = isolatedHashOf(runtime, hash);
     const claims = claimsOf(informers, runtime, settings.cluster !== undefined);
     const allIsolated = gatherIsolated(runtime, isolatedHash);
-    const apart = planIsolated(key, { ...allIsolated, claims }, time);
+    const isolatedPlan = planIsolated(key, { ...allIsolated, claims }, time);
     const podOf = (workspace: string | undefined) => claims.find(({ uid }) => uid === workspace)?.pod;
     const isolated = withoutCustomPods(allIsolated, claims);
-    const podFor = (one: PoolChange) => (one.kind === "create" ? podOf(one.reservedFor) : undefined);
+    const podFor = (poolChange: PoolChange) =>
+      poolChange.kind === "create" ? podOf(poolChange.reservedFor) : undefined;
     const changeIsolated = async (changes: readonly PoolChange[], pod?: WorkspacePod) =>
       changes.length === 0
         ? undefined
@@ -207,23 +217,23 @@ export function createRuntimePool(
     const problem =
       identityProblem ??
       (await change(runtime, template, hash, { changes: plans.flatMap(({ changes }) => changes) }, signal)) ??
-      (await changeIsolated(apart.changes.filter((one) => podFor(one) === undefined))) ??
+      (await changeIsolated(isolatedPlan.changes.filter((poolChange) => podFor(poolChange) === undefined))) ??
       (await change(runtime, readerTemplate(template), readerHash, reader, signal));
     let containerProblem: Problem | undefined;
-    for (const one of identityProblem ? [] : apart.changes.filter(podFor)) {
-      const refused = await changeIsolated([one], podFor(one));
-      if (refused?.reason === "TemplateRefused" && one.kind === "create")
-        onPodRefused?.(key, one.reservedFor ?? "", refused.message);
-      containerProblem = refused ?? containerProblem;
+    for (const poolChange of identityProblem ? [] : isolatedPlan.changes.filter(podFor)) {
+      const rejection = await changeIsolated([poolChange], podFor(poolChange));
+      if (rejection?.reason === "TemplateRefused" && poolChange.kind === "create")
+        onPodRejected?.(key, poolChange.reservedFor ?? "", rejection.message);
+      containerProblem = rejection ?? containerProblem;
     }
     // Busy Pods need protection even while the pool has a problem.
     const evictionProblem = await change(runtime, template, hash, eviction, signal);
     const orphans = informers.replicaSets.byIndex("runtime", key).filter((set) => isOrphanOf(runtime, set));
     const orphanProblem = await change(runtime, template, hash, observeOrphans(runtime, orphans.map(withPods)), signal);
-    const trouble = problem ?? evictionProblem;
+    const poolProblem = problem ?? evictionProblem;
     const warning = budgetProblem ?? orphanProblem ?? containerProblem;
-    const runs = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).flatMap((one) => one.runs);
-    const allPods = [seen.current, ...seen.old, ...isolated.sets].flatMap((set) => set?.pods ?? []);
+    const runs = [split?.actual, ...observed.old].flatMap((set) => set?.pods ?? []).flatMap((poolPod) => poolPod.runs);
+    const allPods = [observed.current, ...observed.old, ...isolated.sets].flatMap((set) => set?.pods ?? []);
     const startup = observeStartup(
       runtime,
       allPods.map(({ pod }) => pod),
@@ -231,16 +241,16 @@ export function createRuntimePool(
       time,
     );
     const cordoned = split ? [{ set: split.actual.set, pods: split.cordoned }] : [];
-    const sharedPods = [split?.actual, ...seen.old].flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
+    const sharedPods = [split?.actual, ...observed.old].flatMap((set) => set?.pods ?? []).map(({ pod }) => pod);
     const confinement = observeConfinement(runtime, sharedPods, (pod) =>
       confinementReportOf(leaseOf(pod), pod.metadata.uid),
     );
     const status = {
       ...statusOf(
         runtime,
-        { ...seen, replicas, startup: confinement.problem ?? startup.problem, warning },
+        { ...observed, replicas, startup: confinement.problem ?? startup.problem, warning },
         time,
-        trouble,
+        poolProblem,
         [...isolated.sets, ...cordoned],
       ),
       usedSlots: runs.reduce((sum, { requests }) => sum + (requests.runs ?? 0), 0),
@@ -248,15 +258,15 @@ export function createRuntimePool(
       waitingForPods: demand.waitingForPods,
     };
     const reported = withSavedWork(withConfinement(status, confinement, time.now), runtime, informers);
-    const again = await writeStatus(key, runtime, reported);
+    const retryAfterMs = await writeStatus(key, runtime, reported);
     // No event reports that a rejected write would now succeed.
     if (isTrue(status.conditions, "Degraded")) time.wakeAt(clock.now() + problemRetryMs);
-    const outcome = again === undefined ? done : after(again, "an update of the Run counts");
+    const outcome = retryAfterMs === undefined ? done : after(retryAfterMs, "an update of the Run counts");
     return byDeadline(outcome, time.nextDeadline(), clock.now());
   }
 
   function forget(key: string): void {
-    for (const memory of [countWritten, refills, unneededSince, worklessSince]) memory.delete(key);
+    for (const byRuntime of [countWritten, refills, unneededSince, evictionIdleSince]) byRuntime.delete(key);
   }
 
   /** @param pod the containers of the workspace for which the Pod is created */
@@ -266,7 +276,7 @@ export function createRuntimePool(
     return allowSudo && settings.cluster ? withSudo(template, pod) : template;
   }
 
-  function gatherIsolated(runtime: Runtime, hash: string): SeenIsolated {
+  function gatherIsolated(runtime: Runtime, hash: string): ObservedIsolatedPods {
     const { warm, max } = isolatedPodsOf(runtime.spec);
     const isCurrent = (set: ReplicaSet) => set.metadata.labels?.[labels.templateHash]?.startsWith(hash) ?? false;
     return {
@@ -314,7 +324,7 @@ export function createRuntimePool(
   /** Plans the shared Pods, and returns the number of Pods that should accept work. */
   function planShared(
     runtime: Runtime,
-    seen: Seen & Pick<SeenScaled, "current">,
+    observed: ObservedState & Pick<ObservedScaling, "current">,
     { waiting, isBinding }: Demand,
     time: ReconcileTimer,
   ) {
@@ -322,19 +332,19 @@ export function createRuntimePool(
     const policy = autoscalingOf(runtime.spec);
     if (policy === undefined) {
       unneededSince.delete(key);
-      return { replicas: seen.replicas, plans: [observe(seen, time)] };
+      return { replicas: observed.replicas, plans: [observe(observed, time)] };
     }
     const capacity = capacityOf(runtime.spec) ?? {};
     const idleSince = unneededSince.get(key) ?? new Map();
-    const isShort = seen.old.length > 0 && rolloutOf(seen).shortage > 0;
+    const isShort = observed.old.length > 0 && rolloutOf(observed).shortage > 0;
     const rolloutReplicas = isShort ? runtime.status?.rolloutReplicas : undefined;
-    const plan = autoscale({ ...seen, rolloutReplicas, policy, capacity, waiting, isBinding, idleSince }, time);
+    const plan = autoscale({ ...observed, rolloutReplicas, policy, capacity, waiting, isBinding, idleSince }, time);
     unneededSince.set(key, new Map(plan.idleSince));
-    return { replicas: plan.replicas, plans: [plan, observeOld({ ...seen, replicas: plan.replicas }, time)] };
+    return { replicas: plan.replicas, plans: [plan, observeOld({ ...observed, replicas: plan.replicas }, time)] };
   }
 
-  function planIsolated(key: string, seen: SeenIsolated, time: ReconcileTimer): Plan {
-    const plan = observeIsolated(seen, time);
+  function planIsolated(key: string, observed: ObservedIsolatedPods, time: ReconcileTimer): Plan {
+    const plan = observeIsolated(observed, time);
     if (informers.runs.byIndex("awaitsPod", key).length > 0) return plan;
     const delayed = delayRefill(plan, refills.get(key), time);
     refills.set(key, delayed.refillAt);
@@ -346,9 +356,9 @@ export function createRuntimePool(
     const pods = setsOf(runtime).flatMap((set) => (isReader(set) ? [] : withPods(set).pods));
     const userAnnotations = (runtime.spec.template.metadata as PodTemplateSpec["metadata"])?.annotations ?? {};
     const drainTimeoutMs = drainTimeoutOf(runtime.spec);
-    const idleSince = worklessSince.get(key) ?? new Map();
+    const idleSince = evictionIdleSince.get(key) ?? new Map();
     const plan = observeEviction({ pods, userAnnotations, drainTimeoutMs, idleSince }, time);
-    worklessSince.set(key, new Map(plan.idleSince));
+    evictionIdleSince.set(key, new Map(plan.idleSince));
     return {
       ...plan,
       changes: [
@@ -369,8 +379,8 @@ export function createRuntimePool(
       if (due > 0) return due;
     }
     countWritten.set(key, now);
-    const answer = await runtimeClient.update({ ...runtime, status }, "status");
-    informers.runtimes.noteWrite(answer, runtime.metadata.resourceVersion);
+    const updated = await runtimeClient.update({ ...runtime, status }, "status");
+    informers.runtimes.noteWrite(updated, runtime.metadata.resourceVersion);
     recordEvents(runtime, status);
     return undefined;
   }
@@ -385,7 +395,7 @@ export function createRuntimePool(
   return {
     ...controller,
     start(signal) {
-      for (const one of [identities, nodes]) one?.start(signal ?? new AbortController().signal);
+      for (const watcher of [identities, nodes]) watcher?.start(signal ?? new AbortController().signal);
       controller.start(signal);
     },
   };
@@ -401,7 +411,7 @@ function withMaintenance(shared: Plan[], split: Split | undefined, time: Reconci
 }
 
 /** A Pod with the containers of a workspace does not reflect the Runtime's health. The workspace reports its problems. */
-function withoutCustomPods(isolated: SeenIsolated, claims: ReturnType<typeof claimsOf>): SeenIsolated {
+function withoutCustomPods(isolated: ObservedIsolatedPods, claims: ReturnType<typeof claimsOf>): ObservedIsolatedPods {
   const sets = isolated.sets.filter(
     ({ set, pods }) =>
       pods.some(({ activeRuns }) => activeRuns > 0) ||
@@ -420,8 +430,10 @@ function isolatedHashOf(runtime: Runtime, hash: string): string {
 function withoutCounts(status: RuntimeStatus) {
   const { activeRuns: _active, usedSlots: _used, waitingRuns: _waiting, waitingForPods: _forPods, ...rest } = status;
   // The message of a rollout or a scale-down names Runs, which change as often as the counts.
-  const conditions = rest.conditions?.map((one) =>
-    one.reason === "RolloutInProgress" || one.reason === "ScalingDown" ? { ...one, message: "" } : one,
+  const conditions = rest.conditions?.map((condition) =>
+    condition.reason === "RolloutInProgress" || condition.reason === "ScalingDown"
+      ? { ...condition, message: "" }
+      : condition,
   );
   return { ...rest, conditions };
 }

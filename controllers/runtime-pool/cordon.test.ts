@@ -116,10 +116,10 @@ test("a cordon marks a Pod as draining, and an uncordon removes only that mark",
 });
 
 describe("the size of a pool with cordoned Pods", () => {
-  function plan(wanted: number, asked: number, pods: PlacedPod[]) {
-    const split = splitCordoned({ set: replicaSet(asked), pods });
-    const seen = { replicas: wanted, drainTimeoutMs, current: split.open, old: [] };
-    return timed(now, (time) => withCordoned(observe(seen, time), split, time));
+  function plan(wanted: number, specReplicas: number, pods: PlacedPod[]) {
+    const split = splitCordoned({ set: replicaSet(specReplicas), pods });
+    const observed = { replicas: wanted, drainTimeoutMs, current: split.open, old: [] };
+    return timed(now, (time) => withCordoned(observe(observed, time), split, time));
   }
   const busy = pod("busy", { markedFor: 2 * drainTimeoutMs, activeRuns: 1 });
   const empty = pod("empty", { markedFor: settleMs });
@@ -168,11 +168,11 @@ describe("the size of a pool with cordoned Pods", () => {
 describe("the label that allows an eviction", () => {
   /** Returns the label after one pass, and the time until the next pass. */
   function pass(options: PodOptions, userAnnotations: Record<string, string> = {}) {
-    const seen = { pods: [pod("a", options)], userAnnotations, drainTimeoutMs, idleSince: new Map() };
+    const observed = { pods: [pod("a", options)], userAnnotations, drainTimeoutMs, idleSince: new Map() };
     const {
       changes: [change],
       nextDeadlineMs,
-    } = timed(now, (time) => observeEviction(seen, time));
+    } = timed(now, (time) => observeEviction(observed, time));
     const isEvictable =
       change?.kind === "annotate" ? change.labels?.[labels.evictable] === "true" : !!options.evictable;
     return [isEvictable, nextDeadlineMs];

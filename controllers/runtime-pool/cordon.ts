@@ -7,7 +7,15 @@ import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { timestamp } from "#util/time.ts";
 import type { ScaledPod } from "./autoscale.ts";
-import { drainingSince, haveDrainedFor, isGone, isLeaving, livingOf, type Plan, type PoolChange } from "./observe.ts";
+import {
+  activePodsOf,
+  drainingSince,
+  haveDrainedFor,
+  isInactive,
+  isLeaving,
+  type Plan,
+  type PoolChange,
+} from "./observe.ts";
 
 const unschedulable = "node.kubernetes.io/unschedulable";
 
@@ -18,7 +26,7 @@ const drainTaints = [unschedulable, "ToBeDeletedByClusterAutoscaler", "karpenter
 export function drainTaintsOf(node: Node | undefined): string[] {
   const { unschedulable: hasCordon, taints = [] } = node?.spec ?? {};
   // Kubernetes adds and removes the taint of a cordoned node slightly later than the field changes.
-  return drainTaints.filter((key) => (key === unschedulable ? hasCordon : taints.some((one) => one.key === key)));
+  return drainTaints.filter((key) => (key === unschedulable ? hasCordon : taints.some((taint) => taint.key === key)));
 }
 
 /**
@@ -64,23 +72,23 @@ export interface PlacedSet {
 
 const isMarked = ({ pod }: PlacedPod) => pod.metadata.annotations?.[annotations.cordoned] !== undefined;
 
-const isCordoned = (one: PlacedPod) => one.placement === "cordoned" || isMarked(one);
+const isCordoned = (poolPod: PlacedPod) => poolPod.placement === "cordoned" || isMarked(poolPod);
 
 /** Stops new work on the Pods of cordoned nodes, and reverts that when a node is uncordoned. */
 export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
-  const changes = pods.flatMap((one): PoolChange[] => {
-    const { pod, placement } = one;
-    if (isGone(one)) return [];
-    if (placement === "cordoned" && drainingSince(one) === undefined) {
+  const changes = pods.flatMap((poolPod): PoolChange[] => {
+    const { pod, placement } = poolPod;
+    if (isInactive(poolPod)) return [];
+    if (placement === "cordoned" && drainingSince(poolPod) === undefined) {
       const marks = { [annotations.draining]: timestamp(now), [annotations.cordoned]: "true" };
       return [{ kind: "annotate", pod, annotations: marks }];
     }
     // A rollout may have drained the Pod for hours, but the node's drain timeout starts now.
-    if (!isMarked(one) && (placement === "cordoned") !== (cordonTimeOf(pod) !== undefined)) {
+    if (!isMarked(poolPod) && (placement === "cordoned") !== (cordonTimeOf(pod) !== undefined)) {
       const time = placement === "cordoned" ? timestamp(now) : null;
       return [{ kind: "annotate", pod, annotations: { [annotations.cordonedAt]: time } }];
     }
-    if (placement === "cordoned" || !isMarked(one)) return [];
+    if (placement === "cordoned" || !isMarked(poolPod)) return [];
     const marks = { [annotations.draining]: null, [annotations.cordoned]: null, [annotations.deletionCost]: null };
     return [{ kind: "annotate", pod, annotations: marks }];
   });
@@ -97,18 +105,18 @@ export interface Split {
 
 export function splitCordoned(actual: PlacedSet): Split {
   const { set, pods } = actual;
-  const isAside = (one: PlacedPod) => isCordoned(one) || one.isStranded === true;
-  const cordoned = livingOf(set, pods).filter(isAside);
-  const without = (count: number) => Math.max(0, count - cordoned.length);
+  const isExcluded = (poolPod: PlacedPod) => isCordoned(poolPod) || poolPod.isStranded === true;
+  const cordoned = activePodsOf(set, pods).filter(isExcluded);
+  const minusCordoned = (count: number) => Math.max(0, count - cordoned.length);
   const smaller = {
     ...set,
-    spec: { ...set.spec, replicas: without(set.spec.replicas ?? 1) },
-    ...(set.status && { status: { ...set.status, replicas: without(set.status.replicas ?? 0) } }),
+    spec: { ...set.spec, replicas: minusCordoned(set.spec.replicas ?? 1) },
+    ...(set.status && { status: { ...set.status, replicas: minusCordoned(set.status.replicas ?? 0) } }),
   };
-  return { actual, open: { set: smaller, pods: pods.filter((one) => !isAside(one)) }, cordoned };
+  return { actual, open: { set: smaller, pods: pods.filter((poolPod) => !isExcluded(poolPod)) }, cordoned };
 }
 
-const isEmpty = (one: PlacedPod) => one.activeRuns === 0 && !one.hasLiveWorkspace;
+const isEmpty = (poolPod: PlacedPod) => poolPod.activeRuns === 0 && !poolPod.hasLiveWorkspace;
 
 /**
  * Applies a plan for {@link Split.open} to the actual ReplicaSet.
@@ -120,18 +128,18 @@ const isEmpty = (one: PlacedPod) => one.activeRuns === 0 && !one.hasLiveWorkspac
 export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, time: ReconcileTime): Plan {
   if (cordoned.length === 0) return plan;
   const { set } = actual;
-  const mayShrink = cordoned.every((one) => isReady(one.pod) || isEmpty(one));
+  const mayShrink = cordoned.every((poolPod) => isReady(poolPod.pod) || isEmpty(poolPod));
   const changes = plan.changes.flatMap((change): PoolChange[] => {
     if ((change.kind !== "grow" && change.kind !== "shrink") || change.set !== open.set) return [change];
     return change.kind === "grow" || mayShrink ? [{ ...change, set, replicas: change.replicas + cordoned.length }] : [];
   });
 
   const replicas = set.spec.replicas ?? 1;
-  const others = open.pods.filter((one) => !isGone(one));
+  const others = open.pods.filter((poolPod) => !isInactive(poolPod));
   const isSteady =
     plan.changes.length === 0 &&
-    actual.pods.filter((one) => !isGone(one)).length === replicas &&
-    others.every((one) => isReady(one.pod) && !isLeaving(one));
+    actual.pods.filter((poolPod) => !isInactive(poolPod)).length === replicas &&
+    others.every((poolPod) => isReady(poolPod.pod) && !isLeaving(poolPod));
   const empty = cordoned.filter(isCordoned).filter(isEmpty);
   if (!isSteady || !mayShrink || empty.length === 0 || !haveDrainedFor(settleMs, empty, time)) return { changes };
   const pods = empty.map(({ pod }) => pod);

@@ -61,13 +61,13 @@ export function pack(
    * search resumes where the previous search ended.
    */
   function cursorOf({ requests, affinity }: Request): { next: number } {
-    const ofSize = cursors.get(requests) ?? new Map([["", { next: 0 }]]);
-    const free = ofSize.get("") ?? { next: 0 };
+    const sizeCursors = cursors.get(requests) ?? new Map([["", { next: 0 }]]);
+    const free = sizeCursors.get("") ?? { next: 0 };
     while (!fitsInto(capacity, requests, bins[free.next]?.used)) free.next++;
     const key = affinity.requiredAnti.map((term) => term.key).join();
-    const cursor = ofSize.get(key) ?? { next: 0 };
+    const cursor = sizeCursors.get(key) ?? { next: 0 };
     cursor.next = Math.max(cursor.next, free.next);
-    cursors.set(requests, ofSize.set(key, cursor));
+    cursors.set(requests, sizeCursors.set(key, cursor));
     return cursor;
   }
 
@@ -87,17 +87,17 @@ export function pack(
 
   /** Returns the position of the first Pod that accepts the Run. The position after the last Pod stands for a new Pod. */
   function positionOf(run: Request): number | undefined {
-    const suits = (bin: Bin | undefined) =>
+    const isSuitable = (bin: Bin | undefined) =>
       bin === undefined ||
       (fitsInto(capacity, run.requests, bin.used) && !bin.runs.some((other) => repels(run, other)));
     const accepts = (at: number) =>
-      suits(bins[at]) &&
+      isSuitable(bins[at]) &&
       hasSpaceFor(spaces[at], run.diskBytes ?? 0) &&
       !bins[at]?.runs.some((other) => repels(other, run));
     const cohort = cohortOf(run);
     if (cohort !== undefined) return cohort.find(accepts);
     const cursor = cursorOf(run);
-    while (!suits(bins[cursor.next])) cursor.next++;
+    while (!isSuitable(bins[cursor.next])) cursor.next++;
     let at = cursor.next;
     while (!accepts(at)) at++;
     return at < maxPods ? at : undefined;

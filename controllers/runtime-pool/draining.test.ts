@@ -51,7 +51,7 @@ async function pod(name: string): Promise<Pod> {
 const scale = (replicas: number) =>
   plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { replicas } });
 
-const letGo = async () =>
+const releasedPods = async () =>
   (await plane.client.of(pods).list({ namespace })).items
     .filter(({ metadata }) => metadata.annotations?.["controller.kubernetes.io/pod-deletion-cost"] !== undefined)
     .map(({ metadata }) => metadata.name);
@@ -71,11 +71,11 @@ test("a draining Pod is kept for a Run that is waiting for a workspace on it", a
   });
   await scale(0);
   await plane.elapse(10_000);
-  expect(await letGo()).toEqual(["other"]);
+  expect(await releasedPods()).toEqual(["other"]);
   const ended = { phase: "Cancelled" as const, completionTime: timestamp(plane.clock.now()) };
   await plane.client.of(runs).update({ ...run, status: ended }, "status");
   await plane.elapse(10_000);
-  expect(await letGo()).toEqual(["home", "other"]);
+  expect(await releasedPods()).toEqual(["home", "other"]);
   expect((await onlySet()).spec.replicas).toBe(0);
 });
 

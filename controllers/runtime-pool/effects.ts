@@ -21,7 +21,7 @@ import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import { hash8 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
 import type { Marks, Plan, PoolChange } from "./observe.ts";
-import { type Problem, refusal } from "./problem.ts";
+import { type Problem, rejectionProblem } from "./problem.ts";
 
 const unfinished = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
 
@@ -42,15 +42,17 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
     { changes }: Plan,
     signal: AbortSignal,
   ): Promise<Problem | undefined> {
-    for (const one of changes) {
+    for (const poolChange of changes) {
       if (signal.aborted) return undefined;
       // Each isolated Pod has a dedicated ReplicaSet, and therefore a dedicated selector.
-      const isIsolated = one.kind === "create" && template.metadata?.labels?.[labels.isolation] !== undefined;
-      const own = isIsolated ? hash8(random.uuid()) : undefined;
+      const isIsolated = poolChange.kind === "create" && template.metadata?.labels?.[labels.isolation] !== undefined;
+      const uniqueSuffix = isIsolated ? hash8(random.uuid()) : undefined;
       try {
-        await (one.kind === "create" ? create(runtime, template, hash, one, own) : apply(runtime, one));
+        await (poolChange.kind === "create"
+          ? create(runtime, template, hash, poolChange, uniqueSuffix)
+          : apply(runtime, poolChange));
       } catch (error) {
-        return problemOf(error, runtime, hash, own);
+        return problemOf(error, runtime, hash, uniqueSuffix);
       }
     }
     return undefined;
@@ -91,18 +93,18 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
     template: PodTemplateSpec,
     hash: string,
     { replicas, reservedFor, reason }: Extract<PoolChange, { kind: "create" }>,
-    own: string | undefined,
+    uniqueSuffix: string | undefined,
   ): Promise<void> {
     const identity = {
       [labels.runtime]: runtime.metadata.name,
       [labels.templateHash]: hash,
-      ...(own && { [labels.templateHash]: `${hash}-${own}`, [labels.isolation]: "Pod" }),
+      ...(uniqueSuffix && { [labels.templateHash]: `${hash}-${uniqueSuffix}`, [labels.isolation]: "Pod" }),
     };
     // A Pod that is restored without its ReplicaSet would never be removed.
     const isExcluded = template.metadata?.labels?.[labels.excludeFromBackup] ?? "true";
     const set: New<ReplicaSet> = {
       metadata: {
-        name: replicaSetName(runtime.metadata.name, own || hash),
+        name: replicaSetName(runtime.metadata.name, uniqueSuffix || hash),
         ...(runtime.metadata.namespace === undefined ? {} : { namespace: runtime.metadata.namespace }),
         labels: { ...identity, [labels.managedBy]: "kruntimes", [labels.excludeFromBackup]: isExcluded },
         ...(reservedFor !== undefined && { annotations: { [annotations.reservedFor]: reservedFor } }),
@@ -132,9 +134,11 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
   }
 
   /** Sets annotations and labels on exactly this Pod. */
-  async function annotate(pod: Pod, notes: Marks, newLabels?: Marks): Promise<void> {
-    if (has(pod.metadata.annotations, notes) && has(pod.metadata.labels, newLabels)) return;
-    const patch = { metadata: { uid: pod.metadata.uid, annotations: notes, ...(newLabels && { labels: newLabels }) } };
+  async function annotate(pod: Pod, newAnnotations: Marks, newLabels?: Marks): Promise<void> {
+    if (has(pod.metadata.annotations, newAnnotations) && has(pod.metadata.labels, newLabels)) return;
+    const patch = {
+      metadata: { uid: pod.metadata.uid, annotations: newAnnotations, ...(newLabels && { labels: newLabels }) },
+    };
     try {
       informers.pods.noteWrite(await podClient.patch(pod.metadata, patch));
     } catch (error) {
@@ -184,13 +188,22 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
  * Returns the problem to report for a failed change, or undefined if the namespace is terminating.
  * @throws the error itself, if it is not a rejection
  */
-function problemOf(error: unknown, runtime: Runtime, hash: string, own: string | undefined): Problem | undefined {
+function problemOf(
+  error: unknown,
+  runtime: Runtime,
+  hash: string,
+  uniqueSuffix: string | undefined,
+): Problem | undefined {
   if (isTerminating(error)) return undefined;
   if (error instanceof NameTakenError) return { reason: "NameCollision", message: error.message };
-  const problem = refusal(error, "TemplateRefused", `ReplicaSet ${replicaSetName(runtime.metadata.name, hash)}`);
+  const problem = rejectionProblem(
+    error,
+    "TemplateRefused",
+    `ReplicaSet ${replicaSetName(runtime.metadata.name, hash)}`,
+  );
   if (problem === undefined) throw error;
   // With the random name, every attempt would change the Runtime's status, and so trigger the next attempt.
-  return own === undefined ? problem : { ...problem, message: problem.message.replaceAll(own, hash) };
+  return uniqueSuffix === undefined ? problem : { ...problem, message: problem.message.replaceAll(uniqueSuffix, hash) };
 }
 
 /** The name belongs to a ReplicaSet with another owner. After the user deletes that ReplicaSet, the pool creates its own. */

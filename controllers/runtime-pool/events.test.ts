@@ -14,9 +14,9 @@ const status = (degraded: string | undefined, progressing: boolean): RuntimeStat
   ],
 });
 
-const condition = (type: string, holds: boolean, reason: string, message: string) => ({
+const condition = (type: string, isTrue: boolean, reason: string, message: string) => ({
   type,
-  status: holds ? ("True" as const) : ("False" as const),
+  status: isTrue ? ("True" as const) : ("False" as const),
   reason,
   message,
   lastTransitionTime: "2026-01-01T00:00:00Z",

@@ -7,7 +7,7 @@ import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
 import type { IdleSince } from "./autoscale.ts";
 import type { PlacedPod } from "./cordon.ts";
-import { isGone, isIdle, type Plan, type PoolChange } from "./observe.ts";
+import { isIdle, isInactive, type Plan, type PoolChange } from "./observe.ts";
 
 /** How long a Pod must be idle before it can be evicted. The delay avoids two writes for each short Run. */
 export const evictableAfterMs = 30_000;
@@ -22,7 +22,7 @@ const blocked = { [annotations.safeToEvict]: "false", [annotations.doNotDisrupt]
 // Without an explicit "true", cluster-autoscaler does not evict a Pod that has an emptyDir volume.
 const allowed = { [annotations.safeToEvict]: "true", [annotations.doNotDisrupt]: null };
 
-export interface SeenEviction {
+export interface ObservedEviction {
   readonly pods: readonly PlacedPod[];
   /** The annotations that the Runtime's template sets. The controller leaves them alone. */
   readonly userAnnotations: Readonly<Record<string, string>>;
@@ -40,21 +40,22 @@ export interface SeenEviction {
  * - E4: If the template declares the Pods safe to evict, the PodDisruptionBudget never protects them.
  */
 export function observeEviction(
-  seen: SeenEviction,
+  observed: ObservedEviction,
   { now, hasPassed, wakeAt }: ReconcileTimer,
 ): Plan & { readonly idleSince: IdleSince } {
   const idleSince = new Map<string, number>();
   const blocks: PoolChange[] = [];
   const releases: PoolChange[] = [];
-  for (const one of seen.pods) {
-    if (isGone(one)) continue;
-    const { uid } = one.pod.metadata;
-    const hasWork = one.placement === "open" ? one.activeRuns > 0 || one.hasLiveWorkspace : !isIdle(one);
-    const release = markAs(true, one, seen);
-    const block = hasWork ? markAs(false, one, seen) : exempt(one, seen);
+  for (const poolPod of observed.pods) {
+    if (isInactive(poolPod)) continue;
+    const { uid } = poolPod.pod.metadata;
+    const hasWork =
+      poolPod.placement === "open" ? poolPod.activeRuns > 0 || poolPod.hasLiveWorkspace : !isIdle(poolPod);
+    const release = markAs(true, poolPod, observed);
+    const block = hasWork ? markAs(false, poolPod, observed) : exempt(poolPod, observed);
     if (!hasWork && release === undefined) continue;
-    if (!hasWork) idleSince.set(uid, seen.idleSince.get(uid) ?? now);
-    const due = releaseTime(one, idleSince.get(uid), seen.drainTimeoutMs, now);
+    if (!hasWork) idleSince.set(uid, observed.idleSince.get(uid) ?? now);
+    const due = releaseTime(poolPod, idleSince.get(uid), observed.drainTimeoutMs, now);
     if (hasPassed(due)) {
       if (release !== undefined) releases.push(release);
       continue;
@@ -69,29 +70,30 @@ export function observeEviction(
 }
 
 /** Returns when the Pod may be evicted if nothing changes, or undefined if it must wait for its work. */
-function releaseTime(one: PlacedPod, idleSince: number | undefined, timeoutMs: number, now: number) {
-  if (one.placement === "pinned") return now;
-  if (one.placement === "open") return idleSince === undefined ? undefined : idleSince + evictableAfterMs;
+function releaseTime(poolPod: PlacedPod, idleSince: number | undefined, timeoutMs: number, now: number) {
+  if (poolPod.placement === "pinned") return now;
+  if (poolPod.placement === "open") return idleSince === undefined ? undefined : idleSince + evictableAfterMs;
   // An assignment that was in flight when the Pod was marked may still arrive.
   return (
-    (parseTime(cordonTimeOf(one.pod)) ?? now) + (idleSince === undefined ? timeoutMs : Math.min(settleMs, timeoutMs))
+    (parseTime(cordonTimeOf(poolPod.pod)) ?? now) +
+    (idleSince === undefined ? timeoutMs : Math.min(settleMs, timeoutMs))
   );
 }
 
-const isExempt = ({ userAnnotations }: SeenEviction) => userAnnotations[annotations.safeToEvict] === "true";
+const isExempt = ({ userAnnotations }: ObservedEviction) => userAnnotations[annotations.safeToEvict] === "true";
 
 /** Labels a new Pod of an exempt template, without waiting for the idle time. */
-function exempt({ pod }: PlacedPod, seen: SeenEviction): PoolChange | undefined {
-  if (!isExempt(seen) || pod.metadata.labels?.[labels.evictable] !== undefined) return undefined;
+function exempt({ pod }: PlacedPod, observed: ObservedEviction): PoolChange | undefined {
+  if (!isExempt(observed) || pod.metadata.labels?.[labels.evictable] !== undefined) return undefined;
   return { kind: "annotate", pod, annotations: {}, labels: { [labels.evictable]: "true" } };
 }
 
 /** Returns the change that gives the Pod the marks, or undefined if it already has them. */
-function markAs(isEvictable: boolean, { pod }: PlacedPod, seen: SeenEviction): PoolChange | undefined {
+function markAs(isEvictable: boolean, { pod }: PlacedPod, observed: ObservedEviction): PoolChange | undefined {
   const differences = Object.entries(isEvictable ? allowed : blocked).filter(
-    ([key, value]) => !(key in seen.userAnnotations) && pod.metadata.annotations?.[key] !== (value ?? undefined),
+    ([key, value]) => !(key in observed.userAnnotations) && pod.metadata.annotations?.[key] !== (value ?? undefined),
   );
-  const label = isEvictable || isExempt(seen) ? "true" : null;
+  const label = isEvictable || isExempt(observed) ? "true" : null;
   if (differences.length === 0 && pod.metadata.labels?.[labels.evictable] === (label ?? undefined)) return undefined;
   return { kind: "annotate", pod, annotations: Object.fromEntries(differences), labels: { [labels.evictable]: label } };
 }

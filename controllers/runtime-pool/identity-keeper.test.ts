@@ -19,7 +19,7 @@ const kinds: readonly ResourceType<KubeObject>[] = [
   networkPolicies,
   podDisruptionBudgets,
 ];
-const life = new AbortController();
+const lifetime = new AbortController();
 afterEach(() => {
   expect.hasAssertions();
 });
@@ -35,15 +35,16 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
   const woken: string[] = [];
   const deps = { client, clock, random: seededRandom(1), logger: silentLogger };
   const keeper = createIdentityKeeper(deps, { agentRole: "kruntimes-agent" }, (key) => woken.push(key));
-  keeper.start(life.signal);
+  keeper.start(lifetime.signal);
   await clock.elapse(100);
   const ensure = async (change: Partial<Runtime["spec"]> = {}) => {
     const changed = { ...runtime, spec: { ...runtime.spec, ...change } };
-    const problem = (await keeper.ensure(changed, life.signal)) ?? (await keeper.ensureBudget(changed, life.signal));
+    const problem =
+      (await keeper.ensure(changed, lifetime.signal)) ?? (await keeper.ensureBudget(changed, lifetime.signal));
     await clock.elapse(100);
     return problem;
   };
-  const release = () => keeper.release("n/bash", life.signal);
+  const release = () => keeper.release("n/bash", lifetime.signal);
   /** Simulates what the Kubernetes garbage collector does to an object with two owners when the Runtime is deleted. */
   const disown = async () => {
     for (const kind of kinds) {

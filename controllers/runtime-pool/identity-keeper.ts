@@ -21,7 +21,7 @@ import {
 } from "./identity.ts";
 import type { ClusterSettings } from "./on-cluster.ts";
 import { isOrphanOf } from "./orphans.ts";
-import { type Problem, problemRetryMs, refusal } from "./problem.ts";
+import { type Problem, problemRetryMs, rejectionProblem } from "./problem.ts";
 import { staleAnnotations } from "./service-account-annotations.ts";
 
 /** Reconciles the supporting objects that a Runtime's Pods need. */
@@ -58,16 +58,16 @@ export function createIdentityKeeper(
   /** A busy pool has many passes per second, which must not all repeat a rejected request. */
   const rejections = new Map<string, { problem: Problem; version: string; retryAt: number }>();
   roles.onChange((old, next) => {
-    if (old?.metadata.uid !== next?.metadata.uid) for (const one of parts) one.wakeAll();
+    if (old?.metadata.uid !== next?.metadata.uid) for (const managedPart of parts) managedPart.wakeAll();
   });
   return {
     start(signal) {
-      for (const one of [roles, ...parts]) one.start(signal);
+      for (const managedPart of [roles, ...parts]) managedPart.start(signal);
     },
     async ensure(runtime, signal) {
       await roles.whenSynced(signal);
-      for (const one of required) {
-        const problem = await one.ensure(runtime, signal);
+      for (const managedPart of required) {
+        const problem = await managedPart.ensure(runtime, signal);
         if (problem !== undefined) return problem;
       }
       return undefined;
@@ -95,7 +95,7 @@ export function createIdentityKeeper(
     },
     async release(runtime, signal) {
       rejections.delete(runtime);
-      for (const one of parts) await one.release(runtime, signal);
+      for (const managedPart of parts) await managedPart.release(runtime, signal);
     },
   };
 }
@@ -184,7 +184,7 @@ function createPart<T extends KubeObject>(
         if (isTerminating(error)) return undefined;
         // The object is outside the watch, because it lacks the kruntimes label.
         if (isAlreadyExists(error)) return collision(wanted(runtime));
-        const problem = refusal(error, "ObjectRefused", `${resource.kind} ${wanted(runtime).metadata.name}`);
+        const problem = rejectionProblem(error, "ObjectRefused", `${resource.kind} ${wanted(runtime).metadata.name}`);
         if (problem === undefined) throw error;
         return problem;
       }

@@ -6,35 +6,37 @@ import type { Container, PodTemplateSpec, VolumeMount } from "#kube/builtin.ts";
 const stateDirectory = "/agent-state";
 
 const withMovedVolume = ({ volumeMounts = [] }: Container): VolumeMount[] =>
-  volumeMounts.map((one) => (one.name === podVolumes.workspace ? { ...one, mountPath: dedicatedPaths.volume } : one));
+  volumeMounts.map((mount) =>
+    mount.name === podVolumes.workspace ? { ...mount, mountPath: dedicatedPaths.volume } : mount,
+  );
 
 /**
  * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
  * and the artifact port. `/workspace` becomes a directory for the user, and the Pod's only user has no neighbours to protect.
  */
 export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
-  const initContainers = (spec.initContainers ?? []).map((one) =>
-    one.name !== podContainers.agent
-      ? one
+  const initContainers = (spec.initContainers ?? []).map((container) =>
+    container.name !== podContainers.agent
+      ? container
       : {
-          ...one,
+          ...container,
           args: [
-            ...(one.args ?? []).filter((arg) => !/^--(artifact-port|workspace-root)=/.test(arg)),
+            ...(container.args ?? []).filter((arg) => !/^--(artifact-port|workspace-root)=/.test(arg)),
             `--workspace-root=${dedicatedPaths.volume}`,
             `--one-run=${stateDirectory}/run`,
           ],
           // The agent's postStart hook creates this directory before the kubelet mounts it.
           env: [
-            ...(one.env ?? []),
+            ...(container.env ?? []),
             { name: "KRUNTIMES_USER_WORKSPACE", value: `${dedicatedPaths.volume}/${dedicatedPaths.userWorkspace}` },
           ],
-          volumeMounts: [...withMovedVolume(one), { name: podVolumes.agentState, mountPath: stateDirectory }],
+          volumeMounts: [...withMovedVolume(container), { name: podVolumes.agentState, mountPath: stateDirectory }],
         },
   );
-  const volumes = (spec.volumes ?? []).map((one) =>
-    one.name === podVolumes.workspace && !("emptyDir" in one || "ephemeral" in one)
-      ? { name: one.name, emptyDir: {} }
-      : one,
+  const volumes = (spec.volumes ?? []).map((volume) =>
+    volume.name === podVolumes.workspace && !("emptyDir" in volume || "ephemeral" in volume)
+      ? { name: volume.name, emptyDir: {} }
+      : volume,
   );
   const workspace = {
     name: podVolumes.workspace,
@@ -42,14 +44,16 @@ export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome 
     subPath: dedicatedPaths.userWorkspace,
   };
   const home = { name: podVolumes.workspace, mountPath: "/home", subPath: "home" };
-  const containers = spec.containers.map((one) =>
-    one.name === podContainers.runtime
+  const containers = spec.containers.map((container) =>
+    container.name === podContainers.runtime
       ? {
-          ...one,
-          ...(one.args && { args: one.args.filter((arg) => !/^--(confinement|workspace-root|storage)=/.test(arg)) }),
-          volumeMounts: [...withMovedVolume(one), workspace, ...(mountHome ? [home] : [])],
+          ...container,
+          ...(container.args && {
+            args: container.args.filter((arg) => !/^--(confinement|workspace-root|storage)=/.test(arg)),
+          }),
+          volumeMounts: [...withMovedVolume(container), workspace, ...(mountHome ? [home] : [])],
         }
-      : one,
+      : container,
   );
   const { [labels.confinement]: _mode, ...otherLabels } = metadata?.labels ?? {};
   return {

@@ -10,11 +10,11 @@ import { podTemplate } from "./pod-template.ts";
 const start = "2026-01-01T00:00:00Z";
 
 /** Builds a ReplicaSet whose name describes the state of its Pod. */
-function one(name: string) {
+function isolatedSet(name: string) {
   const options: PodOptions = { ready: !/starting|unready/.test(name), draining: name.includes("draining") };
-  const made = makePod(name, options);
+  const basePod = makePod(name, options);
   const running = [{ name: "runtime", ready: false, restartCount: 0, state: { running: { startedAt: start } } }];
-  const pod = { ...made, status: { ...made.status, containerStatuses: name === "starting" ? [] : running } };
+  const pod = { ...basePod, status: { ...basePod.status, containerStatuses: name === "starting" ? [] : running } };
   const pods = name === "unborn" ? [] : [{ pod, activeRuns: Number(name.includes("busy")), holdsWorkspace: false }];
   const [, workspace] = /for (\w+)/.exec(name) ?? [];
   const metadata = { uid: "uid", name, ...(workspace && { annotations: { [annotations.reservedFor]: workspace } }) };
@@ -29,14 +29,14 @@ test.each<[string, string[], number, number, string[], number?]>([
   ["one that was used or is outdated is replaced", ["used", "old"], 1, 0, ["drain used", "drain old", "create"]],
   ["of too many the coldest go", ["unborn", "starting", "fresh"], 1, 0, ["drain starting", "remove unborn"]],
   ["a Pod that is done lingers", ["draining"], 0, 29_999, [], 1],
-  ["and then goes", ["draining"], 0, 30_000, ["remove draining"]],
+  ["and is then removed", ["draining"], 0, 30_000, ["remove draining"]],
   ["one that is not ready has its time", ["unready"], 1, 119_000, [], 1000],
   ["and is replaced after it", ["unready"], 1, 120_000, ["drain unready", "create"]],
   ["an image may take as long as it takes", ["starting"], 1, 1e9, []],
 ])("%s", (_, names, wanted, afterMs, ...[changes, deadlineMs]) => {
   const plan = timed(Date.parse(start) + afterMs, (time) =>
     observeIsolated(
-      { wanted, max: 3, wasUsed: ({ metadata }) => metadata.name.includes("used"), sets: names.map(one) },
+      { wanted, max: 3, wasUsed: ({ metadata }) => metadata.name.includes("used"), sets: names.map(isolatedSet) },
       time,
     ),
   );
@@ -92,7 +92,7 @@ test.each<[string, string[], Claim[], number, string[], number?]>([
 ])("a workspace %s", (_, names, claims, wanted, ...[expected, afterMs = 0]) => {
   const wasUsed: (pod: { metadata: { name: string } }) => boolean = ({ metadata }) => metadata.name.includes("used");
   const { changes } = timed(Date.parse(start) + afterMs, (time) =>
-    observeIsolated({ wanted, max: 3, wasUsed, claims, sets: names.map(one) }, time),
+    observeIsolated({ wanted, max: 3, wasUsed, claims, sets: names.map(isolatedSet) }, time),
   );
   const reported = changes.map((change) => {
     const workspace = change.kind === "create" ? change.reservedFor : change.kind === "reserve" && change.workspace;
@@ -118,12 +118,12 @@ test("an isolated Pod has its Runtime's sandbox, but not its claim, artifact por
 });
 
 test("the timeout of a Pod that was ready counts from when it became unready", () => {
-  const set = one("unready");
+  const set = isolatedSet("unready");
   const lastTransitionTime = "2026-01-01T01:00:00Z";
   const conditions = [{ type: "Ready", status: "False" as const, lastTransitionTime }];
   const pods = set.pods.map(({ pod, ...use }) => ({ ...use, pod: { ...pod, status: { ...pod.status, conditions } } }));
-  const seen = { wanted: 1, max: 3, wasUsed: () => false, sets: [{ ...set, pods }] };
-  expect(timed(Date.parse(lastTransitionTime), (time) => observeIsolated(seen, time))).toEqual({
+  const observed = { wanted: 1, max: 3, wasUsed: () => false, sets: [{ ...set, pods }] };
+  expect(timed(Date.parse(lastTransitionTime), (time) => observeIsolated(observed, time))).toEqual({
     changes: [],
     nextDeadlineMs: 120_000,
   });
@@ -135,11 +135,11 @@ test("an isolated Pod keeps the other volumes of its template", () => {
 });
 
 test("the runtime container gets a directory of the workspace volume as /workspace, and with mountHome as /home", () => {
-  const whole = { name: "workspace", mountPath: "/workspace" };
-  const pool = { spec: { containers: [{ name: "runtime", volumeMounts: [whole] }, { name: "proxy" }] } };
+  const rootMount = { name: "workspace", mountPath: "/workspace" };
+  const pool = { spec: { containers: [{ name: "runtime", volumeMounts: [rootMount] }, { name: "proxy" }] } };
   const mounts = [
-    { ...whole, mountPath: "/krt-data" },
-    { ...whole, subPath: "workspace" },
+    { ...rootMount, mountPath: "/krt-data" },
+    { ...rootMount, subPath: "workspace" },
   ];
   expect(isolatedTemplate(pool).spec.containers[0]?.volumeMounts).toEqual(mounts);
   expect(isolatedTemplate(pool, true).spec.containers).toEqual([
@@ -152,9 +152,9 @@ test("a ReplicaSet that exceeds a quota tries again periodically, unless it has 
   const failure = { type: "ReplicaFailure", status: "True" as const, message: "exceeded quota: q" };
   const status = { replicas: 0, conditions: [{ ...failure, lastTransitionTime: start }] };
   const plan = (name: string, claims: Claim[], afterMs: number) => {
-    const sets = [{ set: { ...one(name).set, status }, isCurrent: true, pods: [] }];
-    const seen = { wanted: 1, max: 1, wasUsed: () => false, claims, sets };
-    const { changes, nextDeadlineMs } = timed(Date.parse(start) + afterMs, (time) => observeIsolated(seen, time));
+    const sets = [{ set: { ...isolatedSet(name).set, status }, isCurrent: true, pods: [] }];
+    const observed = { wanted: 1, max: 1, wasUsed: () => false, claims, sets };
+    const { changes, nextDeadlineMs } = timed(Date.parse(start) + afterMs, (time) => observeIsolated(observed, time));
     return [changes.map(({ kind }) => kind), nextDeadlineMs];
   };
   expect(plan("for w", [claim("w")], 4000)).toEqual([[], 6000]);

@@ -32,7 +32,7 @@ export interface Claim {
   readonly runsAhead: number;
 }
 
-export interface SeenIsolated {
+export interface ObservedIsolatedPods {
   /** The desired number of unused Pods, which is the warm Pods plus one for each waiting Run. */
   readonly wanted: number;
   readonly max: number;
@@ -58,11 +58,11 @@ export interface SeenIsolated {
  * - S6: End the reservation of a Pod that a Run took first.
  * - S7: Make a ReplicaSet that exceeds a quota try again periodically.
  */
-export function observeIsolated(seen: SeenIsolated, time: ReconcileTimer): Plan {
-  const { wanted, max, sets } = seen;
-  const { changes, unused, waiting, occupied } = reviewSets(seen, time);
+export function observeIsolated(observed: ObservedIsolatedPods, time: ReconcileTimer): Plan {
+  const { wanted, max, sets } = observed;
+  const { changes, unused, waiting, occupied } = reviewSets(observed, time);
   let free = max - occupied;
-  unused.sort((a, b) => warmth(b.pod) - warmth(a.pod));
+  unused.sort((a, b) => readinessRank(b.pod) - readinessRank(a.pod));
   for (const { uid, isBound, hasContainers, runsAhead } of waiting.values()) {
     if (isBound || free <= runsAhead) continue;
     const [warm] = hasContainers ? [] : unused.splice(runsAhead, 1);
@@ -97,7 +97,7 @@ interface Inventory {
 }
 
 /** Matches the existing ReplicaSets with their claims, and retires the Pods that can no longer be used. */
-function reviewSets({ wasUsed, claims = [], sets }: SeenIsolated, time: ReconcileTimer): Inventory {
+function reviewSets({ wasUsed, claims = [], sets }: ObservedIsolatedPods, time: ReconcileTimer): Inventory {
   const changes: PoolChange[] = [];
   const waiting = new Map(claims.map((claim) => [claim.uid, claim]));
   const unused: Candidate[] = [];
@@ -150,7 +150,7 @@ function isBroken(pod: Pod | undefined, time: ReconcileTimer): boolean {
 const retire = ({ set, pod }: Candidate): PoolChange =>
   pod ? { kind: "drain", pod } : { kind: "remove", set, reason: "it has no isolated Pod, and none is needed" };
 
-const warmth = (pod: Pod | undefined) => (pod === undefined ? 0 : isReady(pod) ? 2 : 1);
+const readinessRank = (pod: Pod | undefined) => (pod === undefined ? 0 : isReady(pod) ? 2 : 1);
 
 /** The time counts from the start of the Pod's containers, so it excludes pulling the image. */
 function unreadySince(pod: Pod): number | undefined {

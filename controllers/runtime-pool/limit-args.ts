@@ -39,9 +39,9 @@ function storageBudgets(spec: RuntimeSpec, cluster: ClusterSettings): StorageBud
   };
   const mounts = containers[0]?.volumeMounts ?? [];
   const pathsOf = ({ name }: Volume) => {
-    const own = mounts.filter((mount) => mount.name === name);
-    const whole = own.find(({ subPath }) => !subPath);
-    return (whole ? [whole] : own).map(({ mountPath }) => mountPath);
+    const volumeMounts = mounts.filter((mount) => mount.name === name);
+    const rootMount = volumeMounts.find(({ subPath }) => !subPath);
+    return (rootMount ? [rootMount] : volumeMounts).map(({ mountPath }) => mountPath);
   };
   const onNode = [workspace, ...volumes.map((volume) => ({ ...volume, paths: pathsOf(volume) }))].filter(isOnNode);
   const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === "Always");
@@ -50,7 +50,7 @@ function storageBudgets(spec: RuntimeSpec, cluster: ClusterSettings): StorageBud
     running.reduce((sum, container) => sum + limitOf(container), 0),
     ...initContainers.map(limitOf),
   );
-  const sized = [
+  const volumeBudgets = [
     ...onNode.map(({ name, paths, emptyDir }) => ({
       name: `volume ${name}`,
       paths,
@@ -65,6 +65,6 @@ function storageBudgets(spec: RuntimeSpec, cluster: ClusterSettings): StorageBud
   ];
   return [
     ...(isOnNode(workspace) ? [] : [{ name: `volume ${workspace.name}`, paths: workspace.paths }]),
-    ...sized.filter(({ paths, bytes }) => bytes > 0 && paths.length > 0),
+    ...volumeBudgets.filter(({ paths, bytes }) => bytes > 0 && paths.length > 0),
   ];
 }

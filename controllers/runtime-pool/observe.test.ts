@@ -4,7 +4,7 @@ import { leavingCost } from "#api/runtimes/retirement.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
-import { observe, type PoolPod, type Seen } from "./observe.ts";
+import { type ObservedState, observe, type PoolPod } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
 
@@ -21,7 +21,7 @@ interface PodOptions {
 }
 
 function pod(name: string, options: PodOptions = {}): PoolPod {
-  const made: Pod = {
+  const object: Pod = {
     metadata: {
       name,
       uid: name,
@@ -37,18 +37,18 @@ function pod(name: string, options: PodOptions = {}): PoolPod {
       conditions: [{ type: "Ready", status: (options.ready ?? true) ? "True" : "False" }],
     },
   };
-  return { pod: made, activeRuns: options.activeRuns ?? 0, holdsWorkspace: options.holdsWorkspace ?? false };
+  return { pod: object, activeRuns: options.activeRuns ?? 0, holdsWorkspace: options.holdsWorkspace ?? false };
 }
 
 function set(name: string, replicas: number, pods: PoolPod[]) {
-  const made: ReplicaSet = {
+  const object: ReplicaSet = {
     metadata: { uid: "uid", name },
     spec: { replicas, selector: {}, template: { spec: { containers: [] } } },
   };
-  return { set: made, pods };
+  return { set: object, pods };
 }
 
-const seen = (change: Partial<Seen>): Seen => ({
+const observedState = (change: Partial<ObservedState>): ObservedState => ({
   replicas: 2,
   drainTimeoutMs: 300_000,
   current: undefined,
@@ -57,8 +57,8 @@ const seen = (change: Partial<Seen>): Seen => ({
 });
 
 /** Summarizes each change in one word, to keep the test table readable. */
-function words(given: Seen): string[] {
-  return timed(now, (time) => observe(given, time)).changes.map((change) => {
+function describeChanges(observed: ObservedState): string[] {
+  return timed(now, (time) => observe(observed, time)).changes.map((change) => {
     switch (change.kind) {
       case "create":
         return `create ${change.replicas}`;
@@ -81,42 +81,42 @@ function words(given: Seen): string[] {
   });
 }
 
-const cases: Record<string, { given: Seen; want: string[] }> = {
-  "a new Runtime gets a ReplicaSet with all replicas": { given: seen({}), want: ["create 2"] },
+const cases: Record<string, { observed: ObservedState; want: string[] }> = {
+  "a new Runtime gets a ReplicaSet with all replicas": { observed: observedState({}), want: ["create 2"] },
   "an idle Pod stays while a busy one is not ready, which its ReplicaSet would take instead": {
-    given: seen({
+    observed: observedState({
       replicas: 1,
       current: set("new", 2, [pod("a", { drainingFor: 1000 }), pod("b", { ready: false, activeRuns: 1 })]),
     }),
     want: [],
   },
   "it is deleted when the drain period has expired": {
-    given: seen({
+    observed: observedState({
       replicas: 1,
       current: set("new", 2, [pod("a", { drainingFor: 300_000 }), pod("b", { ready: false, activeRuns: 1 })]),
     }),
     want: ["shrink new to 1 by a"],
   },
-  "a pool that is as wanted is left alone": {
-    given: seen({ current: set("new", 2, [pod("a"), pod("b", { activeRuns: 1 })]) }),
+  "a pool in its desired state is unchanged": {
+    observed: observedState({ current: set("new", 2, [pod("a"), pod("b", { activeRuns: 1 })]) }),
     want: [],
   },
   "old Pods keep working until new ones are ready": {
-    given: seen({
+    observed: observedState({
       current: set("new", 2, [pod("c", { ready: false }), pod("d", { ready: false })]),
       old: [set("old", 2, [pod("a"), pod("b")])],
     }),
     want: [],
   },
   "each new Pod that is ready lets one old Pod drain": {
-    given: seen({
+    observed: observedState({
       current: set("new", 2, [pod("c"), pod("d", { ready: false })]),
       old: [set("old", 2, [pod("a"), pod("b")])],
     }),
     want: ["drain b"],
   },
-  "a new Pod that drains is no successor": {
-    given: seen({
+  "a draining new Pod is not a replacement": {
+    observed: observedState({
       replicas: 1,
       current: set("new", 2, [pod("c", { drainingFor: 10, activeRuns: 1 }), pod("d", { ready: false })]),
       old: [set("old", 1, [pod("a")])],
@@ -124,58 +124,61 @@ const cases: Record<string, { given: Seen; want: string[] }> = {
     want: [],
   },
   "an old Pod that is not ready does not wait for its successor": {
-    given: seen({
+    observed: observedState({
       current: set("new", 2, [pod("c", { ready: false }), pod("d", { ready: false })]),
       old: [set("old", 2, [pod("a", { ready: false }), pod("b")])],
     }),
     want: ["drain a"],
   },
-  "a Pod is marked first and goes in a later pass": {
-    given: seen({ current: set("new", 2, [pod("c"), pod("d")]), old: [set("old", 1, [pod("a")])] }),
+  "a Pod is marked first and removed in a later pass": {
+    observed: observedState({ current: set("new", 2, [pod("c"), pod("d")]), old: [set("old", 1, [pod("a")])] }),
     want: ["drain a"],
   },
-  "a drained Pod without Runs and workspaces goes": {
-    given: seen({
+  "a drained Pod without Runs and workspaces is removed": {
+    observed: observedState({
       current: set("new", 2, [pod("c"), pod("d")]),
       old: [set("old", 2, [pod("a", { drainingFor: 10 }), pod("b", { drainingFor: 10, activeRuns: 1 })])],
     }),
     want: ["shrink old to 1 by a"],
   },
   "a draining Pod with a workspace in use stays": {
-    given: seen({
+    observed: observedState({
       current: set("new", 2, [pod("c"), pod("d")]),
       old: [set("old", 1, [pod("a", { drainingFor: 10, holdsWorkspace: true })])],
     }),
     want: [],
   },
-  "after the drain timeout a Pod goes with what it holds": {
-    given: seen({
+  "a busy Pod is removed after the drain timeout": {
+    observed: observedState({
       current: set("new", 2, [pod("c"), pod("d")]),
       old: [set("old", 1, [pod("a", { drainingFor: 300_000, activeRuns: 1 })])],
     }),
     want: ["shrink old to 0 by a"],
   },
   "an old ReplicaSet does not replace a Pod that died": {
-    given: seen({
+    observed: observedState({
       current: set("new", 2, [pod("c"), pod("d", { ready: false })]),
       old: [set("old", 2, [pod("a"), pod("b", { phase: "Failed" })])],
     }),
     want: ["shrink old to 1 by "],
   },
   "an empty old ReplicaSet is removed": {
-    given: seen({ current: set("new", 2, [pod("c"), pod("d")]), old: [set("old", 0, [])] }),
+    observed: observedState({ current: set("new", 2, [pod("c"), pod("d")]), old: [set("old", 0, [])] }),
     want: ["remove old"],
   },
   "scaling up grows the ReplicaSet": {
-    given: seen({ replicas: 4, current: set("new", 2, [pod("a"), pod("b")]) }),
+    observed: observedState({ replicas: 4, current: set("new", 2, [pod("a"), pod("b")]) }),
     want: ["grow new to 4"],
   },
-  "scaling up takes drain marks back before it makes Pods": {
-    given: seen({ replicas: 3, current: set("new", 2, [pod("a"), pod("b", { drainingFor: 10, activeRuns: 1 })]) }),
+  "scaling up removes drain marks before it creates Pods": {
+    observed: observedState({
+      replicas: 3,
+      current: set("new", 2, [pod("a"), pod("b", { drainingFor: 10, activeRuns: 1 })]),
+    }),
     want: ["undrain b", "grow new to 3"],
   },
   "scaling down drains the emptiest Pod, one without a workspace before one with": {
-    given: seen({
+    observed: observedState({
       replicas: 1,
       current: set("new", 3, [
         pod("a", { activeRuns: 2 }),
@@ -186,19 +189,22 @@ const cases: Record<string, { given: Seen; want: string[] }> = {
     want: ["drain c", "drain a"],
   },
   "scaling down takes a Pod that is not ready first": {
-    given: seen({ replicas: 1, current: set("new", 2, [pod("a"), pod("b", { ready: false })]) }),
+    observed: observedState({ replicas: 1, current: set("new", 2, [pod("a"), pod("b", { ready: false })]) }),
     want: ["drain b"],
   },
-  "a drained surplus Pod goes": {
-    given: seen({ replicas: 1, current: set("new", 2, [pod("a"), pod("b", { drainingFor: 10 })]) }),
+  "a drained surplus Pod is removed": {
+    observed: observedState({ replicas: 1, current: set("new", 2, [pod("a"), pod("b", { drainingFor: 10 })]) }),
     want: ["shrink new to 1 by b"],
   },
-  "a Pod that was let go and is still there is neither taken back nor let go again": {
-    given: seen({ replicas: 1, current: set("new", 1, [pod("a"), pod("b", { drainingFor: 10, leaving: true })]) }),
+  "a released Pod that still exists is neither reused nor released again": {
+    observed: observedState({
+      replicas: 1,
+      current: set("new", 1, [pod("a"), pod("b", { drainingFor: 10, leaving: true })]),
+    }),
     want: [],
   },
-  "an old Pod that was let go and is still there is not let go again": {
-    given: seen({
+  "a released old Pod that still exists is not released again": {
+    observed: observedState({
       current: set("new", 2, [pod("c"), pod("d")]),
       old: [
         set("old", 1, [pod("a", { drainingFor: 10, leaving: true }), pod("b", { drainingFor: 10, activeRuns: 1 })]),
@@ -206,42 +212,51 @@ const cases: Record<string, { given: Seen; want: string[] }> = {
     }),
     want: [],
   },
-  "more are wanted while a Pod that was let go is still there": {
-    given: seen({ replicas: 2, current: set("new", 1, [pod("a"), pod("b", { drainingFor: 10, leaving: true })]) }),
+  "the pool scales up while a released Pod still exists": {
+    observed: observedState({
+      replicas: 2,
+      current: set("new", 1, [pod("a"), pod("b", { drainingFor: 10, leaving: true })]),
+    }),
     want: ["grow new to 2"],
   },
-  "a Pod that was let go and will stay is taken back": {
-    given: seen({ replicas: 2, current: set("new", 2, [pod("a"), pod("b", { drainingFor: 10, leaving: true })]) }),
+  "a released Pod that will not be deleted is reused": {
+    observed: observedState({
+      replicas: 2,
+      current: set("new", 2, [pod("a"), pod("b", { drainingFor: 10, leaving: true })]),
+    }),
     want: ["undrain b"],
   },
-  "fewer wanted: replicas without a Pod go before a Pod drains": {
-    given: seen({ replicas: 2, current: set("new", 3, [pod("a"), pod("b")]) }),
+  "scaling down removes replicas without a Pod before it drains a Pod": {
+    observed: observedState({ replicas: 2, current: set("new", 3, [pod("a"), pod("b")]) }),
     want: ["shrink new to 2 by "],
   },
-  "replicas without a Pod go although a Pod drains": {
-    given: seen({ replicas: 1, current: set("new", 4, [pod("a"), pod("b", { drainingFor: 10, activeRuns: 1 })]) }),
+  "replicas without a Pod are removed while a Pod drains": {
+    observed: observedState({
+      replicas: 1,
+      current: set("new", 4, [pod("a"), pod("b", { drainingFor: 10, activeRuns: 1 })]),
+    }),
     want: ["shrink new to 2 by "],
   },
-  "replicas that were never born are simply not asked for any more": {
-    given: seen({ replicas: 1, current: set("new", 3, []) }),
+  "replicas that were never created are no longer requested": {
+    observed: observedState({ replicas: 1, current: set("new", 3, []) }),
     want: ["shrink new to 1 by "],
   },
   "a pool scaled to zero drains everything": {
-    given: seen({ replicas: 0, current: set("new", 1, [pod("a", { activeRuns: 1 })]) }),
+    observed: observedState({ replicas: 0, current: set("new", 1, [pod("a", { activeRuns: 1 })]) }),
     want: ["drain a"],
   },
 };
 
-test.each(Object.entries(cases))("%s", (_, { given, want }) => {
-  expect(words(given)).toEqual(want);
+test.each(Object.entries(cases))("%s", (_, { observed, want }) => {
+  expect(describeChanges(observed)).toEqual(want);
 });
 
 test("the next pass is due when the earliest drain ends", () => {
-  const given = seen({
+  const observed = observedState({
     current: set("new", 2, [pod("c"), pod("d")]),
     old: [
       set("old", 2, [pod("a", { drainingFor: 1000, activeRuns: 1 }), pod("b", { drainingFor: 5000, activeRuns: 1 })]),
     ],
   });
-  expect(timed(now, (time) => observe(given, time)).nextDeadlineMs).toBe(295_000);
+  expect(timed(now, (time) => observe(observed, time)).nextDeadlineMs).toBe(295_000);
 });

@@ -19,7 +19,7 @@ export interface PoolPod {
   readonly holder?: string | undefined;
 }
 
-export interface Seen {
+export interface ObservedState {
   readonly replicas: number;
   readonly drainTimeoutMs: number;
   /** Replaces the drain timeout for a Pod that has tasks or workspaces. */
@@ -66,12 +66,12 @@ export interface Plan {
 
 export const newTemplateReason = "the Runtime has no Pods with its current template";
 
-export const isGone = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
+export const isInactive = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
 const isReady = ({ pod }: PoolPod) => isPodReady(pod);
 export const isLeaving = ({ pod }: PoolPod) => pod.metadata.annotations?.[annotations.deletionCost] === leavingCost;
 export const drainingSince = ({ pod }: PoolPod) => parseTime(pod.metadata.annotations?.[annotations.draining]);
-export const takesWork = (one: PoolPod) => isReady(one) && drainingSince(one) === undefined;
-export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorkspace;
+export const acceptsWork = (poolPod: PoolPod) => isReady(poolPod) && drainingSince(poolPod) === undefined;
+export const isIdle = (poolPod: PoolPod) => poolPod.activeRuns === 0 && !poolPod.holdsWorkspace;
 
 /**
  * Determines the changes that the pool needs.
@@ -86,22 +86,22 @@ export const isIdle = (one: PoolPod) => one.activeRuns === 0 && !one.holdsWorksp
  * - S8: Remove an old ReplicaSet that has no Pods.
  * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working Pod.
  */
-export function observe(seen: Seen, time: ReconcileTime): Plan {
-  if (seen.current === undefined)
-    return { changes: [{ kind: "create", replicas: seen.replicas, reason: newTemplateReason }] };
-  return { changes: [...shapeCurrent(seen.current, seen, time), ...shapeOld(seen, time)] };
+export function observe(observed: ObservedState, time: ReconcileTime): Plan {
+  if (observed.current === undefined)
+    return { changes: [{ kind: "create", replicas: observed.replicas, reason: newTemplateReason }] };
+  return { changes: [...planCurrentSet(observed.current, observed, time), ...planOldSet(observed, time)] };
 }
 
 /** Like {@link observe}, but plans only the ReplicaSets of earlier templates. */
-export function observeOld(seen: Seen, time: ReconcileTime): Plan {
-  return { changes: shapeOld(seen, time) };
+export function observeOld(observed: ObservedState, time: ReconcileTime): Plan {
+  return { changes: planOldSet(observed, time) };
 }
 
 /** Whether all of these Pods were marked as draining at least this long ago. */
 export const haveDrainedFor = (ms: number, pods: readonly PoolPod[], { now, hasPassed }: ReconcileTime): boolean =>
-  pods.every((one) => hasPassed((drainingSince(one) ?? now) + ms));
+  pods.every((poolPod) => hasPassed((drainingSince(poolPod) ?? now) + ms));
 
-/** How a rollout treats the old Pods that stand in for new Pods that are not ready yet. */
+/** How a rollout treats the old Pods that substitute for new Pods that are not ready yet. */
 export interface Rollout {
   /** The number of new Pods that accept work. */
   readonly updated: number;
@@ -113,57 +113,61 @@ export interface Rollout {
   readonly displaced: readonly PoolPod[];
 }
 
-export function rolloutOf({ current, old, replicas, minAvailable = Number.POSITIVE_INFINITY }: Seen): Rollout {
-  const fresh = current === undefined ? [] : livingOf(current.set, current.pods);
-  const updated = fresh.filter(takesWork).length;
+export function rolloutOf({ current, old, replicas, minAvailable = Number.POSITIVE_INFINITY }: ObservedState): Rollout {
+  const newPods = current === undefined ? [] : activePodsOf(current.set, current.pods);
+  const updated = newPods.filter(acceptsWork).length;
   const shortage =
     current === undefined
       ? 0
       : shortageOf(
           current.set,
-          fresh.map(({ pod }) => pod),
+          newPods.map(({ pod }) => pod),
         );
-  const isHeld = (one: PoolPod) => one.holder !== undefined;
+  const isHeld = (poolPod: PoolPod) => poolPod.holder !== undefined;
   // A Pod that is not ready does no work, so it need not wait for its replacement.
-  const standIns = old
-    .flatMap(({ set, pods }) => livingOf(set, pods))
-    .filter((one) => takesWork(one) || (isReady(one) && isLeaving(one)))
+  const substitutes = old
+    .flatMap(({ set, pods }) => activePodsOf(set, pods))
+    .filter((poolPod) => acceptsWork(poolPod) || (isReady(poolPod) && isLeaving(poolPod)))
     .sort((a, b) => Number(isLeaving(a)) - Number(isLeaving(b)) || Number(isHeld(b)) - Number(isHeld(a)))
     .slice(0, Math.max(0, replicas - updated));
-  const count = Math.min(shortage, updated + standIns.length - Math.max(1, minAvailable));
-  const displaced = count > 0 ? standIns.filter((one) => !isHeld(one)).slice(-count) : [];
-  return { updated, shortage, displaced, kept: standIns.filter((one) => !displaced.includes(one)) };
+  const count = Math.min(shortage, updated + substitutes.length - Math.max(1, minAvailable));
+  const displaced = count > 0 ? substitutes.filter((poolPod) => !isHeld(poolPod)).slice(-count) : [];
+  return { updated, shortage, displaced, kept: substitutes.filter((poolPod) => !displaced.includes(poolPod)) };
 }
 
-function shapeOld(seen: Seen, time: ReconcileTime): PoolChange[] {
-  if (seen.current === undefined || seen.old.length === 0) return [];
-  const { kept, displaced } = rolloutOf(seen);
+function planOldSet(observed: ObservedState, time: ReconcileTime): PoolChange[] {
+  if (observed.current === undefined || observed.old.length === 0) return [];
+  const { kept, displaced } = rolloutOf(observed);
   const marks = [
     ...kept.filter(isLeaving).map(({ pod }): PoolChange => ({ kind: "undrain", pod })),
-    ...displaced.filter(takesWork).map(({ pod }): PoolChange => ({ kind: "retire", pod })),
+    ...displaced.filter(acceptsWork).map(({ pod }): PoolChange => ({ kind: "retire", pod })),
   ];
   // A Run or a workspace that was in flight can still arrive. The ReplicaSet cannot tell marked Pods apart, so they all wait.
   const hasSettled = haveDrainedFor(settleMs, displaced, time);
-  const changes = seen.old.flatMap(({ set, pods }): PoolChange[] => {
-    const living = livingOf(set, pods);
-    if (living.length === 0 && (set.spec.replicas ?? 0) === 0)
+  const changes = observed.old.flatMap(({ set, pods }): PoolChange[] => {
+    const activePods = activePodsOf(set, pods);
+    if (activePods.length === 0 && (set.spec.replicas ?? 0) === 0)
       return [{ kind: "remove", set, reason: "its template is outdated, and it has no Pods left" }];
-    const early = living.filter((one) => displaced.includes(one));
-    const leaving = living.filter((one) => !kept.includes(one) && !early.includes(one));
-    if (early.length > 0 && !hasSettled) return markDraining(leaving);
+    const displacedPods = activePods.filter((poolPod) => displaced.includes(poolPod));
+    const leaving = activePods.filter((poolPod) => !kept.includes(poolPod) && !displacedPods.includes(poolPod));
+    if (displacedPods.length > 0 && !hasSettled) return markDraining(leaving);
     const removal: PoolChange[] =
-      early.length > 0 && !wouldMiss(early, living)
+      displacedPods.length > 0 && !wouldDeleteOtherPod(displacedPods, activePods)
         ? [
             {
               kind: "shrink",
               set,
-              replicas: living.length - early.length,
-              pods: early.map(({ pod }) => pod),
+              replicas: activePods.length - displacedPods.length,
+              pods: displacedPods.map(({ pod }) => pod),
               reason: "the Pods with the new template are waiting for capacity",
               onlyIfIdle: true,
             },
           ]
-        : letGo({ set, living, leaving, replicas: living.length, reason: "a rollout replaces the Pods" }, seen, time);
+        : releasePods(
+            { set, activePods, leaving, replicas: activePods.length, reason: "a rollout replaces the Pods" },
+            observed,
+            time,
+          );
     return [...markDraining(leaving), ...removal];
   });
   return [...marks, ...changes];
@@ -176,40 +180,43 @@ export function observeQuota(set: ReplicaSet | undefined, time: ReconcileTimer):
   return { changes: [{ kind: "retry", set }] };
 }
 
-function shapeCurrent(
+function planCurrentSet(
   { set, pods }: { set: ReplicaSet; pods: readonly PoolPod[] },
-  seen: Seen,
+  observed: ObservedState,
   time: ReconcileTime,
 ): PoolChange[] {
-  const living = livingOf(set, pods);
-  const draining = living.filter((one) => drainingSince(one) !== undefined);
-  const asked = set.spec.replicas ?? 1;
-  const surplus = asked - draining.length - seen.replicas;
-  const reason = `the Runtime needs ${seen.replicas} ${seen.replicas === 1 ? "Pod" : "Pods"}`;
+  const activePods = activePodsOf(set, pods);
+  const draining = activePods.filter((poolPod) => drainingSince(poolPod) !== undefined);
+  const specReplicas = set.spec.replicas ?? 1;
+  const surplus = specReplicas - draining.length - observed.replicas;
+  const reason = `the Runtime needs ${observed.replicas} ${observed.replicas === 1 ? "Pod" : "Pods"}`;
   if (surplus < 0) {
-    const back = draining.slice(0, -surplus);
-    const grow = -surplus - back.length;
+    const toUndrain = draining.slice(0, -surplus);
+    const grow = -surplus - toUndrain.length;
     return [
-      ...back.map(({ pod }): PoolChange => ({ kind: "undrain", pod })),
-      ...(grow > 0 ? [{ kind: "grow", set, replicas: asked + grow, reason } as const] : []),
+      ...toUndrain.map(({ pod }): PoolChange => ({ kind: "undrain", pod })),
+      ...(grow > 0 ? [{ kind: "grow", set, replicas: specReplicas + grow, reason } as const] : []),
     ];
   }
   // Replicas that have no Pod yet are free to remove. The rest follows in the next pass.
-  const withoutPod = Math.min(surplus, Math.max(0, asked - living.length));
-  if (withoutPod > 0) return [{ kind: "shrink", set, replicas: asked - withoutPod, pods: [], reason }];
-  const staying = living.filter((one) => drainingSince(one) === undefined);
-  const leaving = surplus === 0 ? draining : [...draining, ...staying.sort(emptiestFirst).slice(0, surplus)];
-  return [...markDraining(leaving), ...letGo({ set, living, leaving, replicas: asked, reason }, seen, time)];
+  const withoutPod = Math.min(surplus, Math.max(0, specReplicas - activePods.length));
+  if (withoutPod > 0) return [{ kind: "shrink", set, replicas: specReplicas - withoutPod, pods: [], reason }];
+  const remaining = activePods.filter((poolPod) => drainingSince(poolPod) === undefined);
+  const leaving = surplus === 0 ? draining : [...draining, ...remaining.sort(emptiestFirst).slice(0, surplus)];
+  return [
+    ...markDraining(leaving),
+    ...releasePods({ set, activePods, leaving, replicas: specReplicas, reason }, observed, time),
+  ];
 }
 
 /**
  * Returns the Pods of a ReplicaSet that will remain unless something else changes. Pods in excess of its replica count have
  * already been removed by a scale-down. They look alive until they are deleted, and must not be counted twice.
  */
-export function livingOf<P extends PoolPod>(set: ReplicaSet, pods: readonly P[]): P[] {
-  const existing = pods.filter((one) => !isGone(one));
-  let doomed = Math.max(0, existing.length - (set.spec.replicas ?? 1));
-  return existing.filter((one) => !isLeaving(one) || doomed-- <= 0);
+export function activePodsOf<P extends PoolPod>(set: ReplicaSet, pods: readonly P[]): P[] {
+  const existing = pods.filter((poolPod) => !isInactive(poolPod));
+  let pendingDeletions = Math.max(0, existing.length - (set.spec.replicas ?? 1));
+  return existing.filter((poolPod) => !isLeaving(poolPod) || pendingDeletions-- <= 0);
 }
 
 const emptiestFirst = (a: PoolPod, b: PoolPod) =>
@@ -219,48 +226,57 @@ const emptiestFirst = (a: PoolPod, b: PoolPod) =>
   (a.pod.metadata.name < b.pod.metadata.name ? -1 : 1);
 
 const markDraining = (pods: readonly PoolPod[]): PoolChange[] =>
-  pods.filter((one) => drainingSince(one) === undefined).map(({ pod }) => ({ kind: "drain", pod }));
+  pods.filter((poolPod) => drainingSince(poolPod) === undefined).map(({ pod }) => ({ kind: "drain", pod }));
 
 /**
  * Whether a ReplicaSet would delete other Pods than the chosen ones. It compares deletion costs only among equally ready Pods
  * (`ActivePodsWithRanks` in pkg/controller/controller_utils.go), so it would first delete a busy Pod that is briefly not ready.
  */
-function wouldMiss(chosen: readonly PoolPod[], living: readonly PoolPod[]): boolean {
-  return chosen.some(isReady) && living.some((one) => !chosen.includes(one) && !isReady(one) && !isIdle(one));
+function wouldDeleteOtherPod(chosen: readonly PoolPod[], activePods: readonly PoolPod[]): boolean {
+  return (
+    chosen.some(isReady) &&
+    activePods.some((poolPod) => !chosen.includes(poolPod) && !isReady(poolPod) && !isIdle(poolPod))
+  );
 }
 
-interface Leave {
+interface ScaleDown {
   readonly set: ReplicaSet;
-  readonly living: readonly PoolPod[];
+  readonly activePods: readonly PoolPod[];
   readonly leaving: readonly PoolPod[];
   /** The ReplicaSet's replica count before the change. */
   readonly replicas: number;
   readonly reason: string;
 }
 
-const timeoutOf = (one: PoolPod, { drainTimeoutMs, waitTimeoutMs = drainTimeoutMs }: Seen): number =>
-  one.hasTask || one.holdsWorkspace ? waitTimeoutMs : drainTimeoutMs;
+const timeoutOf = (poolPod: PoolPod, { drainTimeoutMs, waitTimeoutMs = drainTimeoutMs }: ObservedState): number =>
+  poolPod.hasTask || poolPod.holdsWorkspace ? waitTimeoutMs : drainTimeoutMs;
 
 /** Returns when a draining Pod is deleted even if it still has work, or undefined if the Pod is not draining. */
-export function removalDeadline(one: PoolPod, seen: Seen): number | undefined {
-  const since = drainingSince(one);
-  return since === undefined ? undefined : since + timeoutOf(one, seen);
+export function removalDeadline(poolPod: PoolPod, observed: ObservedState): number | undefined {
+  const since = drainingSince(poolPod);
+  return since === undefined ? undefined : since + timeoutOf(poolPod, observed);
 }
 
 /** Removes draining Pods that are idle or have timed out from their ReplicaSet. */
-function letGo({ set, living, leaving, replicas, reason }: Leave, seen: Seen, time: ReconcileTime): PoolChange[] {
-  const over: PoolPod[] = [];
-  for (const one of leaving) {
-    const deadline = removalDeadline(one, seen);
+function releasePods(
+  { set, activePods, leaving, replicas, reason }: ScaleDown,
+  observed: ObservedState,
+  time: ReconcileTime,
+): PoolChange[] {
+  const removable: PoolPod[] = [];
+  for (const poolPod of leaving) {
+    const deadline = removalDeadline(poolPod, observed);
     // The Pod must be marked first, because an assignment in flight could still reach an unmarked Pod.
     if (deadline === undefined) continue;
-    if (isIdle(one) || time.hasPassed(deadline)) over.push(one);
+    if (isIdle(poolPod) || time.hasPassed(deadline)) removable.push(poolPod);
   }
   // The busy Pod has until its own timeout to become ready. A change to the Pod triggers another pass.
-  const timeoutMs = Math.max(...living.filter((one) => !isReady(one)).map((one) => timeoutOf(one, seen)));
-  if (wouldMiss(over, living) && !haveDrainedFor(timeoutMs, over, time)) return [];
-  const wanted = replicas - over.length;
-  if (over.length === 0 && (set.spec.replicas ?? 1) === wanted) return [];
-  const why = over.every(isIdle) ? reason : `${reason}, and the time for their work to finish has passed`;
-  return [{ kind: "shrink", set, replicas: wanted, pods: over.map(({ pod }) => pod), reason: why }];
+  const timeoutMs = Math.max(
+    ...activePods.filter((poolPod) => !isReady(poolPod)).map((poolPod) => timeoutOf(poolPod, observed)),
+  );
+  if (wouldDeleteOtherPod(removable, activePods) && !haveDrainedFor(timeoutMs, removable, time)) return [];
+  const wanted = replicas - removable.length;
+  if (removable.length === 0 && (set.spec.replicas ?? 1) === wanted) return [];
+  const fullReason = removable.every(isIdle) ? reason : `${reason}, and the time for their work to finish has passed`;
+  return [{ kind: "shrink", set, replicas: wanted, pods: removable.map(({ pod }) => pod), reason: fullReason }];
 }

@@ -4,7 +4,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
-import { isIdle, type Plan, type Seen } from "./observe.ts";
+import { isIdle, type ObservedState, type Plan } from "./observe.ts";
 
 /** Whether the controller generated the object for a Runtime with this name, and the object now has no owner. */
 export const isOrphanOf = (runtime: Runtime, { metadata }: KubeObject): boolean =>
@@ -16,7 +16,7 @@ export const isOrphanOf = (runtime: Runtime, { metadata }: KubeObject): boolean 
  * Removes the orphaned ReplicaSets of earlier Runtimes with the same name, after their work has finished. They are never adopted,
  * because anyone who can create a ReplicaSet can set its labels, and its Pods would then get Runs.
  */
-export function observeOrphans(runtime: Runtime, orphans: Seen["old"]): Plan {
+export function observeOrphans(runtime: Runtime, orphans: ObservedState["old"]): Plan {
   const removable = orphans.filter(
     ({ set, pods }) =>
       set.metadata.deletionTimestamp === undefined &&
@@ -24,7 +24,7 @@ export function observeOrphans(runtime: Runtime, orphans: Seen["old"]): Plan {
       // The ReplicaSet must first adopt its restored Pods. Otherwise, they would outlive it.
       set.status?.observedGeneration !== undefined &&
       (set.status.replicas ?? 0) <= pods.length &&
-      pods.every((one) => isIdle(one) && !mayBeRestoringVolumes(one.pod)),
+      pods.every((poolPod) => isIdle(poolPod) && !mayBeRestoringVolumes(poolPod.pod)),
   );
   const reason = "it belongs to an earlier Runtime with this name, and its Pods are idle";
   return { changes: removable.map(({ set }) => ({ kind: "remove", set, reason })) };

@@ -23,12 +23,12 @@ function runtime(spec: Partial<Runtime["spec"]> = {}): Runtime {
 }
 
 /** The schema allows any Pod spec, but its type lists only the fields that the validation rules read. */
-const opened = (spec: object) => spec as Runtime["spec"]["template"]["spec"];
+const asPodSpec = (spec: object) => spec as Runtime["spec"]["template"]["spec"];
 
 const everything: Runtime["spec"] = {
   template: {
     metadata: { labels: { team: "a" }, annotations: { "cluster-autoscaler.kubernetes.io/safe-to-evict": "true" } },
-    spec: opened({
+    spec: asPodSpec({
       containers: [
         {
           name: "runtime",
@@ -174,7 +174,7 @@ test("a Runtime overrides single resources of the agent", () => {
 
 test("default probes do not replace the probes of the template", () => {
   const readinessProbe = { exec: { command: ["true"] } };
-  const template = { spec: opened({ containers: [{ name: "runtime", readinessProbe }] }) };
+  const template = { spec: asPodSpec({ containers: [{ name: "runtime", readinessProbe }] }) };
   const [container] = podTemplate(runtime({ template, defaultProbes: true }), settings).spec.containers;
   expect(container?.readinessProbe).toEqual(readinessProbe);
   expect(container?.livenessProbe).toHaveProperty("httpGet");

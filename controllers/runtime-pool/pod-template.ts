@@ -138,7 +138,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
   const retention = runtime.spec.artifactStore?.artifactRetention;
   const cacheBudget = runtime.spec.artifactStore?.cacheBudgetBytes;
   const installation = cluster?.installation;
-  const listed = references(runtime.spec);
+  const referenceMounts = references(runtime.spec);
   return {
     name: podContainers.agent,
     image: settings.image,
@@ -169,7 +169,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       `--log-budget=${logBudgetOf(runtime.spec)}`,
       ...(installation ? [`--installation=${installation.namespace}/${installation.name}`] : []),
       `--service-port=${podPorts.services}`,
-      ...(listed.length === 0 ? [] : [`--references=${referencePaths.root}`]),
+      ...(referenceMounts.length === 0 ? [] : [`--references=${referencePaths.root}`]),
       ...identityArgs(runtime.spec.identity),
       ...(cluster ? agentOnCluster.args : []),
     ],
@@ -186,7 +186,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       mount(podVolumes.socket, podPaths.socket),
       ...(store?.mounts ?? []),
       mount(podVolumes.logSpool, logSpool),
-      ...listed.map((one) => one.mount),
+      ...referenceMounts.map((reference) => reference.mount),
       ...(cluster ? agentOnCluster.mounts : []),
     ],
     securityContext: hardened,
@@ -234,21 +234,21 @@ function server(runtime: Runtime, container: Container, cluster: ClusterSettings
 
 /** Combines the template's pull Secrets with the pull Secrets for the kruntimes image. */
 function pullSecrets(user: PodTemplateSpec["spec"], { imagePullSecrets }: ClusterSettings): Open {
-  const theirs = (user.imagePullSecrets ?? []) as readonly { readonly name?: string }[];
-  const missing = imagePullSecrets.filter((name) => !theirs.some((one) => one.name === name));
-  return missing.length === 0 ? {} : { imagePullSecrets: [...theirs, ...missing.map((name) => ({ name }))] };
+  const userSecrets = (user.imagePullSecrets ?? []) as readonly { readonly name?: string }[];
+  const missing = imagePullSecrets.filter((name) => !userSecrets.some((secret) => secret.name === name));
+  return missing.length === 0 ? {} : { imagePullSecrets: [...userSecrets, ...missing.map((name) => ({ name }))] };
 }
 
 function volumes(runtime: Runtime): Volume[] {
   const source = Object.entries(runtime.spec.workspace ?? {})[0] ?? ["emptyDir", {}];
-  const made: Volume[] = [
+  const builtInVolumes: Volume[] = [
     { name: podVolumes.workspace, [source[0]]: source[1] },
     { name: podVolumes.executor, emptyDir: {} },
     { name: podVolumes.socket, emptyDir: {} },
     { name: podVolumes.logSpool, emptyDir: {} },
   ];
   const store = storeAccess(runtime.spec.artifactStore)?.volumes ?? [];
-  return [...made, ...store, ...references(runtime.spec).map((one) => one.volume)];
+  return [...builtInVolumes, ...store, ...references(runtime.spec).map((reference) => reference.volume)];
 }
 
 /** Evicts Pods from a lost node after one minute instead of five, unless the template sets its own tolerations for that. */

@@ -14,8 +14,8 @@ export const problemRetryMs = 15_000;
  * Converts the API server's rejection of an object (an invalid template, a missing permission, a policy or a quota) to
  * a problem. Other errors are transient or are bugs, and are not converted.
  */
-export function refusal(error: unknown, reason: Reason, what: string): Problem | undefined {
+export function rejectionProblem(error: unknown, reason: Reason, subject: string): Problem | undefined {
   if (!(error instanceof StatusError)) return undefined;
   if (error.code !== 400 && error.code !== 403 && error.code !== 422) return undefined;
-  return { reason, message: `${what}: ${error.message}` };
+  return { reason, message: `${subject}: ${error.message}` };
 }

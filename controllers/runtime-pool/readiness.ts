@@ -6,7 +6,7 @@ import { isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
-import { isGone, type Rollout, type Seen } from "./observe.ts";
+import { isInactive, type ObservedState, type Rollout } from "./observe.ts";
 
 /** How long an error may last before it counts as permanent. A registry or an admission webhook can fail briefly. */
 const errorDeadlineMs = 60_000;
@@ -21,29 +21,29 @@ const progressDeadlineMs = 600_000;
  */
 export function isPoolReady(
   { metadata, spec, status }: Runtime,
-  seen: Seen,
+  observed: ObservedState,
   { updated, kept }: Rollout,
-  isolated: Seen["old"],
+  isolated: ObservedState["old"],
   isFailing: boolean,
 ): boolean {
-  if (kept.length > 0 || updated < (autoscalingOf(spec)?.minReplicas ?? seen.replicas)) return false;
+  if (kept.length > 0 || updated < (autoscalingOf(spec)?.minReplicas ?? observed.replicas)) return false;
   const isolatedPods = isolated.flatMap(({ pods }) => pods);
   if (updated > 0 || isolatedPods.some(({ pod, activeRuns }) => isReady(pod) || activeRuns > 0)) return true;
   if (isFailing) return false;
   const wasReady =
     status?.observedGeneration === metadata.generation && conditionOf(status?.conditions, "Ready")?.status === "True";
-  return wasReady || (seen.replicas === 0 && isolatedPodsOf(spec).warm === 0);
+  return wasReady || (observed.replicas === 0 && isolatedPodsOf(spec).warm === 0);
 }
 
 /** Whether a ReplicaSet has failed to start a Pod for so long that waiting is unlikely to help. */
 export function hasStalled(
-  { set, pods }: Seen["old"][number],
+  { set, pods }: ObservedState["old"][number],
   isWaitingForWork: boolean,
   { hasPassed }: ReconcileTime,
 ): boolean {
   const waitMs = isWaitingForWork ? Number.POSITIVE_INFINITY : progressDeadlineMs;
   const unready = pods.filter(
-    (one) => !isGone(one) && !isReady(one.pod) && !isDraining(one.pod) && one.activeRuns === 0,
+    (poolPod) => !isInactive(poolPod) && !isReady(poolPod.pod) && !isDraining(poolPod.pod) && poolPod.activeRuns === 0,
   );
   return hasPassed(creationDeadline(set, waitMs)) || unready.some(({ pod }) => hasPassed(startDeadline(pod, waitMs)));
 }

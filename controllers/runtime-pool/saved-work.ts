@@ -6,13 +6,13 @@ import { keyOf } from "#api/meta.ts";
 import { evictionThresholdOf } from "#api/workspaces/eviction.ts";
 import { type Informers, savedJobsOf } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
-import { isGone, type PoolChange, type PoolPod } from "./observe.ts";
+import { isInactive, type PoolChange, type PoolPod } from "./observe.ts";
 
 /** Copies `saveWorkspaces` to the Pods, which outlive their Runtime. A mark in the template would cause a rollout. */
 export function markSaving({ spec }: Runtime, pods: readonly PoolPod[]): PoolChange[] {
   const mark = spec.saveWorkspaces ? "true" : null;
   return pods
-    .filter((one) => !isGone(one) && !isIsolated(one.pod))
+    .filter((poolPod) => !isInactive(poolPod) && !isIsolated(poolPod.pod))
     .filter(({ pod }) => (pod.metadata.annotations?.[annotations.savesWorkspaces] ?? null) !== mark)
     .slice(0, maxMarks)
     .map(({ pod }) => ({ kind: "annotate", pod, annotations: { [annotations.savesWorkspaces]: mark } }));

@@ -30,8 +30,8 @@ const running = (isAgentReady: boolean, ready = condition("Ready", "False")) => 
     { name: "runtime", ready: true, restartCount: 0, state: { running: { startedAt: timestamp(start) } } },
   ],
 });
-const at = (seconds: number, pods: readonly Pod[], { of = runtime, isUsed = false } = {}) =>
-  timed(start + seconds * 1000, (time) => observeStartup(of, pods, () => isUsed, time));
+const at = (seconds: number, pods: readonly Pod[], { owner = runtime, isUsed = false } = {}) =>
+  timed(start + seconds * 1000, (time) => observeStartup(owner, pods, () => isUsed, time));
 
 test("an agent that does not become ready is reported after a minute, in isolated and shared Pods", () => {
   for (const metadata of [isolated, {}]) {
@@ -68,12 +68,14 @@ test("a Pod that is used, draining, was ready before or is pulling its image is 
 
 test("the problem lasts while isolated Pods are replaced, until one is ready or none is needed", () => {
   const degraded = { ...condition("Degraded", "True"), reason: "PodsFailing", message: "the earlier cause" };
-  const of = { ...runtime, status: { conditions: [degraded] } };
+  const degradedRuntime = { ...runtime, status: { conditions: [degraded] } };
   const replacement = pod(running(false));
-  expect(at(1, [replacement], { of }).problem?.message).toBe("the earlier cause");
-  expect(at(1, [replacement, pod(running(true, condition("Ready", "True")))], { of }).problem).toBeUndefined();
+  expect(at(1, [replacement], { owner: degradedRuntime }).problem?.message).toBe("the earlier cause");
+  expect(
+    at(1, [replacement, pod(running(true, condition("Ready", "True")))], { owner: degradedRuntime }).problem,
+  ).toBeUndefined();
   // The replacement is created a moment after the old Pod is drained.
   const drained = pod(running(false), { ...isolated, annotations: { [annotations.draining]: timestamp(start) } });
-  expect(at(120, [drained], { of }).problem?.message).toBe("the earlier cause");
-  expect(at(1, [], { of }).problem).toBeUndefined();
+  expect(at(120, [drained], { owner: degradedRuntime }).problem?.message).toBe("the earlier cause");
+  expect(at(1, [], { owner: degradedRuntime }).problem).toBeUndefined();
 });

@@ -28,19 +28,19 @@ export function observeStartup(
   wasUsed: (pod: Pod) => boolean,
   time: ReconcileTime,
 ): Startup {
-  const living = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
-  const starting = living.filter(
+  const activePods = pods.filter((pod) => !isDeleting(pod) && !hasEnded(pod));
+  const starting = activePods.filter(
     (pod) => !isReady(pod) && !wasUsed(pod) && pod.metadata.annotations?.[annotations.draining] === undefined,
   );
   const [first] = starting.flatMap((pod) => delayOf(pod) ?? []).sort((a, b) => a.due - b.due);
   if (first !== undefined && time.hasPassed(first.due))
     return { problem: { reason: "PodsFailing", message: first.message } };
   // The pool replaces an isolated Pod that does not become ready. The problem lasts until a replacement works.
-  const isRetrying = living.some(isIsolated) && !living.some((pod) => isReady(pod) || wasUsed(pod));
+  const isRetrying = activePods.some(isIsolated) && !activePods.some((pod) => isReady(pod) || wasUsed(pod));
   const before = conditionOf(runtime.status?.conditions, "Degraded");
-  const lasts = isRetrying && before?.reason === "PodsFailing";
+  const isStillFailing = isRetrying && before?.reason === "PodsFailing";
   return {
-    problem: lasts ? { reason: "PodsFailing", message: before.message ?? "" } : undefined,
+    problem: isStillFailing ? { reason: "PodsFailing", message: before.message ?? "" } : undefined,
   };
 }
 
@@ -63,12 +63,12 @@ function delayOf(pod: Pod): { readonly due: number; readonly message: string } |
     return delay(scheduled, startupMs, `node ${nodeName} has not started its containers. ${advice}`);
   }
 
-  const runtime = containerStatuses.find((one) => one.name === podContainers.runtime);
+  const runtime = containerStatuses.find((container) => container.name === podContainers.runtime);
   const started = parseTime(runtime?.state?.running?.startedAt);
   const unreadySince = parseTime(conditionOf(conditions, "Ready")?.lastTransitionTime ?? undefined) ?? 0;
   // A later transition means that the Pod has been ready before.
   if (started === undefined || unreadySince > started) return undefined;
-  if (initContainerStatuses.some((one) => one.name === podContainers.agent && !one.ready)) {
+  if (initContainerStatuses.some((container) => container.name === podContainers.agent && !container.ready)) {
     const advice = `Check that the image has the Runtime's interpreter, and that NetworkPolicies allow traffic to the API server. For details, run: kubectl logs -n ${namespace} ${name} --all-containers`;
     return delay(started, startupMs, `its agent cannot use the executor or cannot reach the API server. ${advice}`);
   }

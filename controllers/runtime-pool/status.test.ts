@@ -4,7 +4,7 @@ import type { Condition } from "#api/meta.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import type { ContainerStatus, Pod, PodCondition, ReplicaSet } from "#kube/builtin.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
-import type { Seen } from "./observe.ts";
+import type { ObservedState } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { statusOf } from "./status.ts";
 
@@ -14,7 +14,7 @@ const runtime: Runtime = {
   spec: { template: { spec: { containers: [{ name: "runtime" }] } } },
 };
 
-function seen(pods: readonly Partial<Pod["status"]>[], setConditions: PodCondition[] = []): Seen {
+function observedState(pods: readonly Partial<Pod["status"]>[], setConditions: PodCondition[] = []): ObservedState {
   const set: ReplicaSet = {
     metadata: { uid: "uid", name: "set" },
     spec: { replicas: 1, selector: {}, template: { spec: { containers: [] } } },
@@ -38,21 +38,23 @@ const waiting = (name: string, reason: string, message?: string): ContainerStatu
 const ready: PodCondition = { type: "Ready", status: "True" };
 const placed: PodCondition = { type: "PodScheduled", status: "True" };
 
-const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }> = {
+const cases: Record<string, { observed: ObservedState; problem?: Problem; degraded: string }> = {
   "a ready Pod is healthy": {
-    seen: seen([{ conditions: [placed, ready] }]),
+    observed: observedState([{ conditions: [placed, ready] }]),
     degraded: "False Healthy no Pods are failing",
   },
-  "a Pod whose containers are being created is on its way": {
-    seen: seen([{ conditions: [placed], initContainerStatuses: [waiting("runtimed", "PodInitializing")] }]),
+  "a Pod whose containers are being created is not failing": {
+    observed: observedState([
+      { conditions: [placed], initContainerStatuses: [waiting("runtimed", "PodInitializing")] },
+    ]),
     degraded: "False Healthy no Pods are failing",
   },
   "an image pull failure is reported with the kubelet's message": {
-    seen: seen([{ containerStatuses: [waiting("runtime", "ImagePullBackOff", "no such image x")] }]),
+    observed: observedState([{ containerStatuses: [waiting("runtime", "ImagePullBackOff", "no such image x")] }]),
     degraded: "True PodsFailing Pod p0, container runtime: ImagePullBackOff: no such image x",
   },
   "a claim that does not exist keeps the Pod from being placed": {
-    seen: seen([
+    observed: observedState([
       {
         conditions: [
           { type: "PodScheduled", status: "False", reason: "Unschedulable", message: 'claim "artifacts" not found' },
@@ -61,8 +63,8 @@ const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }>
     ]),
     degraded: 'True PodsFailing Pod p0, Unschedulable: claim "artifacts" not found',
   },
-  "a container that ends again and again shows its last words": {
-    seen: seen([
+  "a crashing container is reported with its termination message": {
+    observed: observedState([
       {
         initContainerStatuses: [
           {
@@ -75,27 +77,30 @@ const cases: Record<string, { seen: Seen; problem?: Problem; degraded: string }>
     degraded: "True PodsFailing Pod p0, container runtimed: CrashLoopBackOff: back-off 10s; no space left",
   },
   "rejected Pod creation is reported with the API server's message": {
-    seen: seen([], [{ type: "ReplicaFailure", status: "True", reason: "FailedCreate", message: "exceeded quota" }]),
+    observed: observedState(
+      [],
+      [{ type: "ReplicaFailure", status: "True", reason: "FailedCreate", message: "exceeded quota" }],
+    ),
     degraded: "True TemplateRefused exceeded quota",
   },
-  "what the pass met comes before what the Pods show": {
-    seen: seen([{ containerStatuses: [waiting("runtime", "ImagePullBackOff", "x")] }]),
+  "a reconcile problem takes precedence over a Pod problem": {
+    observed: observedState([{ containerStatuses: [waiting("runtime", "ImagePullBackOff", "x")] }]),
     problem: { reason: "NameCollision", message: "taken" },
     degraded: "True NameCollision taken",
   },
 };
 
-test.each(Object.entries(cases))("%s", (_, { seen: given, problem, degraded }) => {
-  const status = statusOf(runtime, given, reconcileTime(now), problem);
+test.each(Object.entries(cases))("%s", (_, { observed, problem, degraded }) => {
+  const status = statusOf(runtime, observed, reconcileTime(now), problem);
   const condition = findCondition(status.conditions as Condition[], "Degraded");
   expect(`${condition?.status} ${condition?.reason} ${condition?.message}`).toBe(degraded);
   expect(status.observedGeneration).toBe(3);
 });
 
 test("a Runtime with only isolated Pods is unavailable while they cannot be created or never become ready", () => {
-  const none: Seen = { replicas: 0, drainTimeoutMs: 1, current: undefined, old: [] };
+  const none: ObservedState = { replicas: 0, drainTimeoutMs: 1, current: undefined, old: [] };
   const onlyIsolated = { ...runtime, spec: { ...runtime.spec, replicas: 0, isolatedPods: { warm: 1 } } };
-  const conditionsOf = ({ current }: Seen, startup?: Problem) =>
+  const conditionsOf = ({ current }: ObservedState, startup?: Problem) =>
     statusOf(
       onlyIsolated,
       { ...none, startup },
@@ -104,14 +109,14 @@ test("a Runtime with only isolated Pods is unavailable while they cannot be crea
       current ? [current] : [],
     ).conditions?.map(({ type, status, message }) => `${type} ${status} ${message}`);
   const startup: Problem = { reason: "PodsFailing", message: "stuck" };
-  expect(conditionsOf(seen([{}]), startup)).toEqual(
+  expect(conditionsOf(observedState([{}]), startup)).toEqual(
     expect.arrayContaining(["Available False no isolated Pod is ready", "Degraded True stuck"]),
   );
-  expect(conditionsOf(seen([{}, { conditions: [ready] }]), startup)?.[0]).toMatch(
+  expect(conditionsOf(observedState([{}, { conditions: [ready] }]), startup)?.[0]).toMatch(
     /^Available True .* only isolated Pods/,
   );
   const message = 'pod rejected: RuntimeClass "gvisor" not found';
-  expect(conditionsOf(seen([], [{ type: "ReplicaFailure", status: "True", message }]))).toContain(
+  expect(conditionsOf(observedState([], [{ type: "ReplicaFailure", status: "True", message }]))).toContain(
     `Degraded True ${message}. Create the RuntimeClass, or correct runtimeClassName in the Pod template.`,
   );
 });

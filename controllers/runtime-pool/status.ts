@@ -6,46 +6,51 @@ import { withStalled } from "#api/status/kstatus.ts";
 import { hasEnded, isDeleting, isDraining, isReady } from "#controllers/pods.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import { type PoolPod, rolloutOf, type Seen } from "./observe.ts";
+import { type ObservedState, type PoolPod, rolloutOf } from "./observe.ts";
 import type { Problem } from "./problem.ts";
 import { hasStalled, isPoolReady } from "./readiness.ts";
 import { holdersOf, type RolloutReport, reportRollout } from "./rollout-status.ts";
 
-const isLiving = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
+const isActive = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 
 /**
  * Computes a Runtime's status from the observed pool.
  *
- * @param seen includes the problem of Pods that never become ready, which is reported if Kubernetes gives no explanation, and
+ * @param observed includes the problem of Pods that never become ready, which is reported if Kubernetes gives no explanation, and
  *   a warning about a problem that does not keep the Pods from working
  * @param problem the problem that the last pass encountered while changing the pool
  * @param isolated the isolated Pods, which are not replicas but whose Runs and problems count
  */
 export function statusOf(
   runtime: Runtime,
-  seen: Seen & { readonly startup?: Problem | undefined; readonly warning?: Problem | undefined },
+  observed: ObservedState & { readonly startup?: Problem | undefined; readonly warning?: Problem | undefined },
   time: ReconcileTime,
   problem?: Problem,
-  isolated: readonly (Seen["old"][number] & { readonly isCurrent?: boolean })[] = [],
+  isolated: readonly (ObservedState["old"][number] & { readonly isCurrent?: boolean })[] = [],
 ): RuntimeStatus {
   const { rolloutReplicas = 0, ...old } = runtime.status ?? {};
-  const current = (seen.current?.pods ?? []).map(({ pod }) => pod).filter(isLiving);
-  const all = [...(seen.current?.pods ?? []), ...seen.old.flatMap(({ pods }) => pods)];
-  const living = all.filter(({ pod }) => isLiving(pod));
-  const ready = living.filter(({ pod }) => isReady(pod));
-  const wanted = seen.replicas;
-  const rollout = rolloutOf(seen);
-  const hasOldPods = seen.old.some(({ pods }) => pods.some(({ pod }) => isLiving(pod)));
+  const current = (observed.current?.pods ?? []).map(({ pod }) => pod).filter(isActive);
+  const allPods = [...(observed.current?.pods ?? []), ...observed.old.flatMap(({ pods }) => pods)];
+  const activePods = allPods.filter(({ pod }) => isActive(pod));
+  const ready = activePods.filter(({ pod }) => isReady(pod));
+  const wanted = observed.replicas;
+  const rollout = rolloutOf(observed);
+  const hasOldPods = observed.old.some(({ pods }) => pods.some(({ pod }) => isActive(pod)));
   const rolling = hasOldPods || isFinishingRollout(runtime, rollout.updated, wanted);
-  const report = reportRollout(seen, rollout);
+  const report = reportRollout(observed, rollout);
   const growing = current.length < wanted || isFinishingScaleUp(runtime, ready.length, wanted);
-  const working = [...living, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isLiving(pod))];
-  const degradation = problem ?? podProblemOf(seen, isolated, working, report);
+  const working = [...activePods, ...isolated.flatMap(({ pods }) => pods).filter(({ pod }) => isActive(pod))];
+  const degradation = problem ?? podProblemOf(observed, isolated, working, report);
   const hasWorkingPod = working.some(({ pod, activeRuns }) => isReady(pod) || activeRuns > 0);
 
   let conditions = (old.conditions ?? []) as readonly Condition[];
-  const set = (type: string, holds: boolean, reason: Parameters<typeof setCondition>[1]["reason"], message: string) => {
-    conditions = setCondition(conditions, { type, status: holds ? "True" : "False", reason, message }, time.now);
+  const set = (
+    type: string,
+    isTrue: boolean,
+    reason: Parameters<typeof setCondition>[1]["reason"],
+    message: string,
+  ) => {
+    conditions = setCondition(conditions, { type, status: isTrue ? "True" : "False", reason, message }, time.now);
   };
   if (wanted === 0 && isolated.length > 0 && degradation !== undefined && !hasWorkingPod)
     set("Available", false, "MinimumReplicasUnavailable", "no isolated Pod is ready");
@@ -55,32 +60,33 @@ export function statusOf(
   if (rolling) set("Progressing", true, "RolloutInProgress", report.message);
   else if (growing) set("Progressing", true, "ScalingUp", `${ready.length} of ${wanted} Pods are ready`);
   else if (current.length > wanted) {
-    set("Progressing", true, "ScalingDown", scaleDownMessage(runtime, seen, living, current.length));
+    set("Progressing", true, "ScalingDown", scaleDownMessage(runtime, observed, activePods, current.length));
   } else set("Progressing", false, "RolloutComplete", "all Pods are up to date");
-  const reported = degradation ?? seen.warning;
+  const reported = degradation ?? observed.warning;
   if (reported === undefined) set("Degraded", false, "Healthy", "no Pods are failing");
   else set("Degraded", true, reported.reason, reported.message);
 
   const currentIsolated = isolated.filter(({ isCurrent }) => isCurrent);
-  const works =
-    problem === undefined && isPoolReady(runtime, seen, rollout, currentIsolated, degradation !== undefined);
-  const isStalled = [seen.current, ...currentIsolated].some(
-    (one) => one && hasStalled(one, hasOldPods && rollout.shortage > 0 && !report.isBlocked, time),
+  const isRuntimeReady =
+    problem === undefined && isPoolReady(runtime, observed, rollout, currentIsolated, degradation !== undefined);
+  const isStalled = [observed.current, ...currentIsolated].some(
+    (replicaSet) => replicaSet && hasStalled(replicaSet, hasOldPods && rollout.shortage > 0 && !report.isBlocked, time),
   );
-  if (works) set("Ready", true, "MinimumReplicasAvailable", "the Runtime can execute Runs with its current template");
+  if (isRuntimeReady)
+    set("Ready", true, "MinimumReplicasAvailable", "the Runtime can execute Runs with its current template");
   else if (degradation !== undefined) set("Ready", false, degradation.reason, degradation.message);
   else if (rolling) set("Ready", false, "RolloutInProgress", report.message);
   else set("Ready", false, "MinimumReplicasUnavailable", "waiting for Pods to become ready");
   conditions = withStalled(
     conditions,
-    !works && (problem !== undefined || isStalled) ? degradation : undefined,
+    !isRuntimeReady && (problem !== undefined || isStalled) ? degradation : undefined,
     time.now,
   );
 
   return {
     ...old,
     observedGeneration: runtime.metadata.generation ?? 0,
-    replicas: living.length,
+    replicas: activePods.length,
     desiredReplicas: wanted,
     readyReplicas: ready.length,
     ...(rolling && { rolloutReplicas: Math.max(rolloutReplicas, rollout.updated + rollout.kept.length) }),
@@ -109,32 +115,37 @@ function availableMessage(runtime: Runtime, ready: number, wanted: number): stri
     : `${ready} Pods are ready`;
 }
 
-function scaleDownMessage(runtime: Runtime, seen: Seen, living: readonly PoolPod[], currentReplicas: number): string {
-  const draining = living.filter(({ pod }) => isDraining(pod));
-  const holders = holdersOf(draining, runtime.spec.autoscaling === undefined ? seen : undefined);
-  const progress = `the number of Pods is going from ${currentReplicas} to ${seen.replicas}`;
+function scaleDownMessage(
+  runtime: Runtime,
+  observed: ObservedState,
+  activePods: readonly PoolPod[],
+  currentReplicas: number,
+): string {
+  const draining = activePods.filter(({ pod }) => isDraining(pod));
+  const holders = holdersOf(draining, runtime.spec.autoscaling === undefined ? observed : undefined);
+  const progress = `the number of Pods is going from ${currentReplicas} to ${observed.replicas}`;
   return [progress, ...holders].join("; ");
 }
 
 /** Returns the problem that best explains why Pods are missing or failing. */
 function podProblemOf(
-  seen: Seen & { readonly startup?: Problem | undefined },
-  isolated: Seen["old"],
+  observed: ObservedState & { readonly startup?: Problem | undefined },
+  isolated: ObservedState["old"],
   working: readonly PoolPod[],
   report: RolloutReport,
 ): Problem | undefined {
   // A new Pod that cannot start explains more than the next Pod, which is waiting for capacity.
   const podProblem =
-    failingPod((seen.current?.pods ?? []).filter(({ pod }) => isLiving(pod) && pod.spec.nodeName)) ??
-    [seen.current, ...isolated].map(refusedPods).find(Boolean) ??
+    failingPod((observed.current?.pods ?? []).filter(({ pod }) => isActive(pod) && pod.spec.nodeName)) ??
+    [observed.current, ...isolated].map(replicaFailureOf).find(Boolean) ??
     failingPod(working) ??
-    seen.startup;
+    observed.startup;
   if (!report.isBlocked) return podProblem;
   return { reason: "RolloutBlocked", message: `${report.message}. Kubernetes reports: ${podProblem?.message}` };
 }
 
 /** Explains why the ReplicaSet cannot create Pods, such as a quota, a namespace policy, or a field that Kubernetes rejects. */
-function refusedPods(current: Seen["current"]): Problem | undefined {
+function replicaFailureOf(current: ObservedState["current"]): Problem | undefined {
   const failure = conditionOf(current?.set.status?.conditions, "ReplicaFailure");
   if (failure?.status !== "True") return undefined;
   const message = failure.message ?? failure.reason ?? "no Pod can be created";
@@ -149,17 +160,17 @@ const rejectionAdvice: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The waiting reasons of a starting container that do not indicate a problem. */
-const onTheWay: ReadonlySet<string | undefined> = new Set([undefined, "ContainerCreating", "PodInitializing"]);
+const startingReasons: ReadonlySet<string | undefined> = new Set([undefined, "ContainerCreating", "PodInitializing"]);
 
 /** Returns Kubernetes' explanation of why a Pod cannot be scheduled or a container cannot run. */
-function failingPod(living: readonly PoolPod[]): Problem | undefined {
-  for (const { pod } of living) {
+function failingPod(activePods: readonly PoolPod[]): Problem | undefined {
+  for (const { pod } of activePods) {
     const { conditions, initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
     const placed = conditionOf(conditions, "PodScheduled");
     if (placed?.status === "False") return failing(pod, `${placed.reason}: ${placed.message ?? "no message"}`);
     for (const { name, state, lastState } of [...initContainerStatuses, ...containerStatuses]) {
       const waiting = state?.waiting;
-      if (onTheWay.has(waiting?.reason)) continue;
+      if (startingReasons.has(waiting?.reason)) continue;
       const ended = lastState?.terminated?.message;
       const message = [waiting?.message ?? "no message", ...(ended === undefined ? [] : [ended.trim()])].join("; ");
       return failing(pod, `container ${name}: ${waiting?.reason}: ${message}`);

@@ -7,25 +7,33 @@ import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import { parseTime } from "#util/time.ts";
-import { livingOf, type Plan, type Seen } from "./observe.ts";
+import { activePodsOf, type ObservedState, type Plan } from "./observe.ts";
 
 /** Longer than the executor's watchdog takes to restart its container. */
 const stuckMs = 90_000;
 
-export function observeStuckPods(current: Seen["current"], { now, hasPassed }: ReconcileTime): Plan {
-  const living = current === undefined ? [] : livingOf(current.set, current.pods);
-  const [first] = living
-    .filter((one) => unreadySince(one.pod) !== undefined && one.holder === undefined)
+export function observeStuckPods(current: ObservedState["current"], { now, hasPassed }: ReconcileTime): Plan {
+  const activePods = current === undefined ? [] : activePodsOf(current.set, current.pods);
+  const [first] = activePods
+    .filter((poolPod) => unreadySince(poolPod.pod) !== undefined && poolPod.holder === undefined)
     .map(({ pod }) => ({ pod, due: (unreadySince(pod) ?? now) + stuckMs }))
     .sort((a, b) => a.due - b.due);
   // A ReplicaSet would remove a missing or pending replica instead.
-  const isSettled = living.filter(({ pod }) => pod.status?.phase === "Running").length === current?.set.spec.replicas;
+  const isSettled =
+    activePods.filter(({ pod }) => pod.status?.phase === "Running").length === current?.set.spec.replicas;
   if (current === undefined || first === undefined || !isSettled || !hasPassed(first.due)) return { changes: [] };
   const reason = "the Pod has not been ready for too long, so it is replaced";
   // The next pass restores the number of replicas.
   return {
     changes: [
-      { kind: "shrink", set: current.set, replicas: living.length - 1, pods: [first.pod], reason, onlyIfIdle: true },
+      {
+        kind: "shrink",
+        set: current.set,
+        replicas: activePods.length - 1,
+        pods: [first.pod],
+        reason,
+        onlyIfIdle: true,
+      },
     ],
   };
 }

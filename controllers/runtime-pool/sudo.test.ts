@@ -18,9 +18,12 @@ function podWith(pod: WorkspacePod) {
     artifactStore: { driver: "Filesystem" as const, filesystem: { volumeClaimName: "store" } },
   };
   const pool = podTemplate({ ...makeRuntime(), spec }, { image: "i", clusterUid: "c", cluster });
-  const made = withSudo(withContainers(isolatedTemplate(pool), pod), pod).spec;
-  const all = [...(made.initContainers ?? []), ...made.containers];
-  return { shared: made.securityContext, containers: Object.fromEntries(all.map((one) => [one.name, one])) };
+  const podSpec = withSudo(withContainers(isolatedTemplate(pool), pod), pod).spec;
+  const allContainers = [...(podSpec.initContainers ?? []), ...podSpec.containers];
+  return {
+    shared: podSpec.securityContext,
+    containers: Object.fromEntries(allContainers.map((one) => [one.name, one])),
+  };
 }
 
 /** The capabilities that the `baseline` Pod Security Standard lets a container add, without MKNOD. */

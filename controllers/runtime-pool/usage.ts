@@ -16,14 +16,14 @@ import { cordonTimeOf } from "#controllers/pods.ts";
 import { poolKey, workloadOf } from "#controllers/scheduler/workload.ts";
 import type { Pod } from "#kube/builtin.ts";
 import type { ReconcileTimer } from "#kube/reconcile-time.ts";
-import type { ScaledPod, SeenScaled } from "./autoscale.ts";
+import type { ObservedScaling, ScaledPod } from "./autoscale.ts";
 import { Backlogs } from "./backlog.ts";
 import { concat, fitsInto, type Request } from "./demand.ts";
 import type { PoolSettings } from "./pod-template.ts";
 import { workspaceDemandOf } from "./workspace-demand.ts";
 
 /** The work that is waiting for a Runtime. */
-export interface Demand extends Pick<SeenScaled, "waiting" | "isBinding"> {
+export interface Demand extends Pick<ObservedScaling, "waiting" | "isBinding"> {
   readonly waitingRuns: number;
   readonly waitingForPods: number;
 }
@@ -75,22 +75,28 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
 
   const isBound = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
   const isUsed = (workspace: PersistentWorkspace) => informers.runs.byIndex("workspace", keyOf(workspace)).length > 0;
-  const isLive = (one: PersistentWorkspace) => isBound(one) && (!isOfFinishedJob(one) || isUsed(one));
-  const isOfFailedJob = (one: PersistentWorkspace) => isBound(one) && evictionThresholdOf(one) === "NearlyFull";
-  const isEvictable = (one: PersistentWorkspace) =>
-    evictionThresholdOf(one) !== undefined && !isUsed(one) && !(keepsPodsForFailedJobs && isOfFailedJob(one));
-  const hasFiles = (one: PersistentWorkspace) => one.status?.phase !== "Lost" && !isSaved(one);
-  const needsSave = (one: PersistentWorkspace) =>
-    !isDedicated(one) &&
-    informers.runtimes.get(`${one.metadata.namespace}/${one.spec.runtime}`)?.spec.saveWorkspaces === true;
+  const isLive = (workspace: PersistentWorkspace) =>
+    isBound(workspace) && (!isOfFinishedJob(workspace) || isUsed(workspace));
+  const isOfFailedJob = (workspace: PersistentWorkspace) =>
+    isBound(workspace) && evictionThresholdOf(workspace) === "NearlyFull";
+  const isEvictable = (workspace: PersistentWorkspace) =>
+    evictionThresholdOf(workspace) !== undefined &&
+    !isUsed(workspace) &&
+    !(keepsPodsForFailedJobs && isOfFailedJob(workspace));
+  const hasFiles = (workspace: PersistentWorkspace) => workspace.status?.phase !== "Lost" && !isSaved(workspace);
+  const needsSave = (workspace: PersistentWorkspace) =>
+    !isDedicated(workspace) &&
+    informers.runtimes.get(`${workspace.metadata.namespace}/${workspace.spec.runtime}`)?.spec.saveWorkspaces === true;
 
   function poolPod(pod: Pod): ScaledPod {
     const key = keyOf(pod);
     const { uid } = pod.metadata;
     const runs = informers.runs.byIndex("pod", key).filter(({ status }) => status?.assignedPodUID === uid);
     const find = (test: (workspace: PersistentWorkspace) => boolean) =>
-      informers.workspaces.byIndex("pod", key).find((one) => one.status?.boundPodUID === uid && test(one));
-    const holds = (test: (workspace: PersistentWorkspace) => boolean) => find(test) !== undefined;
+      informers.workspaces
+        .byIndex("pod", key)
+        .find((workspace) => workspace.status?.boundPodUID === uid && test(workspace));
+    const hasWorkspace = (test: (workspace: PersistentWorkspace) => boolean) => find(test) !== undefined;
     return {
       pod,
       activeRuns: runs.length,
@@ -100,30 +106,37 @@ export function poolUsage(informers: Informers, { keepsPodsForFailedJobs }: Pool
       get booked() {
         return informers.workspaces
           .byIndex("pod", key)
-          .filter((one) => isOfRunningJob(one) && !isSaved(one))
-          .flatMap((one) => informers.runs.byIndex("workspace", keyOf(one)).find(isUnassigned) ?? [])
+          .filter((workspace) => isOfRunningJob(workspace) && !isSaved(workspace))
+          .flatMap((workspace) => informers.runs.byIndex("workspace", keyOf(workspace)).find(isUnassigned) ?? [])
           .map(requestOf);
       },
       get holdsWorkspace() {
-        return holds((one) => isLive(one) && !isSaved(one) && (isUsed(one) || isOfRunningJob(one) || needsSave(one)));
+        return hasWorkspace(
+          (workspace) =>
+            isLive(workspace) &&
+            !isSaved(workspace) &&
+            (isUsed(workspace) || isOfRunningJob(workspace) || needsSave(workspace)),
+        );
       },
       get holder() {
         if (runs[0] !== undefined) return `Run ${runs[0].metadata.name}`;
-        const workspace = find((one) => isLive(one) && !isSaved(one));
+        const workspace = find((candidate) => isLive(candidate) && !isSaved(candidate));
         return workspace && `workspace ${workspace.metadata.name}`;
       },
       get hasLiveWorkspace() {
         // A node can be uncordoned without a drain, so only an eviction takes its saved workspaces.
-        return holds((one) => isLive(one) && (!isSaved(one) || cordonTimeOf(pod) !== undefined));
+        return hasWorkspace(
+          (workspace) => isLive(workspace) && (!isSaved(workspace) || cordonTimeOf(pod) !== undefined),
+        );
       },
       get hasProtectedWorkspace() {
-        return holds((one) => hasFiles(one) && !isEvictable(one));
+        return hasWorkspace((workspace) => hasFiles(workspace) && !isEvictable(workspace));
       },
       get hasBoundWorkspace() {
-        return holds((one) => hasFiles(one) && isBound(one));
+        return hasWorkspace((workspace) => hasFiles(workspace) && isBound(workspace));
       },
       get hasFailedJob() {
-        return holds(isOfFailedJob);
+        return hasWorkspace(isOfFailedJob);
       },
     };
   }

@@ -24,7 +24,7 @@ export function withContainers(
     spec: {
       ...spec,
       containers: [
-        ...spec.containers.map((one) => (one === runtime ? customize(one) : one)),
+        ...spec.containers.map((container) => (container === runtime ? customize(container) : container)),
         ...services.map((service) => serviceContainer(service, runtime)),
       ],
       ...(services.length > 0 && {

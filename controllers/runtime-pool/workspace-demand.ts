@@ -20,8 +20,11 @@ export function workspaceDemandOf(informers: Informers, runtime: Runtime, now: n
   const unbound = informers.workspaces
     .byIndex("runtime", keyOf(runtime))
     .filter((workspace) => isPending(workspace) && !isDedicated(workspace));
-  const late = unbound.filter(awaitsFirstRun);
+  const awaitingFirstRun = unbound.filter(awaitsFirstRun);
   const firstRunOf = (workspace: PersistentWorkspace) =>
     informers.runs.byIndex("workspace", keyOf(workspace)).find((run) => pendingAction(run, now).kind === "place");
-  return { firstRuns: late.flatMap((one) => firstRunOf(one) ?? []), immediate: unbound.length - late.length };
+  return {
+    firstRuns: awaitingFirstRun.flatMap((workspace) => firstRunOf(workspace) ?? []),
+    immediate: unbound.length - awaitingFirstRun.length,
+  };
 }

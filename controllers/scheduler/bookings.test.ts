@@ -36,7 +36,7 @@ class Fixture extends FakeCluster {
 
   add(name: string, options: RunOptions = {}): void {
     const [workspace = ""] = name.split("-");
-    if (!this.workspaces.truth.has(`ns/${workspace}`)) this.setWorkspace(workspace);
+    if (!this.workspaces.stored.has(`ns/${workspace}`)) this.setWorkspace(workspace);
     const run = makeRun(name, {
       group: workspace,
       created: noon,
@@ -56,7 +56,7 @@ class Fixture extends FakeCluster {
   podsOf(...names: string[]): (string | undefined)[] {
     this.settle();
     return names.map((name) => {
-      const { assignedPod, nominatedPodUID } = this.runs.truth.get(`ns/${name}`)?.status ?? {};
+      const { assignedPod, nominatedPodUID } = this.runs.stored.get(`ns/${name}`)?.status ?? {};
       return nominatedPodUID ? `${nominatedPodUID.replace("uid-", "")}?` : assignedPod;
     });
   }

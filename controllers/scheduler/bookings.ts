@@ -13,14 +13,14 @@ import type { Workload } from "./workload.ts";
 export interface BookingListener {
   capacityFreed(podKey: string): void;
   /** {@link Bookings.queued} returns something else for this Run than before. */
-  standingChanged(runUID: string): void;
+  bookingRoleChanged(runUID: string): void;
 }
 
 interface WorkspaceState {
   /** The unfinished Runs by UID, in the order of their arrival. */
   readonly runs: Map<string, { readonly run: Workload; readonly object: Run }>;
   plan: BookingPlan;
-  /** The Run to which the plan's standing applies, and its form in the queue. */
+  /** The Run to which the plan's booking role applies, and its form in the queue. */
   next?: { readonly run: Workload; readonly queued: Workload | undefined } | undefined;
   /** A nomination that the cache does not show yet. Once it is written, `replaces` is the Run's previous version. */
   assumed?: { readonly runUID: string; readonly podUID: string; readonly replaces?: string | undefined } | undefined;
@@ -50,7 +50,7 @@ export class Bookings {
     this.#listener = listener;
   }
 
-  /** Returns a Pending Run with its standing, or undefined if the Run only waits for the binding that it has nominated. */
+  /** Returns a Pending Run with its booking role, or undefined if the Run only waits for the binding that it has nominated. */
   queued(run: Workload): Workload | undefined {
     const next = this.#stateOf(run)?.next;
     return next?.run === run ? next.queued : run;
@@ -119,11 +119,11 @@ export class Bookings {
     this.#rebook(key, old, plan);
 
     const previous = state.next?.run;
-    const hasSameStanding = old.standing === plan.standing && old.acceptsOutdatedPod === plan.acceptsOutdatedPod;
-    if (previous === next?.run && hasSameStanding) return;
-    state.next = next && { run: next.run, queued: this.#withStanding(next.run, plan) };
-    if (previous !== undefined && old.standing !== undefined) this.#listener.standingChanged(previous.uid);
-    if (next !== undefined && plan.standing !== undefined) this.#listener.standingChanged(next.run.uid);
+    const hasSameRole = old.bookingRole === plan.bookingRole && old.acceptsOutdatedPod === plan.acceptsOutdatedPod;
+    if (previous === next?.run && hasSameRole) return;
+    state.next = next && { run: next.run, queued: this.#withBookingRole(next.run, plan) };
+    if (previous !== undefined && old.bookingRole !== undefined) this.#listener.bookingRoleChanged(previous.uid);
+    if (next !== undefined && plan.bookingRole !== undefined) this.#listener.bookingRoleChanged(next.run.uid);
   }
 
   #stateOf(run: Workload): WorkspaceState | undefined {
@@ -149,11 +149,11 @@ export class Bookings {
     return undefined;
   }
 
-  #withStanding(run: Workload, { standing, acceptsOutdatedPod = false }: BookingPlan): Workload | undefined {
-    if (standing === undefined) return run;
-    if (standing === "nominated") return undefined;
-    if (standing !== "first") return { ...run, standing };
-    const first = { ...run, workspace: undefined, standing, acceptsOutdatedPod };
+  #withBookingRole(run: Workload, { bookingRole, acceptsOutdatedPod = false }: BookingPlan): Workload | undefined {
+    if (bookingRole === undefined) return run;
+    if (bookingRole === "nominated") return undefined;
+    if (bookingRole !== "first") return { ...run, bookingRole };
+    const first = { ...run, workspace: undefined, bookingRole, acceptsOutdatedPod };
     const workspace = this.#objects.workspace(workspaceKeyOf(run));
     if (workspace?.spec.restoreFrom === undefined) return first;
     const agentVersion = Math.max(run.agentVersion, agentVersionToRestore(workspace.spec.restoreFrom.archive));

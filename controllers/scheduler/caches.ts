@@ -37,7 +37,7 @@ export interface CacheDeps {
 export function createCaches(deps: CacheDeps): Caches {
   const { client, namespace, clock, random, logger } = deps;
   const options = { clock, random, logger, namespace };
-  const ofRuntimes = { ...options, labelSelector: labels.runtime };
+  const poolOptions = { ...options, labelSelector: labels.runtime };
   return {
     runs: createInformer(client, runs, {
       ...options,
@@ -48,11 +48,11 @@ export function createCaches(deps: CacheDeps): Caches {
     runtimes: createInformer(client, runtimes, { ...options, transform: trimRuntime }),
     workspaces: createInformer(client, persistentWorkspaces, options),
     pods: createInformer(client, pods, {
-      ...ofRuntimes,
+      ...poolOptions,
       transform: trimPod,
       indexes: { pool: (pod) => [poolKey(pod.metadata.namespace, pod.metadata.labels?.[labels.runtime] ?? "")] },
     }),
-    replicaSets: createInformer(client, replicaSets, { ...ofRuntimes, transform: trimReplicaSet }),
+    replicaSets: createInformer(client, replicaSets, { ...poolOptions, transform: trimReplicaSet }),
   };
 }
 

@@ -11,17 +11,17 @@ interface Listing {
 }
 
 /**
- * The first Runs of the blocked classes that are waiting for capacity, in fair order. Runs with the same topic, size, standing and
- * waiting reason form one line. If the first Run of a line does not fit on a Pod, none of them does, so a free slot does not
+ * The first Runs of the blocked classes that are waiting for capacity, in fair order. Runs with the same topic, size, booking role and
+ * waiting reason form one queue. If the first Run of a queue does not fit on a Pod, none of them does, so a free slot does not
  * require examining thousands of classes that differ only in their workspaces.
  */
-export class CapacityLines {
-  readonly #lines = new Map<Topic, Map<string, FairOrder<Entry>>>();
+export class CapacityQueues {
+  readonly #queues = new Map<Topic, Map<string, FairOrder<Entry>>>();
   readonly #listings = new Map<RunClass, Listing>();
 
-  /** Returns the first Run of each line that is waiting for the topic. */
-  firsts(topic: Topic): Entry[] {
-    return [...(this.#lines.get(topic)?.values() ?? [])].flatMap((line) => line.first() ?? []);
+  /** Returns the first Run of each queue that is waiting for the topic. */
+  heads(topic: Topic): Entry[] {
+    return [...(this.#queues.get(topic)?.values() ?? [])].flatMap((queue) => queue.first() ?? []);
   }
 
   /** Lists a class by its first Run, or removes the class if `head` is undefined. */
@@ -31,24 +31,24 @@ export class CapacityLines {
     if (old !== undefined && old.head === head && old.waiting === waiting) return;
     if (old !== undefined) this.#delete(cls, old);
     if (head === undefined || waiting === undefined) return;
-    const { requests, exclusive, standing = null } = head.run;
-    const key = stableJson([requests, exclusive, standing, waiting.reason, waiting.hopeless]);
+    const { requests, exclusive, bookingRole = null } = head.run;
+    const key = stableJson([requests, exclusive, bookingRole, waiting.reason, waiting.neverFits]);
     this.#listings.set(cls, { head, waiting, key });
     for (const topic of topicsOf(waiting)) {
-      const lines = this.#lines.get(topic) ?? new Map<string, FairOrder<Entry>>();
-      const line = lines.get(key) ?? new FairOrder();
-      line.add(head);
-      this.#lines.set(topic, lines.set(key, line));
+      const queues = this.#queues.get(topic) ?? new Map<string, FairOrder<Entry>>();
+      const queue = queues.get(key) ?? new FairOrder();
+      queue.add(head);
+      this.#queues.set(topic, queues.set(key, queue));
     }
   }
 
   #delete(cls: RunClass, { head, waiting, key }: Listing): void {
     this.#listings.delete(cls);
     for (const topic of topicsOf(waiting)) {
-      const lines = this.#lines.get(topic);
-      lines?.get(key)?.delete(head);
-      if (lines?.get(key)?.first() === undefined) lines?.delete(key);
-      if (lines?.size === 0) this.#lines.delete(topic);
+      const queues = this.#queues.get(topic);
+      queues?.get(key)?.delete(head);
+      if (queues?.get(key)?.first() === undefined) queues?.delete(key);
+      if (queues?.size === 0) this.#queues.delete(topic);
     }
   }
 }

@@ -22,7 +22,7 @@ export class Claims {
   }
 
   /** Records the state of a Run. A deadline keeps running while the assignment is unchanged. */
-  seen(uid: string, { phase, assignmentEpoch: epoch = 0 }: Partial<RunStatus>, now: number): void {
+  observe(uid: string, { phase, assignmentEpoch: epoch = 0 }: Partial<RunStatus>, now: number): void {
     if (phase !== "Scheduled") {
       this.forget(uid);
       return;
@@ -38,7 +38,7 @@ export class Claims {
   }
 
   /** Rechecks an assignment at the given time, after an attempt to undo it has failed. */
-  again(uid: string, at: number): void {
+  retryAt(uid: string, at: number): void {
     if (this.#epochs.has(uid) && this.#due.get(uid) === undefined) this.#due.set(uid, at);
   }
 

@@ -12,9 +12,9 @@ import type { Objects } from "./objects.ts";
 import { type PodView, podKey, viewPod } from "./pod-view.ts";
 import type { Pool } from "./pool.ts";
 import type { Slot } from "./slot.ts";
-import type { RuntimeView, World } from "./snapshot.ts";
+import type { ClusterState, RuntimeView } from "./snapshot.ts";
 import { podsTopic, podTopic, runtimeTopic, type Topic, workspaceTopic } from "./topics.ts";
-import { promisedFeatures } from "./up-to-date.ts";
+import { desiredFeatures } from "./up-to-date.ts";
 import { poolKey } from "./workload.ts";
 
 /** Notified of changes that may unblock waiting Runs, either in one pool or in all pools of a namespace. */
@@ -27,7 +27,7 @@ export interface Waker {
  * The scheduler's view of Pods, ReplicaSets, Runtimes and workspaces. It applies object changes to the ledger and wakes
  * the Runs that wait for them. A change that does not affect scheduling, such as a heartbeat or a label, wakes no Runs.
  */
-export class ClusterView implements World {
+export class ClusterView implements ClusterState {
   readonly #objects: Objects;
   readonly #ledger: Ledger;
   readonly #bookings: Bookings;
@@ -67,12 +67,14 @@ export class ClusterView implements World {
     const key = podKey(old.metadata.namespace, old.metadata.uid);
     const view = this.#ledger.slot(key)?.view;
     this.#ledger.removePod(key);
-    if (view !== undefined) this.#podTurned(view);
+    if (view !== undefined) this.#notifyPodChanged(view);
   }
 
   replicaSetChanged(old: ReplicaSet | undefined, next: ReplicaSet | undefined): void {
     const owner = (set: ReplicaSet | undefined) =>
-      set?.metadata.ownerReferences?.find((one) => one.kind === "Runtime" && one.apiVersion.startsWith(`${group}/`));
+      set?.metadata.ownerReferences?.find(
+        (reference) => reference.kind === "Runtime" && reference.apiVersion.startsWith(`${group}/`),
+      );
     const before = owner(old);
     const now = owner(next);
     const isSame = old?.metadata.uid === next?.metadata.uid && before?.uid === now?.uid;
@@ -112,11 +114,11 @@ export class ClusterView implements World {
     const before = this.#ledger.slot(view.key)?.view;
     if (before !== undefined && jsonEqual(before, view)) return;
     this.#ledger.setPod(view);
-    if (before !== undefined && before.pool !== view.pool) this.#podTurned(before);
-    this.#podTurned(view);
+    if (before !== undefined && before.pool !== view.pool) this.#notifyPodChanged(before);
+    this.#notifyPodChanged(view);
   }
 
-  #podTurned(view: PodView): void {
+  #notifyPodChanged(view: PodView): void {
     this.#bookings.podChanged(view.key);
     this.#waker.wakePool(view.pool, podsTopic);
     this.#waker.wakePool(view.pool, podTopic(view.key));
@@ -132,7 +134,7 @@ function viewRuntime(runtime: Runtime): RuntimeView {
     uid: runtime.metadata.uid,
     deleting: runtime.metadata.deletionTimestamp !== undefined,
     capacity: capacityOf(runtime.spec) ?? {},
-    ...promisedFeatures(runtime.spec),
+    ...desiredFeatures(runtime.spec),
     ...(runtime.spec.autoscaling !== undefined && { packs: true }),
   };
 }

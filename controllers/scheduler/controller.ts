@@ -36,7 +36,7 @@ const backoffBaseMs = 100;
 const backoffMaxMs = 10_000;
 
 /** In Node, a timer of more than about 24.8 days fires immediately. */
-const longestSleepMs = 3_600_000;
+const maxSleepMs = 3_600_000;
 
 /**
  * Creates the scheduler, which assigns Pending Runs to Runtime Pods. Decisions are made sequentially in memory. Their writes run
@@ -54,10 +54,10 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   let inFlight = 0;
   let reporting = 0;
   let running = false;
-  let kicked = false;
+  let isPumpScheduled = false;
   let cancelTimer: Cancel | undefined;
   let apiErrors = 0;
-  let quietUntil = Number.NEGATIVE_INFINITY;
+  let backoffUntil = Number.NEGATIVE_INFINITY;
 
   caches.runtimes.onChange((old, next) => changed(() => engine.view.runtimeChanged(old, next)));
   caches.replicaSets.onChange((old, next) => changed(() => engine.view.replicaSetChanged(old, next)));
@@ -65,17 +65,17 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   caches.workspaces.onChange((old, next) => changed(() => engine.view.workspaceChanged(old, next)));
   caches.runs.onChange((old, next) => changed(() => engine.runChanged(old, next)));
 
-  function changed(note: () => void): void {
-    note();
-    kick();
+  function changed(notify: () => void): void {
+    notify();
+    schedulePump();
   }
 
   /** Schedules a round of decisions for after the pending events have been processed. */
-  function kick(): void {
-    if (!running || kicked) return;
-    kicked = true;
+  function schedulePump(): void {
+    if (!running || isPumpScheduled) return;
+    isPumpScheduled = true;
     queueMicrotask(() => {
-      kicked = false;
+      isPumpScheduled = false;
       pump();
     });
   }
@@ -86,7 +86,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     cancelTimer?.();
     cancelTimer = undefined;
     let due: number | undefined;
-    if (clock.monotonic() < quietUntil) due = quietUntil;
+    if (clock.monotonic() < backoffUntil) due = backoffUntil;
     else if (decideAll() === "more") due = clock.monotonic();
     else if (inFlight < maxWrites) due = engine.nextDue(reporting < maxReports);
     if (due !== undefined) wakeAt(due);
@@ -104,7 +104,7 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   }
 
   function wakeAt(due: number): void {
-    const ms = Math.min(longestSleepMs, Math.max(0, due - clock.monotonic()));
+    const ms = Math.min(maxSleepMs, Math.max(0, due - clock.monotonic()));
     cancelTimer = clock.after(ms, () => {
       cancelTimer = undefined;
       pump();
@@ -115,22 +115,22 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     const { uid } = task.run;
     inFlight++;
     if (task.intent.kind === "wait") reporting++;
-    const done = carryOut(task, writes.get(uid));
+    const done = execute(task, writes.get(uid));
     writes.set(uid, done);
     await done;
     if (writes.get(uid) === done) writes.delete(uid);
     inFlight--;
     if (task.intent.kind === "wait") reporting--;
-    kick();
+    schedulePump();
   }
 
-  async function carryOut(task: Task, before: Promise<void> | undefined): Promise<void> {
+  async function execute(task: Task, before: Promise<void> | undefined): Promise<void> {
     await before;
     let outcome: WriteResult = { kind: "failed" };
     try {
       const common = { client, logger, onApiError };
       outcome =
-        (await lateListing(task, { ...common, informer: caches.runtimes, world: engine.view })) ??
+        (await lateListing(task, { ...common, informer: caches.runtimes, cluster: engine.view })) ??
         (await write(task, { ...common, clock, informer: caches.runs, signal: stopping.signal }));
       if (outcome.kind === "written") {
         apiErrors = 0;
@@ -151,9 +151,9 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
   /** Backs off globally when the API server is failing or throttling. Otherwise every Pending Run would try in turn. */
   function onApiError(error: StatusError | TransportError): void {
     apiErrors++;
-    const asked = "retryAfterMs" in error ? (error.retryAfterMs ?? 0) : 0;
-    const pause = Math.max(asked, backoff(apiErrors, backoffBaseMs, backoffMaxMs, random));
-    quietUntil = Math.max(quietUntil, clock.monotonic() + pause);
+    const retryAfterMs = "retryAfterMs" in error ? (error.retryAfterMs ?? 0) : 0;
+    const pause = Math.max(retryAfterMs, backoff(apiErrors, backoffBaseMs, backoffMaxMs, random));
+    backoffUntil = Math.max(backoffUntil, clock.monotonic() + pause);
   }
 
   const informers = Object.values(caches);

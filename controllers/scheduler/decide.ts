@@ -1,7 +1,7 @@
-import { explain, noRefusals, refusedByLabels, type Waiting } from "./explain.ts";
-import type { Plugins, Refusal, Verdict } from "./framework.ts";
+import { explain, isRejectedByLabels, noRejections, type Waiting } from "./explain.ts";
+import type { Plugins, Rejection, Verdict } from "./framework.ts";
 import { load, type Slot } from "./slot.ts";
-import { isPacked, podsOfCohort, type Snapshot, takeSnapshot, type World } from "./snapshot.ts";
+import { type ClusterState, isPacked, podsOfCohort, type Snapshot, takeSnapshot } from "./snapshot.ts";
 import type { Workload } from "./workload.ts";
 
 /**
@@ -14,24 +14,29 @@ export type Decision =
   | { readonly kind: "place"; readonly slot: Slot }
   | ({ readonly kind: "wait" } & Waiting)
   /** None of the selected Pods accepts the Run, and the other Pods were not tried. For `byLabels`, see {@link Waiting}. */
-  | { readonly kind: "refused"; readonly byLabels: boolean };
+  | { readonly kind: "rejected"; readonly byLabels: boolean };
 
 /**
  * Chooses a Pod for a Run, or returns why there is none and which events could change that. This function is pure: the
  * caller reserves the Pod.
- * @param only the Pods to consider; defaults to all Pods
+ * @param hintedSlots the Pods to consider; defaults to all Pods
  */
-export function decide(run: Workload, world: World, plugins: Plugins, only?: readonly Slot[]): Decision {
-  const snapshot = takeSnapshot(run, world);
+export function decide(
+  run: Workload,
+  cluster: ClusterState,
+  plugins: Plugins,
+  hintedSlots?: readonly Slot[],
+): Decision {
+  const snapshot = takeSnapshot(run, cluster);
   const { runtime, workspace } = snapshot;
   if (runtime === undefined || runtime.deleting || workspace?.kind === "unusable") {
-    return { kind: "wait", ...explain(run, snapshot, noRefusals) };
+    return { kind: "wait", ...explain(run, snapshot, noRejections) };
   }
 
-  const counts = new Map<Refusal, number>();
+  const counts = new Map<Rejection, number>();
   const fitting: Slot[] = [];
   let holdable: Slot | undefined;
-  for (const pod of only ?? candidates(snapshot, isPacked(run, snapshot))) {
+  for (const pod of hintedSlots ?? candidates(snapshot, isPacked(run, snapshot))) {
     const verdict = firstVerdict(plugins, run, pod, snapshot);
     if (verdict === undefined) {
       if (fitting.push(pod) === maxCompared) break;
@@ -42,16 +47,16 @@ export function decide(run: Workload, world: World, plugins: Plugins, only?: rea
   }
   const slot = best(plugins, run, fitting, snapshot);
   if (slot !== undefined) return { kind: "place", slot };
-  if (only === undefined) return { kind: "wait", ...explain(run, snapshot, { counts, holdable }) };
-  return { kind: "refused", byLabels: refusedByLabels(counts.keys()) };
+  if (hintedSlots === undefined) return { kind: "wait", ...explain(run, snapshot, { counts, holdable }) };
+  return { kind: "rejected", byLabels: isRejectedByLabels(counts.keys()) };
 }
 
 /** Whether the Pod would accept the Run if it had enough free capacity. Only such a Pod is worth reserving. */
-export function lacksOnlyCapacity(run: Workload, pod: Slot, world: World, plugins: Plugins): boolean {
-  const snapshot = takeSnapshot(run, world);
+export function lacksOnlyCapacity(run: Workload, pod: Slot, cluster: ClusterState, plugins: Plugins): boolean {
+  const snapshot = takeSnapshot(run, cluster);
   if (!snapshot.runtime || snapshot.runtime.deleting || snapshot.workspace?.kind === "unusable") return false;
   const verdict = firstVerdict(plugins, run, pod, snapshot);
-  return verdict === undefined || (verdict.reason === "InsufficientCapacity" && verdict.lasting !== true);
+  return verdict === undefined || (verdict.reason === "InsufficientCapacity" && verdict.isPermanent !== true);
 }
 
 function firstVerdict(plugins: Plugins, run: Workload, pod: Slot, snapshot: Snapshot): Verdict {
@@ -74,9 +79,9 @@ function* candidates({ pool, workspace, affinity }: Snapshot, packs: boolean): G
     return;
   }
   // Preferred Pods come first, because the search stops before it has seen every Pod.
-  const wished = new Set(affinity.preferred.flatMap(({ pods }) => [...pods.keys()]));
-  yield* known(wished);
-  for (const slot of packs ? pool.fullestFirst() : pool.byLoad()) if (!wished.has(slot.key)) yield slot;
+  const preferredPods = new Set(affinity.preferred.flatMap(({ pods }) => [...pods.keys()]));
+  yield* known(preferredPods);
+  for (const slot of packs ? pool.fullestFirst() : pool.byLoad()) if (!preferredPods.has(slot.key)) yield slot;
 
   function* known(keys: Iterable<string>): Generator<Slot, void, void> {
     for (const key of keys) {
@@ -86,18 +91,21 @@ function* candidates({ pool, workspace, affinity }: Snapshot, packs: boolean): G
   }
 }
 
-function canBeHeld(verdict: Refusal, pod: Slot): boolean {
-  return verdict.reason === "InsufficientCapacity" && verdict.lasting !== true && pod.heldFor === undefined;
+function canBeHeld(verdict: Rejection, pod: Slot): boolean {
+  return verdict.reason === "InsufficientCapacity" && verdict.isPermanent !== true && pod.heldFor === undefined;
 }
 
 /** Returns the Pod with the highest sum of weighted scores. Ties are broken by Pod name, so the choice is deterministic. */
 function best(plugins: Plugins, run: Workload, pods: readonly Slot[], snapshot: Snapshot): Slot | undefined {
   let top: Slot | undefined;
-  let most = Number.NEGATIVE_INFINITY;
+  let topScore = Number.NEGATIVE_INFINITY;
   for (const pod of pods) {
     let sum = 0;
     for (const { weight, score } of plugins.scores) sum += weight * score(run, pod, snapshot);
-    if (top === undefined || sum > most || (sum === most && nameOf(pod) < nameOf(top))) [top, most] = [pod, sum];
+    if (top === undefined || sum > topScore || (sum === topScore && nameOf(pod) < nameOf(top))) {
+      top = pod;
+      topScore = sum;
+    }
   }
   return top;
 }

@@ -13,17 +13,17 @@ test("keys are returned at their most recently set due time, earliest first", ()
     fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
       const set = new DueSet();
       const model = new Map<string, number>();
-      for (const one of steps) {
+      for (const step of steps) {
         const first = Math.min(...model.values());
-        if (one.kind === "set") {
-          set.set(one.key, one.due);
-          model.set(one.key, one.due);
-        } else if (one.kind === "delete") {
-          set.delete(one.key);
-          model.delete(one.key);
+        if (step.kind === "set") {
+          set.set(step.key, step.due);
+          model.set(step.key, step.due);
+        } else if (step.kind === "delete") {
+          set.delete(step.key);
+          model.delete(step.key);
         } else {
-          const taken = set.take(one.now);
-          if (taken === undefined) expect(first).toBeGreaterThan(one.now);
+          const taken = set.take(step.now);
+          if (taken === undefined) expect(first).toBeGreaterThan(step.now);
           else {
             expect(model.get(taken)).toBe(first);
             model.delete(taken);

@@ -97,49 +97,54 @@ const podOf = (name: string, ready: boolean, draining = false) =>
 /** A recreated workspace has the same name and a different UID. */
 function workspaceOn(pod: string, phase: PersistentWorkspaceStatus["phase"] = "Bound", uid = 0): PersistentWorkspace {
   const bound = { runtime: "bash", boundPod: pod, boundPodUID: `uid-${pod}` };
-  const made = makeWorkspace("ws", { phase, ...(phase === "Pending" ? {} : bound) });
-  return { ...made, metadata: { ...made.metadata, uid: `uid-ws-${uid}` } };
+  const workspace = makeWorkspace("ws", { phase, ...(phase === "Pending" ? {} : bound) });
+  return { ...workspace, metadata: { ...workspace.metadata, uid: `uid-ws-${uid}` } };
 }
 
-function act(cluster: FakeCluster, one: Step, number: number): void {
+function act(cluster: FakeCluster, operation: Step, number: number): void {
   const among = (phases: string[], index: number) => {
-    const keys = [...cluster.runs.truth].filter(([, run]) => phases.includes(run.status?.phase ?? "Pending"));
+    const keys = [...cluster.runs.stored].filter(([, run]) => phases.includes(run.status?.phase ?? "Pending"));
     return keys[index % Math.max(1, keys.length)];
   };
   const move = (phases: string[], index: number, change: (status: RunStatus) => RunStatus) => {
     const found = among(phases, index);
     if (found !== undefined) cluster.setStatus(found[0], change(found[1].status ?? { phase: "Pending" }));
   };
-  switch (one.kind) {
+  switch (operation.kind) {
     case "create":
       cluster.runs.set(
-        makeRun(`r${number}`, { ...shapes[one.shape], ...one.share, created: number, version: cluster.version() }),
+        makeRun(`r${number}`, {
+          ...shapes[operation.shape],
+          ...operation.share,
+          created: number,
+          version: cluster.version(),
+        }),
       );
       return;
     case "claim":
-      move(["Scheduled"], one.pick, (status) => ({
+      move(["Scheduled"], operation.pick, (status) => ({
         ...status,
         phase: "Running",
         attempt: (status.attempt ?? 0) + 1,
       }));
       return;
     case "end":
-      move(["Running"], one.pick, (status) => ({ ...status, phase: "Succeeded" }));
+      move(["Running"], operation.pick, (status) => ({ ...status, phase: "Succeeded" }));
       return;
     case "handBack":
-      move(["Scheduled"], one.pick, ({ assignedPod: _p, assignedPodUID: _u, ...status }) => ({
+      move(["Scheduled"], operation.pick, ({ assignedPod: _p, assignedPodUID: _u, ...status }) => ({
         ...status,
         phase: "Pending",
         reason: "HandedBack",
       }));
       return;
     case "delete": {
-      const found = among(["Pending", "Scheduled", "Running"], one.pick);
+      const found = among(["Pending", "Scheduled", "Running"], operation.pick);
       if (found !== undefined) cluster.runs.delete(found[0]);
       return;
     }
     case "stop": {
-      const found = among(["Pending"], one.pick);
+      const found = among(["Pending"], operation.pick);
       if (found === undefined) return;
       const [, run] = found;
       cluster.runs.set({
@@ -150,30 +155,30 @@ function act(cluster: FakeCluster, one: Step, number: number): void {
       return;
     }
     case "pod":
-      cluster.pods.set(podOf(one.podName, one.ready, one.draining));
+      cluster.pods.set(podOf(operation.podName, operation.ready, operation.draining));
       return;
     case "podGone":
-      cluster.pods.delete(`ns/${one.podName}`);
+      cluster.pods.delete(`ns/${operation.podName}`);
       return;
     case "workspace":
-      if (one.podName === null) cluster.workspaces.delete("ns/ws");
-      else cluster.workspaces.set(workspaceOn(one.podName, one.phase, one.uid));
+      if (operation.podName === null) cluster.workspaces.delete("ns/ws");
+      else cluster.workspaces.set(workspaceOn(operation.podName, operation.phase, operation.uid));
       return;
     case "decide":
       cluster.decide();
       return;
     case "write": {
-      const [task] = cluster.tasks.splice(one.pick % Math.max(1, cluster.tasks.length), 1);
-      if (task !== undefined) cluster.perform(task, one.fault);
+      const [task] = cluster.tasks.splice(operation.pick % Math.max(1, cluster.tasks.length), 1);
+      if (task !== undefined) cluster.perform(task, operation.fault);
       return;
     }
     case "deliver": {
       const kinds = [cluster.runs, cluster.pods, cluster.workspaces];
-      kinds[one.what]?.deliver(one.count);
+      kinds[operation.what]?.deliver(operation.count);
       return;
     }
     case "time":
-      cluster.time += one.ms;
+      cluster.time += operation.ms;
       return;
   }
 }
@@ -181,14 +186,14 @@ function act(cluster: FakeCluster, one: Step, number: number): void {
 /** Asserts that, according to the actual objects, no Pod exceeds its capacity. */
 function expectWithinCapacity(cluster: FakeCluster): void {
   for (const name of podNames) {
-    const active = [...cluster.runs.truth.values()].filter(
+    const active = [...cluster.runs.stored.values()].filter(
       ({ status }) =>
         status?.assignedPodUID === `uid-${name}` && status.phase !== "Pending" && !isTerminal(status.phase),
     );
     const capacity = capacityOfPod(podOf(name, true));
-    for (const [resource, have] of Object.entries(capacity)) {
+    for (const [resource, total] of Object.entries(capacity)) {
       const used = active.reduce((sum, run) => sum + (workloadOf(run, 0).requests[resource] ?? 0), 0);
-      expect(used, `${resource} on ${name}`).toBeLessThanOrEqual(have);
+      expect(used, `${resource} on ${name}`).toBeLessThanOrEqual(total);
     }
     const sessions = active.filter((run) => workloadOf(run, 0).exclusive);
     if (sessions.length > 0) expect(active, `beside a session on ${name}`).toHaveLength(1);
@@ -196,17 +201,17 @@ function expectWithinCapacity(cluster: FakeCluster): void {
 }
 
 /** Asserts that, after everything has settled, a fresh scheduler could not schedule any of the waiting Runs either. */
-function expectNobodyForgotten(cluster: FakeCluster): void {
+function expectNoRunForgotten(cluster: FakeCluster): void {
   const ledger = new Ledger();
-  const runtime = cluster.runtimes.truth.get("ns/bash");
-  for (const pod of cluster.pods.truth.values()) {
-    ledger.setPod(viewPod(pod, (name) => cluster.sets.truth.get(`ns/${name}`), runtime?.metadata.uid));
+  const runtime = cluster.runtimes.stored.get("ns/bash");
+  for (const pod of cluster.pods.stored.values()) {
+    ledger.setPod(viewPod(pod, (name) => cluster.sets.stored.get(`ns/${name}`), runtime?.metadata.uid));
   }
-  for (const run of cluster.runs.truth.values()) {
+  for (const run of cluster.runs.stored.values()) {
     const { phase = "Pending", assignedPodUID } = run.status ?? {};
     if (phase !== "Pending" && !isTerminal(phase)) ledger.observe(workloadOf(run, 0), 0, assignedPodUID);
   }
-  const world = {
+  const state = {
     runtime: () => ({
       uid: "uid-bash",
       agentVersion: 0,
@@ -216,10 +221,10 @@ function expectNobodyForgotten(cluster: FakeCluster): void {
     }),
     pool: (key: string) => ledger.pool(key),
     slot: (key: string) => ledger.slot(key),
-    workspace: (_namespace: string, name: string) => cluster.workspaces.truth.get(`ns/${name}`),
+    workspace: (_namespace: string, name: string) => cluster.workspaces.stored.get(`ns/${name}`),
   };
-  const waiting = [...cluster.runs.truth.values()].filter((run) => (run.status?.phase ?? "Pending") === "Pending");
-  const forgotten = waiting.filter((run) => decide(workloadOf(run, 0), world, defaultPlugins).kind === "place");
+  const waiting = [...cluster.runs.stored.values()].filter((run) => (run.status?.phase ?? "Pending") === "Pending");
+  const forgotten = waiting.filter((run) => decide(workloadOf(run, 0), state, defaultPlugins).kind === "place");
   // A Pod may be reserved for a Run that needs more capacity. Smaller Runs then wait even though they would fit.
   if (cluster.engine.ledger.holding === 0) expect(forgotten.map((run) => run.metadata.name)).toEqual([]);
 }
@@ -231,24 +236,24 @@ test("no Pod is overcommitted and no Run is stranded, despite late watches, lost
       const cluster = new FakeCluster().withRuntime({ runs: 2, gpu: 1 });
       for (const name of ["p1", "p2", "own"]) cluster.pods.set(podOf(name, true));
       cluster.workspaces.set(workspaceOn("p1"));
-      for (const [number, one] of steps.entries()) {
-        act(cluster, one, number);
+      for (const [number, operation] of steps.entries()) {
+        act(cluster, operation, number);
         expectWithinCapacity(cluster);
       }
       for (const task of cluster.tasks.splice(0)) cluster.perform(task);
       // Long enough for every back-off, but short enough that Runs are not unassigned and reassigned forever.
       for (let round = 0; round < 6; round++) {
         cluster.elapse(14_000);
-        for (const [key, { status }] of cluster.runs.truth) {
+        for (const [key, { status }] of cluster.runs.stored) {
           if (status?.phase === "Scheduled")
             cluster.setStatus(key, { ...status, phase: "Running", attempt: (status.attempt ?? 0) + 1 });
         }
       }
       cluster.elapse(1000);
       expectWithinCapacity(cluster);
-      expectNobodyForgotten(cluster);
+      expectNoRunForgotten(cluster);
       holds += cluster.engine.ledger.holding;
-      const active = [...cluster.runs.truth.values()].filter(({ status }) => status?.phase === "Running").length;
+      const active = [...cluster.runs.stored.values()].filter(({ status }) => status?.phase === "Running").length;
       expect(cluster.engine.sizes.active).toBe(active);
     }),
     { numRuns: 400 },

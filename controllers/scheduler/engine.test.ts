@@ -14,17 +14,17 @@ import { FakeCluster } from "./testing/fake-cluster.ts";
 
 /** Creates a cluster with the Runtime `bash` and ready Pods with the given numbers of slots. */
 function cluster(pods: Record<string, number>, options: PodOptions = {}): FakeCluster {
-  const made = new FakeCluster().withRuntime({ runs: 2 });
-  for (const [name, runs] of Object.entries(pods)) made.pods.set(makePod(name, { capacity: { runs }, ...options }));
-  made.deliver();
-  return made;
+  const fake = new FakeCluster().withRuntime({ runs: 2 });
+  for (const [name, runs] of Object.entries(pods)) fake.pods.set(makePod(name, { capacity: { runs }, ...options }));
+  fake.deliver();
+  return fake;
 }
 
 let age = 0;
 const create = (to: FakeCluster, name: string, options: RunOptions = {}) =>
   to.runs.set(makeRun(name, { created: age++, version: to.version(), ...options }));
-const statusOf = (of: FakeCluster, name: string) => of.runs.truth.get(`ns/${name}`)?.status;
-const podOf = (of: FakeCluster, name: string) => statusOf(of, name)?.assignedPod;
+const statusOf = (fake: FakeCluster, name: string) => fake.runs.stored.get(`ns/${name}`)?.status;
+const podOf = (fake: FakeCluster, name: string) => statusOf(fake, name)?.assignedPod;
 
 function claim(on: FakeCluster, name: string): void {
   const status = statusOf(on, name);
@@ -70,7 +70,7 @@ test("a reserved Pod is released to other Runs when the Run it was reserved for 
   }
   expect(c.engine.ledger.holding).toBe(1);
   const last = Array.from({ length: 40 }, (_, i) => `s${i}`).filter((name) => statusOf(c, name)?.phase === undefined);
-  const waiting = last.find((name) => c.runs.truth.has(`ns/${name}`));
+  const waiting = last.find((name) => c.runs.stored.has(`ns/${name}`));
   expect(waiting).toBeDefined();
   c.runs.delete("ns/large");
   c.settle();
@@ -184,7 +184,7 @@ test("label changes can unblock a waiting Run, or make an active Run repel other
   create(c, "a", { labels: { team: "x" } });
   c.settle();
   expect(podOf(c, "a")).toBeUndefined();
-  const run = c.runs.truth.get("ns/a");
+  const run = c.runs.stored.get("ns/a");
   if (run === undefined) throw new Error("no Run");
   c.runs.set({ ...run, metadata: { ...run.metadata, labels: { team: "y" }, resourceVersion: c.version() } });
   c.settle();
@@ -215,7 +215,7 @@ test("many unclaimed assignments are all undone, including those that change in 
   const first = c.engine.next(true);
   expect(first).toMatchObject({ intent: { kind: "takeBack" } });
   for (let i = 0; i < 6; i++) {
-    const run = c.runs.truth.get(`ns/r${i}`);
+    const run = c.runs.stored.get(`ns/r${i}`);
     if (run === undefined) throw new Error("no Run");
     const metadata = { ...run.metadata, annotations: { note: "x" }, resourceVersion: c.version() };
     c.runs.set({ ...run, metadata });

@@ -24,16 +24,16 @@ import { classKey, type Entry, type RunClass } from "./run-class.ts";
 import { canUse, type Slot } from "./slot.ts";
 import type { Task, WriteResult } from "./task.ts";
 import { affinityTopic, capacityTopic, podTopic } from "./topics.ts";
-import { helps, type Workload, workloadOf } from "./workload.ts";
+import { mayUnblock, type Workload, workloadOf } from "./workload.ts";
 
 /** How many Runs may overtake a Run that needs more capacity before a Pod is reserved for it. */
 export const maxOvertaken = 16;
 
 /** The number of consecutive unsuccessful decisions after which control returns to the caller. */
-const maxFruitless = 32;
+const maxAttemptsWithoutTask = 32;
 
 /** A report that could not be written is tried again after this time. */
-const reportAgainMs = 1000;
+const reportRetryMs = 1000;
 
 /**
  * The scheduler's core, without any I/O. The caller reports every object change and asks for the next write. All
@@ -66,8 +66,8 @@ export class Engine implements Waker {
     this.#times = times;
     this.#counters = counters;
     this.#bookings = new Bookings(objects, this.#ledger, times, {
-      capacityFreed: (key) => this.#freed(key),
-      standingChanged: (uid) => this.#review(uid),
+      capacityFreed: (key) => this.#onCapacityFreed(key),
+      bookingRoleChanged: (uid) => this.#review(uid),
     });
     this.view = new ClusterView(objects, this.#ledger, this.#bookings, this);
     this.#reports = new Reports(this.#queue);
@@ -94,7 +94,7 @@ export class Engine implements Waker {
   runChanged(old: Run | undefined, next: Run | undefined): void {
     if (next === undefined || isTerminal(next.status?.phase)) {
       const uid = (next ?? old)?.metadata.uid;
-      if (uid !== undefined) this.#left(uid);
+      if (uid !== undefined) this.#removeRun(uid);
       return;
     }
     const run = this.#workloadOf(next);
@@ -104,8 +104,8 @@ export class Engine implements Waker {
     this.#trackClaim(next, run, old);
     if (active) this.#unqueue(run.uid);
     else {
-      const cameBack = old?.metadata.uid === run.uid && old.status?.phase === "Scheduled";
-      const delay = cameBack ? bounceDelay(next.status) : 0;
+      const wasUnassigned = old?.metadata.uid === run.uid && old.status?.phase === "Scheduled";
+      const delay = wasUnassigned ? bounceDelay(next.status) : 0;
       if (delay > 0) this.#pauses.pause(run.uid, this.#times.monotonic() + delay);
     }
     this.#bookings.runChanged(run, next);
@@ -118,7 +118,7 @@ export class Engine implements Waker {
    * @param reports whether to include writes that only report why Runs are waiting
    */
   next(reports: boolean): Task | "more" | undefined {
-    this.#awake();
+    this.#processDue();
     for (const [uid, intent] of this.#urgent) {
       this.#urgent.delete(uid);
       const run = this.#workloads.get(uid);
@@ -127,7 +127,7 @@ export class Engine implements Waker {
       this.#busy.add(uid);
       return { run, intent };
     }
-    for (let fruitless = 0; fruitless < maxFruitless; fruitless++) {
+    for (let attempts = 0; attempts < maxAttemptsWithoutTask; attempts++) {
       const entry = this.#queue.next();
       if (entry === undefined) return reports ? this.#nextReport() : undefined;
       const task = this.#try(entry);
@@ -163,7 +163,7 @@ export class Engine implements Waker {
     const now = this.#times.monotonic();
     if (intent.kind === "wait") {
       // The Run stays in the queue, and its report is retried when it is due.
-      if (!written) this.#reports.again(uid, now + reportAgainMs);
+      if (!written) this.#reports.retryAt(uid, now + reportRetryMs);
       return;
     }
     this.#busy.delete(uid);
@@ -187,7 +187,7 @@ export class Engine implements Waker {
     const now = this.#times.monotonic();
     const phase = object.status?.phase ?? "Pending";
     if (phase === "Pending") this.#route(object, run);
-    else this.#claims.again(uid, this.#pauses.until(uid, object.metadata.resourceVersion, now) ?? now + claimMs);
+    else this.#claims.retryAt(uid, this.#pauses.until(uid, object.metadata.resourceVersion, now) ?? now + claimMs);
   }
 
   /** Decides what to do with a Pending Run that has no write in flight. */
@@ -227,7 +227,7 @@ export class Engine implements Waker {
       return;
     }
     const entry = this.#queue.add(queued, now);
-    this.#reports.seen(entry, object.status, now);
+    this.#reports.observe(entry, object.status, now);
     // The Run may use a Pod that is reserved for a later Run, even though the rest of its class was rejected.
     const held = this.#ledger.holding > 0 && entry.cls?.waiting !== undefined && entry.cls.head() === entry;
     if (held) this.#queue.reopen(entry);
@@ -251,7 +251,7 @@ export class Engine implements Waker {
       return undefined;
     }
     const decision = this.#decide(run, pods);
-    if (decision.kind === "refused") {
+    if (decision.kind === "rejected") {
       if (!decision.byLabels || !this.#separate(entry)) this.#queue.dropHints(entry);
       return undefined;
     }
@@ -272,9 +272,9 @@ export class Engine implements Waker {
     }
     this.#busy.add(run.uid);
     // A Run that uses its own booking overtakes no other Run, and has already had its turn.
-    if (entry.run.standing !== "booked") this.#queue.notePlaced(entry, key, maxOvertaken);
+    if (entry.run.bookingRole !== "booked") this.#queue.notePlaced(entry, key, maxOvertaken);
     this.#unqueue(run.uid);
-    if (entry.run.standing === "first") {
+    if (entry.run.bookingRole === "first") {
       this.#bookings.assume(run, view.uid);
       return { run, intent: { kind: "nominate", podUID: view.uid } };
     }
@@ -283,13 +283,13 @@ export class Engine implements Waker {
     return { run, intent: { kind: "assign", pod: view.name, podUID: view.uid }, agentVersion: view.agentVersion };
   }
 
-  #decide(run: Workload, only: readonly Slot[] | undefined): Decision {
-    const begin = this.#times.monotonic();
-    const decision = decide(run, this.view, this.#plugins, only);
-    const took = this.#times.monotonic() - begin;
+  #decide(run: Workload, hintedSlots: readonly Slot[] | undefined): Decision {
+    const startedAt = this.#times.monotonic();
+    const decision = decide(run, this.view, this.#plugins, hintedSlots);
+    const durationMs = this.#times.monotonic() - startedAt;
     const counters = this.#counters;
-    counters.decisionMs += took;
-    if (took > counters.slowestDecisionMs) counters.slowestDecisionMs = took;
+    counters.decisionMs += durationMs;
+    if (durationMs > counters.slowestDecisionMs) counters.slowestDecisionMs = durationMs;
     if (decision.kind === "place") counters.placed++;
     else counters.waited++;
     return decision;
@@ -312,7 +312,7 @@ export class Engine implements Waker {
     this.#queue.block(entry, waiting);
     this.#reports.blocked(cls, waiting, this.#times.monotonic());
     this.#reviewHolds(cls);
-    if (!entry.starved || waiting.hopeless) return;
+    if (!entry.starved || waiting.neverFits) return;
     const held = this.#ledger.heldBy(run.uid);
     if (held === undefined && waiting.holdable !== undefined) this.#ledger.hold(run, waiting.holdable);
   }
@@ -346,7 +346,7 @@ export class Engine implements Waker {
   }
 
   /** Handles expired bookings, Runs whose back-off is over, and Runs that have been unclaimed for too long. */
-  #awake(): void {
+  #processDue(): void {
     const now = this.#times.monotonic();
     this.#bookings.refreshDue(now);
     for (let uid = this.#sleeping.take(now); uid !== undefined; uid = this.#sleeping.take(now)) {
@@ -362,7 +362,7 @@ export class Engine implements Waker {
     const { uid, namespace } = run;
     const status: Partial<RunStatus> = object.status ?? {};
     const waited = this.#claims.epochOf(uid) !== undefined;
-    this.#claims.seen(uid, status, this.#times.monotonic());
+    this.#claims.observe(uid, status, this.#times.monotonic());
     if (!waited || status.phase === "Scheduled") return;
     if (this.#urgent.get(uid)?.kind === "takeBack") this.#urgent.delete(uid);
     if (status.phase === "Running" && status.assignedPodUID !== undefined) {
@@ -372,7 +372,7 @@ export class Engine implements Waker {
     }
   }
 
-  #left(uid: string): void {
+  #removeRun(uid: string): void {
     const run = this.#workloads.get(uid);
     this.#unqueue(uid);
     this.#urgent.delete(uid);
@@ -385,19 +385,19 @@ export class Engine implements Waker {
 
   #unhold(uid: string): void {
     const slot = this.#ledger.unhold(uid);
-    if (slot !== undefined) this.#freed(slot.key);
+    if (slot !== undefined) this.#onCapacityFreed(slot.key);
   }
 
   /** Wakes the Runs that are waiting for these changes to the charges. */
   #apply(changes: readonly Change[]): void {
     for (const { kind, slot, workload } of changes) {
-      this.wakePool(workload.pool, affinityTopic, (head) => helps(kind, workload, head));
-      if (kind === "freed") this.#freed(slot.key);
+      this.wakePool(workload.pool, affinityTopic, (head) => mayUnblock(kind, workload, head));
+      if (kind === "freed") this.#onCapacityFreed(slot.key);
     }
   }
 
   /** After capacity is freed on a Pod, unblocks the classes whose first Run now fits there. */
-  #freed(key: string): void {
+  #onCapacityFreed(key: string): void {
     const slot = this.#ledger.slot(key);
     const pool = slot?.view?.pool;
     if (slot === undefined || pool === undefined) return;

@@ -2,7 +2,7 @@ import { type Amounts, formatAmounts } from "#api/kubernetes/quantity.ts";
 import type { WaitingReason } from "#api/status/reasons.ts";
 import { withoutCohort } from "./filters/run-affinity.ts";
 import { withoutWorkspace } from "./filters/workspace.ts";
-import type { Refusal } from "./framework.ts";
+import type { Rejection } from "./framework.ts";
 import { couldFit, type Slot } from "./slot.ts";
 import { podsOfCohort, type Snapshot } from "./snapshot.ts";
 import {
@@ -17,9 +17,9 @@ import {
 import type { Workload } from "./workload.ts";
 
 /** The reasons why the Pods rejected a Run. */
-export interface Refusals {
+export interface Rejections {
   /** Each distinct rejection and how often it occurred. */
-  readonly counts: ReadonlyMap<Refusal, number>;
+  readonly counts: ReadonlyMap<Rejection, number>;
   /** The best Pod to reserve, which is the least loaded unreserved Pod that lacks only free capacity. */
   readonly holdable: Slot | undefined;
 }
@@ -30,7 +30,7 @@ export interface Waiting {
   /** A human-readable message. It mostly reports counts of Pods, so that it rarely changes. */
   readonly message: string;
   /** Waiting alone will not help, because neither an existing Pod nor a Pod from the Runtime's spec is large enough. */
-  readonly hopeless: boolean;
+  readonly neverFits: boolean;
   /** A Pod rejected the Run because of its labels, which Runs with equal requests do not necessarily share. */
   readonly byLabels: boolean;
   /** The events that could unblock the Run. */
@@ -38,19 +38,19 @@ export interface Waiting {
   readonly holdable: Slot | undefined;
 }
 
-export const noRefusals: Refusals = { counts: new Map(), holdable: undefined };
+export const noRejections: Rejections = { counts: new Map(), holdable: undefined };
 
 /** If a cohort spans more Pods than this, the Run waits for capacity on any Pod. */
 const maxPodTopics = 8;
 
 /** Whether any Pod rejected the Run because of the Run's labels. */
-export function refusedByLabels(refusals: Iterable<Refusal>): boolean {
-  for (const { byLabels } of refusals) if (byLabels === true) return true;
+export function isRejectedByLabels(rejections: Iterable<Rejection>): boolean {
+  for (const { byLabels } of rejections) if (byLabels === true) return true;
   return false;
 }
 
 /** Summarizes the rejections as one reason, one message and the events to wait for. */
-export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): Waiting {
+export function explain(run: Workload, snapshot: Snapshot, rejections: Rejections): Waiting {
   const { runtime, workspace, pool } = snapshot;
   if (runtime === undefined || runtime.deleting) {
     const message = runtime?.deleting
@@ -63,40 +63,43 @@ export function explain(run: Workload, snapshot: Snapshot, refusals: Refusals): 
     return waiting(workspace.reason, workspace.message, [workspaceTopic(workspace.name), ...pod]);
   }
 
-  const { reason: found, lasting, tally } = summarize(pool.size, refusals, workspace !== undefined);
+  const { reason: found, isPermanent, tally } = summarize(pool.size, rejections, workspace !== undefined);
   const reason = reasonBySize(run, snapshot, found);
-  const byLabels = refusedByLabels(refusals.counts.keys());
+  const byLabels = isRejectedByLabels(rejections.counts.keys());
   const topics =
     workspace === undefined ? poolTopics(snapshot) : [workspaceTopic(workspace.name), podTopic(workspace.slot.key)];
   const { required, requiredAnti } = run.affinity;
   if (byLabels || required.length > 0 || requiredAnti.length > 0) topics.push(affinityTopic);
 
-  const where =
+  const target =
     workspace === undefined
       ? `any Pod of Runtime ${run.runtime}`
       : `Pod ${workspace.slot.view?.name} of workspace ${workspace.name}`;
   switch (reason) {
     case "InsufficientCapacity": {
-      const hopeless = lasting && exceeds(run.requests, runtime.capacity);
-      const what = `the resource request (${formatAmounts(run.requests)}${run.exclusive ? ", dedicated Pod" : ""})`;
-      const message = hopeless
-        ? `${what} can never fit on ${where}, whose capacity is ${formatAmounts(runtime.capacity)}${tally}`
-        : `${what} does not fit on ${where}${tally}`;
-      return { ...waiting(reason, message, topics), hopeless, byLabels, holdable: refusals.holdable };
+      const neverFits = isPermanent && exceeds(run.requests, runtime.capacity);
+      const request = `the resource request (${formatAmounts(run.requests)}${run.exclusive ? ", dedicated Pod" : ""})`;
+      const message = neverFits
+        ? `${request} can never fit on ${target}, whose capacity is ${formatAmounts(runtime.capacity)}${tally}`
+        : `${request} does not fit on ${target}${tally}`;
+      return { ...waiting(reason, message, topics), neverFits, byLabels, holdable: rejections.holdable };
     }
     case "AffinityNotSatisfied":
-      return { ...waiting(reason, `the required run affinity is not satisfied on ${where}${tally}`, topics), byLabels };
+      return {
+        ...waiting(reason, `the required run affinity is not satisfied on ${target}${tally}`, topics),
+        byLabels,
+      };
     default: {
       // A new Pod cannot help a Run that is waiting for its cohort, but it does change the reason why the Run is waiting.
-      const all = topics.includes(podsTopic) || workspace !== undefined ? topics : [...topics, podsTopic];
-      return waiting(reason, `Runtime ${run.runtime} has no ready Pod${tally}`, all);
+      const allTopics = topics.includes(podsTopic) || workspace !== undefined ? topics : [...topics, podsTopic];
+      return waiting(reason, `Runtime ${run.runtime} has no ready Pod${tally}`, allTopics);
     }
   }
 }
 
 /** Corrects the reason of a Run that is larger than the Runtime's Pods. */
 function reasonBySize(run: Workload, { runtime, pool }: Snapshot, found: WaitingReason): WaitingReason {
-  const isFirst = run.standing === "first";
+  const isFirst = run.bookingRole === "first";
   if (exceeds(run.requests, runtime?.capacity ?? {})) {
     // No Pod starts for a Run that is too large, so the missing Pod is not the cause.
     return found === "NoReadyPods" && (runtime?.packs || isFirst) ? "InsufficientCapacity" : found;
@@ -110,51 +113,51 @@ function reasonBySize(run: Workload, { runtime, pool }: Snapshot, found: Waiting
 /** Returns the topics for free capacity on any Pod, or only on the cohort's Pods. */
 function poolTopics({ affinity }: Snapshot): Topic[] {
   const cohort = podsOfCohort(affinity);
-  const few = cohort !== undefined && cohort.size <= maxPodTopics;
-  return few ? [...cohort.keys()].map(podTopic) : [podsTopic, capacityTopic];
+  const isSmallCohort = cohort !== undefined && cohort.size <= maxPodTopics;
+  return isSmallCohort ? [...cohort.keys()].map(podTopic) : [podsTopic, capacityTopic];
 }
 
 function waiting(reason: WaitingReason, message: string, topics: readonly Topic[]): Waiting {
-  const all = [runtimeTopic, ...topics];
-  return { reason, message, hopeless: false, byLabels: false, topics: all, holdable: undefined };
+  const allTopics = [runtimeTopic, ...topics];
+  return { reason, message, neverFits: false, byLabels: false, topics: allTopics, holdable: undefined };
 }
 
 interface Summary {
   readonly reason: WaitingReason;
   /** Every Pod that lacks capacity would still lack it when empty. */
-  readonly lasting: boolean;
+  readonly isPermanent: boolean;
   /** ` (3 Pods: 1 full, 2 not ready)`, or empty if there are no Pods. */
   readonly tally: string;
 }
 
 /** Picks a single reason. It is capacity if some Pod lacks only that, otherwise affinity, and otherwise readiness. */
-function summarize(pods: number, { counts }: Refusals, inWorkspace: boolean): Summary {
+function summarize(pods: number, { counts }: Rejections, inWorkspace: boolean): Summary {
   const phrases = new Map<string, number>();
   const reasons = new Set<WaitingReason>();
-  let asked = 0;
-  let lasting = true;
-  const count = (reason: WaitingReason, message: string, by: number) => {
+  let examinedPods = 0;
+  let isPermanent = true;
+  const count = (reason: WaitingReason, message: string, podCount: number) => {
     reasons.add(reason);
-    phrases.set(message, (phrases.get(message) ?? 0) + by);
-    asked += by;
+    phrases.set(message, (phrases.get(message) ?? 0) + podCount);
+    examinedPods += podCount;
   };
-  for (const [refusal, by] of counts) {
-    count(refusal.reason, refusal.message, by);
-    if (refusal.reason === "InsufficientCapacity" && refusal.lasting !== true) lasting = false;
+  for (const [rejection, podCount] of counts) {
+    count(rejection.reason, rejection.message, podCount);
+    if (rejection.reason === "InsufficientCapacity" && rejection.isPermanent !== true) isPermanent = false;
   }
   // The search was narrowed to the workspace's Pod, or to the Pods that can satisfy the required affinity. The other Pods would
   // have given this rejection.
-  if (asked < pods) {
+  if (examinedPods < pods) {
     const { reason, message } = inWorkspace ? withoutWorkspace : withoutCohort;
-    count(reason, message, pods - asked);
+    count(reason, message, pods - examinedPods);
   }
   const list = [...phrases].sort(([a], [b]) => (a < b ? -1 : 1));
   const tally =
     pods === 0
       ? ""
-      : ` (${pods} ${pods === 1 ? "Pod" : "Pods"}: ${list.map(([phrase, by]) => `${by} ${phrase}`).join(", ")})`;
+      : ` (${pods} ${pods === 1 ? "Pod" : "Pods"}: ${list.map(([phrase, podCount]) => `${podCount} ${phrase}`).join(", ")})`;
   const order = ["InsufficientCapacity", "AffinityNotSatisfied"] as const;
-  return { reason: order.find((one) => reasons.has(one)) ?? "NoReadyPods", lasting, tally };
+  return { reason: order.find((reason) => reasons.has(reason)) ?? "NoReadyPods", isPermanent, tally };
 }
 
 function exceeds(requests: Amounts, capacity: Amounts): boolean {

@@ -179,13 +179,13 @@ test("the queue matches a plain round-robin model when Runs of several sizes are
         const turn = [...turns].find((key) => runs.some((run) => turnsOf(run)[level] === key));
         return runs.filter((run) => turnsOf(run)[level] === turn);
       };
-      for (const [i, one] of changes.entries()) {
+      for (const [i, operation] of changes.entries()) {
         const entry = queue.next();
         expect(entry?.run).toBe(firstOf(firstOf(waiting, 0), 1).sort((a, b) => (isBefore(a, b) ? -1 : 1))[0]);
-        if (typeof one === "object") waiting.push(queue.add(makeWorkload(`r${i}`, one), 0).run);
+        if (typeof operation === "object") waiting.push(queue.add(makeWorkload(`r${i}`, operation), 0).run);
         else if (entry !== undefined) {
-          const leaving = one === "place" ? entry.run : waiting[one % waiting.length];
-          if (one === "place") {
+          const leaving = operation === "place" ? entry.run : waiting[operation % waiting.length];
+          if (operation === "place") {
             queue.notePlaced(entry, "p", maxOvertaken);
             turns = new Set([...turns].filter((key) => !turnsOf(entry.run).includes(key)));
           }

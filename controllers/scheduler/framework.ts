@@ -4,18 +4,18 @@ import type { Snapshot } from "./snapshot.ts";
 import type { Workload } from "./workload.ts";
 
 /** Why a Pod was rejected. */
-export interface Refusal {
+export interface Rejection {
   readonly reason: WaitingReason;
   /** A short phrase about a Pod, without its name ("full", "not ready"). Equal phrases are counted together. */
   readonly message: string;
   /** The Pod would be rejected even if it were empty. */
-  readonly lasting?: true;
+  readonly isPermanent?: true;
   /** The rejection is caused by the Run's labels. */
   readonly byLabels?: true;
 }
 
 /** `undefined` means that the Pod is accepted. */
-export type Verdict = Refusal | undefined;
+export type Verdict = Rejection | undefined;
 
 /** A rule that accepts or rejects one Pod. It is pure, and reads only the snapshot, the Run and the Pod. */
 export interface Filter {

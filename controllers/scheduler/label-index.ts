@@ -70,7 +70,10 @@ export class LabelIndex {
     for (const pairs of selector.lookups) {
       const sets = pairs.map((pair) => this.#byPair.get(pair)?.ids).filter((ids) => ids !== undefined);
       const size = sets.reduce((sum, ids) => sum + ids.size, 0);
-      if (size < bestSize) [best, bestSize] = [sets, size];
+      if (size < bestSize) {
+        best = sets;
+        bestSize = size;
+      }
     }
     if (best === undefined) return this.#items.keys();
     const [only] = best;

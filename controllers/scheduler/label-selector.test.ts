@@ -4,7 +4,7 @@ import { LabelIndex } from "./label-index.ts";
 import { compileSelector, type Labels } from "./label-selector.ts";
 
 const cases: Record<string, { selector: LabelSelector; yes: Labels[]; no: Labels[] }> = {
-  "an empty selector chooses everything": { selector: {}, yes: [{}, { a: "1" }], no: [] },
+  "an empty selector matches everything": { selector: {}, yes: [{}, { a: "1" }], no: [] },
   "all labels must match": {
     selector: { matchLabels: { a: "1", b: "2" } },
     yes: [{ a: "1", b: "2", c: "3" }],
@@ -15,12 +15,12 @@ const cases: Record<string, { selector: LabelSelector; yes: Labels[]; no: Labels
     yes: [{ a: "1" }, { a: "2" }],
     no: [{ a: "3" }, {}],
   },
-  "In with the empty value is no Exists": {
+  "In with the empty value differs from Exists": {
     selector: { matchExpressions: [{ key: "a", operator: "In", values: [""] }] },
     yes: [{ a: "" }],
     no: [{}, { a: "1" }],
   },
-  "NotIn also chooses what has no such key": {
+  "NotIn also matches labels without the key": {
     selector: { matchExpressions: [{ key: "a", operator: "NotIn", values: ["1"] }] },
     yes: [{ a: "2" }, {}],
     no: [{ a: "1" }],
@@ -35,7 +35,7 @@ const cases: Record<string, { selector: LabelSelector; yes: Labels[]; no: Labels
     yes: [{ b: "1" }, {}],
     no: [{ a: "1" }],
   },
-  "no key is there that only every JavaScript object has": {
+  "inherited JavaScript properties are not labels": {
     selector: {
       matchExpressions: [
         { key: "constructor", operator: "DoesNotExist" },
@@ -45,7 +45,7 @@ const cases: Record<string, { selector: LabelSelector; yes: Labels[]; no: Labels
     yes: [{}, { a: "1" }],
     no: [{ constructor: "1" }],
   },
-  "labels and expressions hold together": {
+  "both labels and expressions must match": {
     selector: { matchLabels: { a: "1" }, matchExpressions: [{ key: "b", operator: "In", values: ["1", "2"] }] },
     yes: [{ a: "1", b: "2" }],
     no: [{ a: "1" }, { b: "2" }],

@@ -63,6 +63,6 @@ export function compileSelector(selector: LabelSelector): Selector {
     key: stableJson(selector),
     lookups,
     onlyPair: requirements.length === 1 && lookups[0]?.length === 1 ? lookups[0][0] : undefined,
-    matches: (labels) => requirements.every((holds) => holds(labels)),
+    matches: (labels) => requirements.every((requirement) => requirement(labels)),
   };
 }

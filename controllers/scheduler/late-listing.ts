@@ -6,14 +6,14 @@ import type { Client } from "#kube/resource.ts";
 import { isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import type { Logger } from "#system/ports.ts";
 import { podKey } from "./pod-view.ts";
-import type { World } from "./snapshot.ts";
+import type { ClusterState } from "./snapshot.ts";
 import type { Task, WriteResult } from "./task.ts";
 import { isApiFailure } from "./writer.ts";
 
 export interface ListingDeps {
   readonly client: Client;
   readonly informer: Informer<Runtime>;
-  readonly world: Pick<World, "slot">;
+  readonly cluster: Pick<ClusterState, "slot">;
   readonly logger: Logger;
   /** Called for every failure that concerns the API server rather than the Run. */
   readonly onApiError: (error: StatusError | TransportError) => void;
@@ -29,15 +29,15 @@ export interface ListingDeps {
 export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
   const choosesPod = intent.kind === "nominate" || (intent.kind === "assign" && run.workspace === undefined);
   if (!choosesPod) return undefined;
-  const pod = deps.world.slot(podKey(run.namespace, intent.podUID))?.view;
-  const lacking = run.references.filter((one) => !pod?.references.includes(one));
+  const pod = deps.cluster.slot(podKey(run.namespace, intent.podUID))?.view;
+  const missing = run.references.filter((reference) => !pod?.references.includes(reference));
   const lacksStore = run.usesStore && pod?.store === undefined;
-  if (lacking.length === 0 && !lacksStore) return undefined;
+  if (missing.length === 0 && !lacksStore) return undefined;
   try {
     const live = await deps.client.of(runtimes).get({ namespace: run.namespace, name: run.runtime });
     deps.informer.noteWrite(live);
     if (lacksStore && live.spec.artifactStore !== undefined) return { kind: "superseded" };
-    return listedKeys(live.spec).some((one) => lacking.includes(one)) ? { kind: "superseded" } : undefined;
+    return listedKeys(live.spec).some((reference) => missing.includes(reference)) ? { kind: "superseded" } : undefined;
   } catch (error) {
     if (isNotFound(error)) return undefined; // its Pods are deleted too, and the component that ends its Runs reports why
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;

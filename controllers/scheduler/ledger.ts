@@ -18,7 +18,7 @@ interface Charge {
   readonly assumed: boolean;
 }
 
-const nothing: readonly Change[] = [];
+const noChanges: readonly Change[] = [];
 
 /**
  * Tracks each Pod's capacity and the Runs that are charged to it. Updates are incremental, so no operation touches more than one
@@ -78,12 +78,12 @@ export class Ledger {
    */
   observe(workload: Workload, epoch: number, podUID: string | undefined): readonly Change[] {
     const charge = this.#charges.get(workload.uid);
-    if (charge?.assumed && epoch < charge.epoch) return nothing; // the event predates the scheduler's own write
+    if (charge?.assumed && epoch < charge.epoch) return noChanges; // the event predates the scheduler's own write
     if (podUID === undefined) return this.#discharge(charge);
     const key = podKey(workload.namespace, podUID);
     if (charge?.slot.key === key && charge.workload === workload) {
       this.#charges.set(workload.uid, { ...charge, epoch, assumed: false });
-      return nothing;
+      return noChanges;
     }
     const left = this.#discharge(charge);
     return [...left, this.#charge({ workload, slot: this.#slotOf(key), epoch, assumed: false })];
@@ -101,7 +101,7 @@ export class Ledger {
   /** Releases a reservation. A charge that the API server has confirmed in the meantime is kept. */
   release(runUID: string): readonly Change[] {
     const charge = this.#charges.get(runUID);
-    return charge?.assumed ? this.#discharge(charge) : nothing;
+    return charge?.assumed ? this.#discharge(charge) : noChanges;
   }
 
   /** The Run has ended or was deleted. */
@@ -185,7 +185,7 @@ export class Ledger {
   }
 
   #discharge(charge: Charge | undefined): readonly Change[] {
-    if (charge === undefined) return nothing;
+    if (charge === undefined) return noChanges;
     const { workload, slot } = charge;
     this.#charges.delete(workload.uid);
     slot.runs.delete(workload.uid);

@@ -10,7 +10,7 @@ export async function main(args: readonly string[]): Promise<void> {
   const name = "scheduler";
   const flags = componentFlags(name, parseStrings(name, componentFlagNames, args), process.env);
   const logger = createLogger(name, flags.logLevel);
-  const asked = await runComponent({
+  const wasStopRequested = await runComponent({
     name,
     flags,
     env: process.env,
@@ -27,5 +27,5 @@ export async function main(args: readonly string[]): Promise<void> {
       await scheduler.stop();
     },
   });
-  process.exit(asked ? 0 : 1);
+  process.exit(wasStopRequested ? 0 : 1);
 }

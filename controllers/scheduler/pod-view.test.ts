@@ -22,8 +22,8 @@ test("the cached Pod keeps its node, which affinity by node needs", () => {
 
 const cases: Record<string, { pod: Pod; set?: ReplicaSet; runtimeUID?: string | undefined; want: Availability }> = {
   "a ready Pod of the Runtime's ReplicaSet takes Runs": { pod: makePod("p"), want: "available" },
-  "a Pod that is not ready does not": { pod: makePod("p", { ready: false }), want: "notReady" },
-  "nor one that has not started": { pod: makePod("p", { phase: "Pending" }), want: "notReady" },
+  "a Pod that is not ready takes no Runs": { pod: makePod("p", { ready: false }), want: "notReady" },
+  "a Pod that has not started takes no Runs": { pod: makePod("p", { phase: "Pending" }), want: "notReady" },
   "a new Pod takes Runs as soon as its agent is ready": { pod: starting(true), want: "available" },
   "a new Pod waits for its agent": { pod: starting(false), want: "notReady" },
   "a new Pod waits for the template's probe": {
@@ -52,7 +52,7 @@ const cases: Record<string, { pod: Pod; set?: ReplicaSet; runtimeUID?: string | 
     want: "ended",
   },
   "a succeeded Pod has ended": { pod: makePod("p", { phase: "Succeeded" }), want: "ended" },
-  "a label alone makes no Pod of the Runtime": { pod: makePod("p", { ownerKind: "Job" }), want: "foreign" },
+  "a label alone does not add a Pod to the Runtime": { pod: makePod("p", { ownerKind: "Job" }), want: "foreign" },
   "an owner with the same name but another UID is not the ReplicaSet": {
     pod: makePod("p", { ownerUID: "other" }),
     want: "foreign",
@@ -78,9 +78,9 @@ test("Pods count as foreign until their ReplicaSet is observed", () => {
 const capacities: Record<string, { annotation: string | undefined; want: Record<string, number> }> = {
   "the annotation is read": { annotation: '{"runs":4,"gpu":"2"}', want: { runs: 4, gpu: 2 } },
   "absent means the default": { annotation: undefined, want: { runs: 2 } },
-  "no JSON means nothing": { annotation: "{runs", want: {} },
-  "no object means nothing": { annotation: "[4]", want: {} },
-  "fractions mean nothing": { annotation: '{"runs":1.5}', want: {} },
+  "invalid JSON means no capacity": { annotation: "{runs", want: {} },
+  "a value that is not an object means no capacity": { annotation: "[4]", want: {} },
+  "fractions mean no capacity": { annotation: '{"runs":1.5}', want: {} },
 };
 
 test.each(Object.entries(capacities))("capacity: %s", (_, { annotation, want }) => {

@@ -58,7 +58,7 @@ export interface PodView extends PodFeatures {
 export const podKey = (namespace: string | undefined, uid: string): string => `${namespace ?? ""}/${uid}`;
 
 /** A Pod whose capacity annotation cannot be parsed has no capacity, so that no Run is assigned to it. */
-const nothing: Amounts = {};
+const noCapacity: Amounts = {};
 
 /**
  * The logical capacity that a Pod declares. Defaults to `runs: 2`. Nothing is derived from the containers of an older Pod, because
@@ -66,13 +66,13 @@ const nothing: Amounts = {};
  */
 export function capacityOfPod(pod: Pod): Amounts {
   const text = pod.metadata.annotations?.[annotations.capacity];
-  if (text === undefined) return capacityOf({}) ?? nothing;
+  if (text === undefined) return capacityOf({}) ?? noCapacity;
   try {
     const value: unknown = parseJson(text);
-    if (typeof value !== "object" || value === null || Array.isArray(value)) return nothing;
-    return amountsOf(value as Record<string, number | string>) ?? nothing;
+    if (typeof value !== "object" || value === null || Array.isArray(value)) return noCapacity;
+    return amountsOf(value as Record<string, number | string>) ?? noCapacity;
   } catch {
-    return nothing;
+    return noCapacity;
   }
 }
 
@@ -151,7 +151,9 @@ export function isReadyEarly(pod: Pod): boolean {
 }
 
 function setOf(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined): ReplicaSet | undefined {
-  const owner = pod.metadata.ownerReferences?.find((one) => one.controller === true && one.kind === "ReplicaSet");
+  const owner = pod.metadata.ownerReferences?.find(
+    (reference) => reference.controller === true && reference.kind === "ReplicaSet",
+  );
   const set = owner === undefined ? undefined : replicaSet(owner.name);
   return set?.metadata.uid === owner?.uid ? set : undefined;
 }
@@ -160,11 +162,11 @@ function setOf(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined): 
 function isOwned(pod: Pod, replicaSet: (name: string) => ReplicaSet | undefined, runtimeUID: string): boolean {
   return (
     setOf(pod, replicaSet)?.metadata.ownerReferences?.some(
-      (one) =>
-        one.controller === true &&
-        one.kind === "Runtime" &&
-        one.uid === runtimeUID &&
-        one.apiVersion.startsWith(`${group}/`),
+      (reference) =>
+        reference.controller === true &&
+        reference.kind === "Runtime" &&
+        reference.uid === runtimeUID &&
+        reference.apiVersion.startsWith(`${group}/`),
     ) ?? false
   );
 }

@@ -1,4 +1,4 @@
-import { CapacityLines } from "./capacity-lines.ts";
+import { CapacityQueues } from "./capacity-lines.ts";
 import type { Waiting } from "./explain.ts";
 import { FairOrder, isAhead } from "./fair-order.ts";
 import { classKey, type Entry, RunClass } from "./run-class.ts";
@@ -25,7 +25,7 @@ export class PoolQueue {
   /** The first Run of each unblocked class. */
   readonly #open = new FairOrder<Entry>();
   readonly #offered = new Map<RunClass, Entry>();
-  readonly #lines = new CapacityLines();
+  readonly #queues = new CapacityQueues();
   /** The classes that have Runs of several shares. */
   readonly #mixed = new Set<RunClass>();
   /** The classes that are unblocked only for certain Pods. */
@@ -106,7 +106,7 @@ export class PoolQueue {
 
   /**
    * Unblocks classes that are waiting for the topic, but only for one Pod. They also keep waiting for their topics. Only the
-   * first class of each line is unblocked now, and {@link peek} unblocks more classes for as long as the Pod has capacity.
+   * first class of each queue is unblocked now, and {@link peek} unblocks more classes for as long as the Pod has capacity.
    * @returns the number of classes that were unblocked now
    */
   hint(topic: Topic, vacancy: Vacancy): number {
@@ -126,12 +126,12 @@ export class PoolQueue {
   }
 
   /**
-   * Records that a Run was assigned to a Pod, overtaking the first Run of each line that is ahead of it and is waiting for that
+   * Records that a Run was assigned to a Pod, overtaking the first Run of each queue that is ahead of it and is waiting for that
    * Pod or for any Pod. A Run is retried each time it has been overtaken `limit` times, so that a Pod can be reserved for it.
    */
   noteOvertaking(placed: Entry, podKey: string, limit: number): void {
     for (const topic of [capacityTopic, podTopic(podKey)]) {
-      for (const head of this.#lines.firsts(topic)) {
+      for (const head of this.#queues.heads(topic)) {
         const { cls } = head;
         if (cls?.waiting?.reason !== "InsufficientCapacity" || !isAhead(head, placed)) continue;
         head.overtaken++;
@@ -142,16 +142,16 @@ export class PoolQueue {
     }
   }
 
-  /** Offers the topic's vacancies to the first class of each line, and forgets the vacancies that no further class can use. */
+  /** Offers the topic's vacancies to the first class of each queue, and forgets the vacancies that no further class can use. */
   #hintNext(topic: Topic): number {
     const vacancies = this.#vacancies.get(topic);
     if (vacancies === undefined) return 0;
-    const firsts = this.#lines.firsts(topic);
+    const heads = this.#queues.heads(topic);
     const chosen = new Set<RunClass>();
     const finished: string[] = [];
     for (const { vacancy, offered } of vacancies.values()) {
-      const fitting = firsts.flatMap(({ run, cls }) => (cls !== undefined && vacancy.accepts(run) ? [cls] : []));
-      // A first class cannot stand for its line if the Pod is reserved, or has rejected it for a reason other than its size.
+      const fitting = heads.flatMap(({ run, cls }) => (cls !== undefined && vacancy.accepts(run) ? [cls] : []));
+      // A first class cannot stand for its queue if the Pod is reserved, or has rejected it for a reason other than its size.
       const everyClass = vacancy.isReserved() || fitting.some((cls) => offered.has(cls));
       for (const cls of everyClass ? (this.#topics.get(topic) ?? []) : fitting) chosen.add(cls);
       if (everyClass || fitting.length === 0) finished.push(vacancy.podKey);
@@ -162,7 +162,7 @@ export class PoolQueue {
     return woken;
   }
 
-  /** Offers a class the vacancies of all of its topics, because a class leaves all of its lines when it gets a hint. */
+  /** Offers a class the vacancies of all of its topics, because a class leaves all of its queues when it gets a hint. */
   #addHints(cls: RunClass): boolean {
     let added = false;
     for (const topic of cls.waiting?.topics ?? []) {
@@ -189,7 +189,7 @@ export class PoolQueue {
     else this.#mixed.delete(cls);
     if (cls.size > 0 && cls.hints.size > 0) this.#hinted.add(cls);
     else this.#hinted.delete(cls);
-    this.#lines.set(cls, cls.blocked ? cls.head() : undefined);
+    this.#queues.set(cls, cls.blocked ? cls.head() : undefined);
     const head = cls.blocked ? undefined : cls.head();
     const old = this.#offered.get(cls);
     if (old === head) return;

@@ -9,7 +9,7 @@ import { isBefore, type Workload } from "./workload.ts";
 const waiting = (...topics: Topic[]): Waiting => ({
   reason: "InsufficientCapacity",
   message: "m",
-  hopeless: false,
+  neverFits: false,
   byLabels: false,
   topics,
   holdable: undefined,
@@ -125,13 +125,13 @@ const step = fc.oneof(
   fc.record({
     kind: fc.constant("add" as const),
     id: fc.integer({ min: 0, max: 30 }),
-    places: fc.integer({ min: 1, max: 3 }),
+    slots: fc.integer({ min: 1, max: 3 }),
     priority: fc.integer({ min: 0, max: 2 }),
     created: fc.integer({ min: 0, max: 3 }),
   }),
   fc.record({ kind: fc.constant("remove" as const), id: fc.integer({ min: 0, max: 30 }) }),
   fc.record({ kind: fc.constantFrom("place" as const, "block" as const) }),
-  fc.record({ kind: fc.constant("wake" as const), places: fc.integer({ min: 1, max: 3 }) }),
+  fc.record({ kind: fc.constant("wake" as const), slots: fc.integer({ min: 1, max: 3 }) }),
 );
 
 test("the next Run is always the first of all unblocked Runs", () => {
@@ -139,24 +139,24 @@ test("the next Run is always the first of all unblocked Runs", () => {
     fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
       const queue = new Queue();
       const model: Model = { runs: new Map(), blocked: new Set() };
-      for (const one of steps) {
-        if (one.kind === "add") {
-          const { id, places, priority, created } = one;
+      for (const operation of steps) {
+        if (operation.kind === "add") {
+          const { id, slots, priority, created } = operation;
           if (model.runs.has(`uid-r${id}`)) continue;
-          const run = makeWorkload(`r${id}`, { requests: { runs: places }, spec: { priority }, created });
+          const run = makeWorkload(`r${id}`, { requests: { runs: slots }, spec: { priority }, created });
           model.runs.set(run.uid, run);
           queue.add(run, 0);
-        } else if (one.kind === "remove") {
-          model.runs.delete(`uid-r${one.id}`);
-          queue.remove(`uid-r${one.id}`);
-        } else if (one.kind === "wake") {
-          model.blocked.delete(one.places);
-          queue.wake("ns/bash", "capacity", (head) => sizeOf(head) === one.places);
+        } else if (operation.kind === "remove") {
+          model.runs.delete(`uid-r${operation.id}`);
+          queue.remove(`uid-r${operation.id}`);
+        } else if (operation.kind === "wake") {
+          model.blocked.delete(operation.slots);
+          queue.wake("ns/bash", "capacity", (head) => sizeOf(head) === operation.slots);
         } else {
           const entry = queue.next();
           expect(entry?.run).toBe(expected(model));
           if (entry === undefined) continue;
-          if (one.kind === "block") {
+          if (operation.kind === "block") {
             model.blocked.add(sizeOf(entry.run));
             queue.block(entry, waiting("capacity"));
           } else {
@@ -165,8 +165,8 @@ test("the next Run is always the first of all unblocked Runs", () => {
           }
         }
         // An empty class is forgotten, along with the fact that it was blocked.
-        for (const places of [...model.blocked]) {
-          if (![...model.runs.values()].some((run) => sizeOf(run) === places)) model.blocked.delete(places);
+        for (const slots of [...model.blocked]) {
+          if (![...model.runs.values()].some((run) => sizeOf(run) === slots)) model.blocked.delete(slots);
         }
         expect(queue.size).toBe(model.runs.size);
         expect(queue.next()?.run).toBe(expected(model));

@@ -40,14 +40,14 @@ export class Reports {
   }
 
   /** Records that a Run is in the queue, with its current `status`. */
-  seen(entry: Entry, status: RunStatus | undefined, now: number): void {
+  observe(entry: Entry, status: RunStatus | undefined, now: number): void {
     const { uid } = entry.run;
     const old = this.#written.get(uid);
     if (old === undefined || old.reason !== status?.reason || old.message !== status?.message) {
       this.#written.set(uid, { reason: status?.reason, message: status?.message, at: now });
     }
     if (old === undefined) this.#due.set(uid, now + openMs);
-    if (entry.cls?.waiting !== undefined) this.#look(entry, now);
+    if (entry.cls?.waiting !== undefined) this.#examine(entry, now);
   }
 
   /** A Run has left the queue. */
@@ -65,11 +65,11 @@ export class Reports {
       return;
     }
     const head = cls.head();
-    if (head !== undefined) this.#look(head, now);
+    if (head !== undefined) this.#examine(head, now);
   }
 
   /** Schedules a retry for a report that could not be written. */
-  again(uid: string, at: number): void {
+  retryAt(uid: string, at: number): void {
     if (this.#queue.get(uid) !== undefined) this.#due.set(uid, at);
   }
 
@@ -78,15 +78,15 @@ export class Reports {
    * nextDue}.
    */
   take(now: number): WaitReport | undefined {
-    let looks = this.#sweep(now, chunk);
-    for (; looks > 0; looks--) {
+    let budget = this.#sweep(now, chunk);
+    for (; budget > 0; budget--) {
       const uid = this.#due.take(now);
       if (uid === undefined) return undefined;
       const entry = this.#queue.get(uid);
       const waiting = entry?.cls?.waiting;
       if (entry === undefined) continue;
       if (waiting === undefined) this.#due.set(uid, now + openMs);
-      else if (this.#look(entry, now)) {
+      else if (this.#examine(entry, now)) {
         this.#due.delete(uid);
         return { run: entry.run, reason: waiting.reason, message: waiting.message };
       }
@@ -94,9 +94,9 @@ export class Reports {
     return undefined;
   }
 
-  /** Examines the Runs of classes with a new reason. Returns how many of the `looks` are left. */
-  #sweep(now: number, looks: number): number {
-    let left = looks;
+  /** Examines the Runs of classes with a new reason. Returns how much of the budget is left. */
+  #sweep(now: number, budget: number): number {
+    let left = budget;
     for (const [cls, entries] of this.#sweeps) {
       for (; left > 0; left--) {
         const next = entries.next();
@@ -104,7 +104,7 @@ export class Reports {
           this.#sweeps.delete(cls);
           break;
         }
-        this.#look(next.value, now);
+        this.#examine(next.value, now);
       }
       if (left === 0) break;
     }
@@ -112,17 +112,17 @@ export class Reports {
   }
 
   /** Sets the time at which the Run is examined. Returns true if it is due now. */
-  #look(entry: Entry, now: number): boolean {
+  #examine(entry: Entry, now: number): boolean {
     const { cls, run, since } = entry;
     const written = this.#written.get(run.uid);
     if (cls?.waiting === undefined || written === undefined) return false;
-    const { reason, message, hopeless } = cls.waiting;
+    const { reason, message, neverFits } = cls.waiting;
     const state = {
       reason,
       message,
-      hopeless,
+      neverFits,
       interactive: run.interactive,
-      isFirst: run.standing === "first",
+      isFirst: run.bookingRole === "first",
       requestsMemory: (run.requests.memory ?? 0) > 0,
       since,
       reasonSince: cls.reasonSince,

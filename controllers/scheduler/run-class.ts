@@ -114,7 +114,7 @@ export function classKey(run: Workload, withLabels = false): string {
     run.requests,
     run.exclusive,
     run.workspace ?? null,
-    run.standing ?? null,
+    run.bookingRole ?? null,
     run.acceptsOutdatedPod ?? false,
     run.references,
     run.store ?? run.usesStore,

@@ -1,6 +1,6 @@
 import type { Amounts } from "#api/kubernetes/quantity.ts";
 import type { PodView } from "./pod-view.ts";
-import { outranks, type Standing, type Workload } from "./workload.ts";
+import { type BookingRole, outranks, type Workload } from "./workload.ts";
 
 /**
  * Capacity that is set aside for the next Run of a workspace:
@@ -20,7 +20,7 @@ export interface Booking {
  * The bookings that a Run must leave free. An ordinary Run may start between two Runs of a sequence, because the sequence may have
  * created that Run and be about to wait for it.
  */
-const respectedBookings: Readonly<Record<Standing | "ordinary", readonly Booking["kind"][]>> = {
+const respectedBookings: Readonly<Record<BookingRole | "ordinary", readonly Booking["kind"][]>> = {
   first: ["nominated", "handedOff", "awaited"],
   returning: ["nominated", "handedOff"],
   yielding: ["nominated", "handedOff"],
@@ -76,23 +76,23 @@ export function couldFit(slot: Slot, requests: Amounts): boolean {
 /**
  * Whether the Pod has enough free capacity for the Run now. This checks every resource, and that a Run with `isolation:
  * Pod` is alone.
- * @param standing decides which bookings count as used
+ * @param bookingRole decides which bookings count as used
  */
-export function fits(slot: Slot, run: Workload, standing: Standing | undefined = run.standing): boolean {
+export function fits(slot: Slot, run: Workload, bookingRole: BookingRole | undefined = run.bookingRole): boolean {
   const capacity = slot.view?.capacity;
   if (capacity === undefined || slot.exclusive > 0 || (run.exclusive && slot.runs.size > 0)) return false;
   const { requests } = run;
   for (const name in requests) {
     const amount = requests[name] ?? 0;
-    if (amount > 0 && amountTaken(slot, name, standing) + amount > (capacity[name] ?? 0)) return false;
+    if (amount > 0 && amountTaken(slot, name, bookingRole) + amount > (capacity[name] ?? 0)) return false;
   }
   return true;
 }
 
-function amountTaken(slot: Slot, resource: string, standing: Standing | "ordinary" = "ordinary"): number {
+function amountTaken(slot: Slot, resource: string, bookingRole: BookingRole | "ordinary" = "ordinary"): number {
   let amount = slot.used.get(resource) ?? 0;
   for (const { kind, requests } of slot.bookings.values()) {
-    if (respectedBookings[standing].includes(kind)) amount += requests[resource] ?? 0;
+    if (respectedBookings[bookingRole].includes(kind)) amount += requests[resource] ?? 0;
   }
   return amount;
 }
@@ -102,10 +102,10 @@ export function canUse(slot: Slot, run: Workload): boolean {
   const { heldFor } = slot;
   if (!fits(slot, run)) return false;
   // The reservation waits for the bookings to end, so their Runs must not wait for the reservation.
-  if (run.standing === "booked" || run.standing === "returning") return true;
+  if (run.bookingRole === "booked" || run.bookingRole === "returning") return true;
   if (heldFor === undefined || heldFor.uid === run.uid || outranks(run, heldFor)) return true;
   // The reservation waits for the sequence, which may be waiting for this Run.
-  return run.standing === undefined && heldFor.standing === "first" && hasSequence(slot);
+  return run.bookingRole === undefined && heldFor.bookingRole === "first" && hasSequence(slot);
 }
 
 const hasSequence = ({ bookings, runs }: Slot): boolean =>
@@ -118,12 +118,12 @@ const hasSequence = ({ bookings, runs }: Slot): boolean =>
 export function load(slot: Slot, extra?: Workload): number {
   const capacity = slot.view?.capacity ?? {};
   if (slot.exclusive > 0 || extra?.exclusive) return 1;
-  let most = 0;
+  let maxShare = 0;
   for (const name in capacity) {
-    const have = capacity[name] ?? 0;
+    const total = capacity[name] ?? 0;
     const used = amountTaken(slot, name, "first") + (extra?.requests[name] ?? 0);
-    const share = have > 0 ? used / have : used > 0 ? 1 : 0;
-    if (share > most) most = share;
+    const share = total > 0 ? used / total : used > 0 ? 1 : 0;
+    if (share > maxShare) maxShare = share;
   }
-  return most;
+  return maxShare;
 }

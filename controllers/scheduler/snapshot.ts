@@ -22,7 +22,7 @@ export interface RuntimeView extends PodFeatures {
  * that sequence is unknown, so it prefers the emptiest Pod. Ties go to the same Pod, which still lets a quiet pool shrink.
  */
 export const isPacked = (run: Workload, { runtime }: Snapshot): boolean =>
-  runtime?.packs === true && (run.standing !== "first" || (run.requests.memory ?? 0) > 0);
+  runtime?.packs === true && (run.bookingRole !== "first" || (run.requests.memory ?? 0) > 0);
 
 /** A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the cohort. */
 export interface AffinityTerm {
@@ -46,9 +46,10 @@ export interface AffinityView {
  * restrict the Run.
  */
 export function podsOfCohort({ required }: AffinityView): ReadonlyMap<string, number> | undefined {
-  let few: ReadonlyMap<string, number> | undefined;
-  for (const { pods, seed } of required) if (!seed && (few === undefined || pods.size < few.size)) few = pods;
-  return few;
+  let smallest: ReadonlyMap<string, number> | undefined;
+  for (const { pods, seed } of required)
+    if (!seed && (smallest === undefined || pods.size < smallest.size)) smallest = pods;
+  return smallest;
 }
 
 /** The cluster state that one decision uses. */
@@ -61,7 +62,7 @@ export interface Snapshot {
 }
 
 /** The source of a snapshot. */
-export interface World {
+export interface ClusterState {
   runtime(namespace: string, name: string): RuntimeView | undefined;
   pool(key: string): Pool;
   slot(podKey: string): Slot | undefined;
@@ -69,17 +70,17 @@ export interface World {
 }
 
 const noPods: ReadonlySet<string> = new Set();
-const nothing: AffinityView = { required: [], avoided: noPods, repelling: noPods, preferred: [], preferredAnti: [] };
+const noAffinity: AffinityView = { required: [], avoided: noPods, repelling: noPods, preferred: [], preferredAnti: [] };
 
-export function takeSnapshot(run: Workload, world: World): Snapshot {
-  const pool = world.pool(run.pool);
+export function takeSnapshot(run: Workload, cluster: ClusterState): Snapshot {
+  const pool = cluster.pool(run.pool);
   return {
-    runtime: world.runtime(run.namespace, run.runtime),
+    runtime: cluster.runtime(run.namespace, run.runtime),
     pool,
     workspace:
       run.workspace === undefined
         ? undefined
-        : resolveWorkspace(run, world.workspace(run.namespace, run.workspace), (key) => world.slot(key)),
+        : resolveWorkspace(run, cluster.workspace(run.namespace, run.workspace), (key) => cluster.slot(key)),
     affinity: viewAffinity(run, pool),
   };
 }
@@ -87,8 +88,8 @@ export function takeSnapshot(run: Workload, world: World): Snapshot {
 function viewAffinity(run: Workload, pool: Pool): AffinityView {
   const { required, requiredAnti, preferred, preferredAnti } = run.affinity;
   const repelling = pool.repellents.size === 0 ? noPods : pool.repellents.podsRepelling(run.labels);
-  const asks = required.length + requiredAnti.length + preferred.length + preferredAnti.length > 0;
-  if (!asks) return repelling.size === 0 ? nothing : { ...nothing, repelling };
+  const hasTerms = required.length + requiredAnti.length + preferred.length + preferredAnti.length > 0;
+  if (!hasTerms) return repelling.size === 0 ? noAffinity : { ...noAffinity, repelling };
   return {
     required: required.map((term) => viewTerm(run, term, pool)),
     avoided: new Set(requiredAnti.flatMap((term) => [...pool.labels.podsMatching(term).keys()])),

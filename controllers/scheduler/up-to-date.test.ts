@@ -6,14 +6,18 @@ import { agentVersions } from "#api/runtimes/agent-version.ts";
 import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import type { PodTemplateSpec } from "#kube/builtin.ts";
 import { featuresOfPod } from "./pod-view.ts";
-import { isUpToDate, promisedFeatures } from "./up-to-date.ts";
+import { desiredFeatures, isUpToDate } from "./up-to-date.ts";
 
-const suits = (pod: PodTemplateSpec, runtime: RuntimeSpec) => isUpToDate(featuresOfPod(pod), promisedFeatures(runtime));
+const matchesRuntime = (pod: PodTemplateSpec, runtime: RuntimeSpec) =>
+  isUpToDate(featuresOfPod(pod), desiredFeatures(runtime));
 
 test("a new workspace avoids a Pod that could never start a step with limits", () => {
   const spec = { containers: [{ name: "runtime", image: "bash" }] };
   const isUsable = (version: number) =>
-    suits({ metadata: { annotations: { [annotations.agentVersion]: `${version}` } }, spec }, { template: { spec } });
+    matchesRuntime(
+      { metadata: { annotations: { [annotations.agentVersion]: `${version}` } }, spec },
+      { template: { spec } },
+    );
   expect([agentVersions.limits - 1, agentVersions.current].map(isUsable)).toEqual([false, true]);
 });
 
@@ -26,5 +30,7 @@ test.each<[RuntimeIdentity | undefined, boolean]>([
   const template = { spec: { containers: [{ name: "runtime", image: "debian" }] } };
   const before = { metadata: { name: "bash", uid: "u" }, spec: { template, ...(identity && { identity }) } };
   const pod = podTemplate(before, { image: "kruntimes", clusterUid: "c" });
-  expect(suits(pod, { template, identity: { serviceAccountName: "new", audiences: ["vault"] } })).toBe(expected);
+  expect(matchesRuntime(pod, { template, identity: { serviceAccountName: "new", audiences: ["vault"] } })).toBe(
+    expected,
+  );
 });

@@ -6,7 +6,7 @@ import { agentVersions } from "#api/runtimes/agent-version.ts";
 /** How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever starting. */
 export const maxUpdateWaitMs = 120_000;
 
-/** What a Pod provides to its Runs, or what a Runtime's spec promises them. */
+/** What a Pod provides to its Runs, or what a Runtime's spec requires it to provide. */
 export interface PodFeatures {
   /** Keys of the Secrets and ConfigMaps that Runs can refer to. */
   readonly references: readonly string[];
@@ -19,7 +19,7 @@ export interface PodFeatures {
   readonly agentVersion: number;
 }
 
-export function promisedFeatures(spec: RuntimeSpec): PodFeatures {
+export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
   return {
     references: listedKeys(spec),
     store: describeStore(spec.artifactStore),
@@ -29,13 +29,13 @@ export function promisedFeatures(spec: RuntimeSpec): PodFeatures {
   };
 }
 
-/** Whether a Pod provides everything that its Runtime promises. The Runs of a bound workspace cannot wait for a newer Pod. */
-export function isUpToDate(pod: PodFeatures, promised: PodFeatures): boolean {
+/** Whether a Pod provides everything that its Runtime specifies. The Runs of a bound workspace cannot wait for a newer Pod. */
+export function isUpToDate(pod: PodFeatures, desired: PodFeatures): boolean {
   return (
-    pod.agentVersion >= promised.agentVersion &&
-    pod.store === promised.store &&
-    (!promised.requiresConfinement || pod.requiresConfinement === true) &&
-    pod.serviceAccountName === promised.serviceAccountName &&
-    promised.references.every((key) => pod.references.includes(key))
+    pod.agentVersion >= desired.agentVersion &&
+    pod.store === desired.store &&
+    (!desired.requiresConfinement || pod.requiresConfinement === true) &&
+    pod.serviceAccountName === desired.serviceAccountName &&
+    desired.references.every((key) => pod.references.includes(key))
   );
 }

@@ -30,7 +30,7 @@ export interface Affinity {
  * - `booked`: capacity is booked for it
  * - `yielding`: it has no workspace, but does not start between the Runs of a sequence
  */
-export type Standing = "first" | "returning" | "booked" | "yielding";
+export type BookingRole = "first" | "returning" | "booked" | "yielding";
 
 /** The properties of a Run that scheduling depends on, apart from its status. */
 export interface Workload {
@@ -48,10 +48,10 @@ export interface Workload {
   readonly exclusive: boolean;
   /** Whether the Run is a session or a function, whose creator is waiting for it to become ready. */
   readonly interactive: boolean;
-  /** The workspace that ties the Run to a Pod. It is undefined while the Run's standing is `first`. */
+  /** The workspace that ties the Run to a Pod. It is undefined while the Run's booking role is `first`. */
   readonly workspace: string | undefined;
-  /** Absent for an ordinary Run. A Run with a workspace has a standing only in the queue. */
-  readonly standing?: Standing;
+  /** Absent for an ordinary Run. A Run with a workspace has a booking role only in the queue. */
+  readonly bookingRole?: BookingRole;
   /** Set on a first Run that has waited too long for an up-to-date Pod. */
   readonly acceptsOutdatedPod?: boolean;
   /** How long its capacity stays booked for the workspace's next Run. It is 0 outside a group. */
@@ -82,7 +82,7 @@ export interface Workload {
   readonly diskBytes?: number;
 }
 
-const nowhere: Affinity = { required: [], requiredAnti: [], preferred: [], preferredAnti: [] };
+const noAffinity: Affinity = { required: [], requiredAnti: [], preferred: [], preferredAnti: [] };
 const noLabels: Labels = {};
 
 /** An active Run whose requests cannot be parsed still occupies one slot. */
@@ -118,7 +118,7 @@ export function workloadOf(run: Run, arrival: number): Workload {
     submitter: run.metadata.annotations?.[annotations.submitter] ?? "",
     group,
     sequence: group === "" ? 0 : Number(sequence) || 0,
-    ...(isYielding(run) && { standing: "yielding" }),
+    ...(isYielding(run) && { bookingRole: "yielding" }),
     handoffMs: group === "" ? 0 : handoffMsOf(run),
     createdAt,
     queueTime: queueTime ?? createdAt,
@@ -144,7 +144,7 @@ function handoffMsOf({ metadata }: Run): number {
 
 function affinityOf(run: Run): Affinity {
   const { runAffinity, runAntiAffinity } = run.spec.affinity ?? {};
-  if (runAffinity === undefined && runAntiAffinity === undefined) return nowhere;
+  if (runAffinity === undefined && runAntiAffinity === undefined) return noAffinity;
   const terms = (list: readonly RunAffinityTerm[] | undefined) =>
     (list ?? []).map((term) => compileSelector(term.labelSelector));
   const weighted = (list: readonly { weight: number; runAffinityTerm: RunAffinityTerm }[] | undefined) =>
@@ -182,7 +182,7 @@ export function outranks(a: Workload, b: Workload): boolean {
  * can remove an anti-affinity conflict in either direction, and the end of a cohort's last Run lets a new cohort start
  * elsewhere.
  */
-export function helps(change: "taken" | "freed", changed: Workload, waiting: Workload): boolean {
+export function mayUnblock(change: "taken" | "freed", changed: Workload, waiting: Workload): boolean {
   const { required, requiredAnti } = waiting.affinity;
   if (required.some((term) => term.matches(changed.labels))) return true;
   if (change === "taken") return false;

@@ -23,7 +23,7 @@ export type ResolvedWorkspace =
  * W3  Released, or being deleted         -> WorkspaceReleased
  * W4  Lost                               -> WorkspaceLost
  * W5  not bound yet                      -> WorkspaceNotBound
- * W6  bound Pod (by UID) is not there    -> WorkspacePodMismatch: a namesake with another UID has no data
+ * W6  bound Pod (by UID) is missing      -> WorkspacePodMismatch: a recreated Pod with another UID has no data
  * W7  bound Pod is ended or being deleted-> WorkspacePodNotReady: the workspace becomes Lost soon
  * W8  bound Pod is not ready             -> WorkspacePodNotReady
  * W9  being saved or restored, or saved  -> WorkspaceInTransfer
@@ -37,7 +37,7 @@ export function resolveWorkspace(
   slot: (podKey: string) => Slot | undefined,
 ): ResolvedWorkspace {
   const name = run.workspace ?? "";
-  const no = (reason: WaitingReason, message: string, pod?: string): ResolvedWorkspace => ({
+  const unusable = (reason: WaitingReason, message: string, pod?: string): ResolvedWorkspace => ({
     kind: "unusable",
     name,
     reason,
@@ -45,12 +45,12 @@ export function resolveWorkspace(
     ...(pod === undefined ? {} : { pod }),
   });
   if (workspace === undefined) {
-    return no("WorkspaceNotFound", `there is no PersistentWorkspace ${name} in namespace ${run.namespace}`);
+    return unusable("WorkspaceNotFound", `there is no PersistentWorkspace ${name} in namespace ${run.namespace}`);
   }
   const { spec, status, metadata } = workspace;
   const runtime = status?.runtime ?? spec.runtime;
   if (runtime !== run.runtime) {
-    return no(
+    return unusable(
       "WorkspaceRuntimeMismatch",
       `workspace ${name} belongs to Runtime ${runtime}, but the Run specifies Runtime ${run.runtime}`,
     );
@@ -60,38 +60,39 @@ export function resolveWorkspace(
     const advice = savedArchive(workspace)
       ? `to use its saved files, run "krt workspace restore ${name} NEW"`
       : "its files are being saved";
-    return no("WorkspaceLost", `workspace ${name} is lost (${status?.message}); ${advice}`);
+    return unusable("WorkspaceLost", `workspace ${name} is lost (${status?.message}); ${advice}`);
   }
   if (phase === "Lost") {
-    return no(
+    return unusable(
       "WorkspaceLost",
       `the files in workspace ${name} were lost because Pod ${status?.boundPod} no longer exists`,
     );
   }
   if (phase === "Released" || metadata.deletionTimestamp !== undefined) {
-    return no("WorkspaceReleased", `workspace ${name} is being deleted`);
+    return unusable("WorkspaceReleased", `workspace ${name} is being deleted`);
   }
   const { boundPod, boundPodUID } = status ?? {};
   if (phase === "Pending" || boundPodUID === undefined) {
-    return no("WorkspaceNotBound", `workspace ${name} is not bound to a Pod yet`);
+    return unusable("WorkspaceNotBound", `workspace ${name} is not bound to a Pod yet`);
   }
   const key = podKey(run.namespace, boundPodUID);
   const bound = slot(key);
   const availability = bound?.view?.pool === run.pool ? bound.view.availability : undefined;
   if (bound === undefined || availability === undefined || availability === "foreign") {
-    return no(
+    return unusable(
       "WorkspacePodMismatch",
       `workspace ${name} is bound to Pod ${boundPod} with UID ${boundPodUID}, which is no longer a Pod of Runtime ${run.runtime}`,
       key,
     );
   }
   if (availability !== "available" && availability !== "draining") {
-    const why = availability === "notReady" ? "not ready" : availability === "ended" ? "terminated" : "being deleted";
-    return no("WorkspacePodNotReady", `Pod ${boundPod} of workspace ${name} is ${why}`, key);
+    const podState =
+      availability === "notReady" ? "not ready" : availability === "ended" ? "terminated" : "being deleted";
+    return unusable("WorkspacePodNotReady", `Pod ${boundPod} of workspace ${name} is ${podState}`, key);
   }
   if (holdsRuns(workspace)) {
     const state = status?.save ? `accepts no Runs because of its save (${status.save.reason})` : "is being restored";
-    return no("WorkspaceInTransfer", `workspace ${name} ${state}`);
+    return unusable("WorkspaceInTransfer", `workspace ${name} ${state}`);
   }
   return { kind: "bound", name, slot: bound };
 }

@@ -17,10 +17,10 @@ import { schedulerObservers } from "./observe.ts";
 import type { Task, WriteResult } from "./task.ts";
 
 /** The delay before resending a write that got no response, in milliseconds. It doubles each time, up to the limit. */
-const againMs = { first: 1000, most: 16_000 } as const;
+const resendDelayMs = { first: 1000, max: 16_000 } as const;
 
 /** The delay between failed reads of such a Run, in milliseconds. */
-const readAgainMs = 1000;
+const readRetryMs = 1000;
 
 export interface WriterDeps {
   readonly client: Client;
@@ -72,8 +72,8 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
   const { uid, namespace, name } = task.run;
   const version = run.metadata.resourceVersion;
   const patch = { metadata: { uid, resourceVersion: version }, status: diffMergePatch(run.status ?? {}, status) };
-  let repeats = 0;
-  for (let unanswered = false; ; ) {
+  let retries = 0;
+  for (let mayBeInFlight = false; ; ) {
     try {
       const written = await client.of(runs).patch({ namespace, name }, patch, { subresource: "status" });
       informer.noteWrite(written, version);
@@ -81,14 +81,14 @@ async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): 
     } catch (error) {
       if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
       const superseded = isConflict(error) || isNotFound(error);
-      if (superseded && !unanswered) return { kind: "superseded", version };
+      if (superseded && !mayBeInFlight) return { kind: "superseded", version };
       reportFailure(error, task, deps);
-      unanswered ||= error instanceof TransportError;
-      if (!superseded && isFinalRejection(error, unanswered)) return { kind: "failed" };
-      const outcome = await findOut(run, task, deps);
+      mayBeInFlight ||= error instanceof TransportError;
+      if (!superseded && isFinalRejection(error, mayBeInFlight)) return { kind: "failed" };
+      const outcome = await verifyWrite(run, task, deps);
       if (outcome !== "unchanged") return outcome;
-      if (!unanswered) return { kind: "failed" };
-      await sleep(clock, exponentialDelay(++repeats, againMs.first, againMs.most), signal);
+      if (!mayBeInFlight) return { kind: "failed" };
+      await sleep(clock, exponentialDelay(++retries, resendDelayMs.first, resendDelayMs.max), signal);
       if (signal.aborted) return { kind: "failed" };
     }
   }
@@ -105,9 +105,9 @@ function reportFailure(error: StatusError | TransportError, task: Task, deps: Wr
 }
 
 /** Whether the write has certainly failed. Throttling does not show what happened to an earlier write that got no response. */
-function isFinalRejection(error: StatusError | TransportError, unanswered: boolean): boolean {
+function isFinalRejection(error: StatusError | TransportError, mayBeInFlight: boolean): boolean {
   const isRejected = error instanceof StatusError && error.code < 500;
-  return isRejected && !(unanswered && isApiFailure(error));
+  return isRejected && !(mayBeInFlight && isApiFailure(error));
 }
 
 /** Whether the error indicates a problem with the API server rather than with the request. */
@@ -125,7 +125,7 @@ function nextStatus(run: Run, { intent }: Task, now: number): RunStatus | undefi
 }
 
 /** Reads the Run until it is clear whether the write took effect. Only the object itself can show that. */
-async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<WriteResult | "unchanged"> {
+async function verifyWrite(before: Run, task: Task, deps: WriterDeps): Promise<WriteResult | "unchanged"> {
   const { client, clock, signal, logger } = deps;
   const { key, uid, namespace, name } = task.run;
   const version = before.metadata.resourceVersion;
@@ -142,7 +142,7 @@ async function findOut(before: Run, task: Task, deps: WriterDeps): Promise<Write
         runUid: task.run.uid,
         error,
       });
-      await sleep(clock, readAgainMs, signal);
+      await sleep(clock, readRetryMs, signal);
     }
   }
   return { kind: "failed" };

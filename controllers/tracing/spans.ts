@@ -48,7 +48,7 @@ export function spansOf(
   if (status === undefined) return [];
   const { namespace, name, uid, creationTimestamp = "" } = metadata;
   const hasKeptSteps = Object.values(status.jobs ?? {}).some(({ opened }) => opened?.filesOf !== undefined);
-  const ofStep = (step: StepStatus): SpanTree[] => {
+  const stepSpans = (step: StepStatus): SpanTree[] => {
     // A step that a Retry has kept belongs to the trace of an earlier attempt.
     if (hasKeptSteps && Number(parseTime(step.completionTime)) < Number(parseTime(status.startTime))) return [];
     const run = caches.runs.get(`${namespace}/${step.runName}`);
@@ -57,7 +57,7 @@ export function spansOf(
       "k8s.pod.name": run?.status?.assignedPod,
       "process.exit.code": step.exitCode,
     };
-    return span(step.name, step, attributes, step.steps?.flatMap(ofStep) ?? []);
+    return span(step.name, step, attributes, step.steps?.flatMap(stepSpans) ?? []);
   };
   const jobs = Object.entries(status.jobs ?? {}).filter(
     ([, job]) => (job.opened?.runAttempt ?? 1) === (status.attempt ?? 1),
@@ -73,7 +73,7 @@ export function spansOf(
       id,
       part,
       { "cicd.pipeline.task.name": id },
-      used ? spansOf(used, caches, level + 1) : (job.steps?.flatMap(ofStep) ?? []),
+      used ? spansOf(used, caches, level + 1) : (job.steps?.flatMap(stepSpans) ?? []),
     );
   });
   const workflow = spec.workflowRef?.name ?? name;

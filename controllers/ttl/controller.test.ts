@@ -60,10 +60,10 @@ test.each([
 ])("with the agent's clock %s, a Run is kept for its TTL after its end was observed", async (_, lagMs) => {
   await start();
   const object = { metadata: { name: "a", namespace: "default" }, spec: spec({ ttlSecondsAfterFinished: 60 }) };
-  const made = await plane.create(runs, object);
+  const created = await plane.create(runs, object);
   await plane.settle();
   const completionTime = timestamp(plane.clock.now() - lagMs);
-  await plane.client.of(runs).update({ ...made, status: { phase: "Cancelled", completionTime } }, "status");
+  await plane.client.of(runs).update({ ...created, status: { phase: "Cancelled", completionTime } }, "status");
   await plane.elapse(59_000);
   expect(await plane.find(runs, "a")).toBeDefined();
   await plane.elapse(2000);
@@ -149,13 +149,13 @@ test("a WorkflowRun that ended during an outage is kept for its TTL after it is 
 
 test("a WorkflowRun is kept until the results of its recorded actions are reported", async () => {
   await start();
-  const made = await endedWorkflowRun("w", 0);
+  const created = await endedWorkflowRun("w", 0);
   const at = timestamp(plane.clock.now());
   const record = { uid: "u", name: "a", action: "Terminate", at, outcome: "Succeeded" } as const;
-  const status = made.status ?? { phase: "Failed" as const };
+  const status = created.status ?? { phase: "Failed" as const };
   const recorded = await plane.client
     .of(workflowRuns)
-    .update({ ...made, status: { ...status, appliedActions: [record] } }, "status");
+    .update({ ...created, status: { ...status, appliedActions: [record] } }, "status");
   await plane.elapse(100_000);
   expect(await plane.find(workflowRuns, "w")).toBeDefined();
   await plane.client.of(workflowRuns).update({ ...recorded, status }, "status");

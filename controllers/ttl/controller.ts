@@ -35,18 +35,18 @@ export function timeLeft(ttlSeconds: number, finishedAt: number, now: number): n
  * wrong. `completionTime` is only used for Runs that ended before this controller started.
  */
 export function createRunTtl(deps: ControllerDeps, informers: Informers): Controller {
-  const seen = new Map<string, number>();
+  const firstSeen = new Map<string, number>();
   informers.runs.onChange((old, next) => {
     const uid = next?.metadata.uid ?? old?.metadata.uid ?? "";
-    if (next === undefined) seen.delete(uid);
+    if (next === undefined) firstSeen.delete(uid);
     else if (old !== undefined && !isTerminal(old.status?.phase) && isTerminal(next.status?.phase) && !isStep(next)) {
-      seen.set(uid, deps.clock.now());
+      firstSeen.set(uid, deps.clock.now());
     }
   });
   return createTtl("run-ttl", deps, runs, informers.runs, {
     finishedAt(run) {
       if (!isTerminal(run.status?.phase) || isStep(run)) return undefined;
-      return seen.get(run.metadata.uid) ?? parseTime(run.status?.completionTime);
+      return firstSeen.get(run.metadata.uid) ?? parseTime(run.status?.completionTime);
     },
   });
 }
@@ -76,9 +76,9 @@ export function createWorkflowRunTtl(
       firstSeen.delete(uid);
       return undefined;
     }
-    const seen = firstSeen.get(uid) ?? deps.clock.now();
-    firstSeen.set(uid, seen);
-    return hasUnreportedActions(run) ? undefined : Math.max(completed, seen);
+    const firstSeenAt = firstSeen.get(uid) ?? deps.clock.now();
+    firstSeen.set(uid, firstSeenAt);
+    return hasUnreportedActions(run) ? undefined : Math.max(completed, firstSeenAt);
   };
   const controller = createTtl("workflow-run-ttl", deps, workflowRuns, informers.workflowRuns, {
     finishedAt,

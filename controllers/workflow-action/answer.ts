@@ -17,25 +17,28 @@ import {
 import { parseTime } from "#util/time.ts";
 
 /** The result of a WorkflowAction. */
-export type Answer = Omit<AppliedAction, "uid" | "name" | "action">;
+export type ActionResult = Omit<AppliedAction, "uid" | "name" | "action">;
 
 /** Writes the results of WorkflowActions. It is the only writer of their status. */
-export interface Answering {
+export interface ResultWriter {
   /** Reads the action from the API server. Returns undefined if it was deleted or replaced by an action with the same name. */
   find(action: Pick<AppliedAction, "uid" | "name">, namespace: string | undefined): Promise<WorkflowAction | undefined>;
   /**
    * Writes the result of an action that was read from the API server. A finished action is left unchanged.
    * @throws StatusError, including a conflict, after which the action must be read again
    */
-  answer(live: WorkflowAction, answer: Answer): Promise<void>;
-  /** Like `answer`, for an event that leaves the action pending. Returns false if the action was deleted. */
+  writeResult(live: WorkflowAction, result: ActionResult): Promise<void>;
+  /** Like `writeResult`, for an event that leaves the action pending. Returns false if the action was deleted. */
   send(live: WorkflowAction, event: WorkflowActionEvent): Promise<boolean>;
 }
 
-export function createAnswering({ client, clock, recorder, tally }: ControllerDeps, informers: Informers): Answering {
+export function createResultWriter(
+  { client, clock, recorder, tally }: ControllerDeps,
+  informers: Informers,
+): ResultWriter {
   const actions = client.of(workflowActions);
 
-  function report(action: WorkflowAction, { outcome, reason, message = "" }: Answer): void {
+  function report(action: WorkflowAction, { outcome, reason, message = "" }: ActionResult): void {
     const known = workflowActionVerbs.find((verb) => verb === action.spec.action) ?? "Other";
     tally?.count("workflow_actions_total", { action: known, outcome: outcome === "Succeeded" ? outcome : `${reason}` });
     const event: StatusEvent =
@@ -64,15 +67,15 @@ export function createAnswering({ client, clock, recorder, tally }: ControllerDe
       }
       return live.metadata.uid === uid ? live : undefined;
     },
-    async answer(live, answer) {
-      const written = await write(live, eventOf(answer));
-      if (written !== undefined && written !== live) report(live, answer);
+    async writeResult(live, result) {
+      const written = await write(live, eventOf(result));
+      if (written !== undefined && written !== live) report(live, result);
     },
     send: async (live, event) => (await write(live, event)) !== undefined,
   };
 }
 
-function eventOf({ at, outcome, reason, causes, message = "" }: Answer): WorkflowActionEvent {
+function eventOf({ at, outcome, reason, causes, message = "" }: ActionResult): WorkflowActionEvent {
   const now = parseTime(at) ?? 0;
   if (outcome === "Succeeded") return { type: "APPLY", message, now };
   const known = actionFailureReasons.find((each) => each === reason) ?? "UnsupportedAction";

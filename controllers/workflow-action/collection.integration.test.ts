@@ -5,14 +5,14 @@ import type { FaultRequest } from "#apiserver/index.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { timestamp } from "#util/time.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 const start = async (actionTtlSeconds: number) => {
-  world = await new ActionWorld().start({ actionTtlSeconds });
+  fixture = await new ActionWorld().start({ actionTtlSeconds });
 };
 beforeEach(() => start(60));
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
-const isThere = async (name: string) => (await world.plane.find(workflowActions, name)) !== undefined;
+const exists = async (name: string) => (await fixture.plane.find(workflowActions, name)) !== undefined;
 const isDeletion = ({ verb, resource }: FaultRequest) => verb === "delete" && resource.startsWith("workflowactions.");
 
 test.each([
@@ -20,83 +20,83 @@ test.each([
   ["refused", "Resume"],
   ["not known", "Rewind"],
 ])("an action that was %s is deleted after its TTL, and not before", async (_, action) => {
-  await world.run("ci", { a: job(["one"]) });
-  await world.ask("ci", action, {}, { name: "asked" });
-  await world.plane.elapse(59_000);
-  expect(await isThere("asked")).toBe(true);
-  await world.plane.elapse(1100);
-  expect(await isThere("asked")).toBe(false);
+  await fixture.run("ci", { a: job(["one"]) });
+  await fixture.ask("ci", action, {}, { name: "asked" });
+  await fixture.plane.elapse(59_000);
+  expect(await exists("asked")).toBe(true);
+  await fixture.plane.elapse(1100);
+  expect(await exists("asked")).toBe(false);
 });
 
 test("with a TTL of 0 an action is deleted as soon as it is processed", async () => {
-  world.stop();
+  fixture.stop();
   await start(0);
-  await world.run("ci", { a: job(["one"]) });
-  await world.create("ci", "Suspend", {}, { name: "asked" });
-  await world.plane.elapse(100);
-  expect(await isThere("asked")).toBe(false);
-  expect(await world.status("ci")).toMatchObject({ phase: "Suspended" });
+  await fixture.run("ci", { a: job(["one"]) });
+  await fixture.create("ci", "Suspend", {}, { name: "asked" });
+  await fixture.plane.elapse(100);
+  expect(await exists("asked")).toBe(false);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended" });
 });
 
 test("a manually finished action without a completion time counts from its creation", async () => {
-  await world.run("ci", { a: job(["one"]) });
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  await fixture.run("ci", { a: job(["one"]) });
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 500 } : undefined;
-  const made = await world.create("ci", "Suspend", {}, { name: "by-hand" });
-  await world.plane.client.of(workflowActions).update({ ...made, status: { phase: "Succeeded" } }, "status");
-  await world.plane.elapse(59_000);
-  expect(await isThere("by-hand")).toBe(true);
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
-  await world.plane.elapse(2000);
-  expect(await isThere("by-hand")).toBe(false);
+  const created = await fixture.create("ci", "Suspend", {}, { name: "by-hand" });
+  await fixture.plane.client.of(workflowActions).update({ ...created, status: { phase: "Succeeded" } }, "status");
+  await fixture.plane.elapse(59_000);
+  expect(await exists("by-hand")).toBe(true);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
+  await fixture.plane.elapse(2000);
+  expect(await exists("by-hand")).toBe(false);
 });
 
 test("a pending action is kept, however old it is", async () => {
-  world.plane.api.faults.onRequest = ({ verb, resource }) =>
+  fixture.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("workflowruns.") ? { kind: "internal" } : undefined;
-  await world.create("absent", "Stop", {}, { name: "waits" });
-  await world.plane.elapse(3_600_000);
-  expect(await world.action("waits")).toMatchObject({ metadata: { name: "waits" } });
+  await fixture.create("absent", "Stop", {}, { name: "waits" });
+  await fixture.plane.elapse(3_600_000);
+  expect(await fixture.action("waits")).toMatchObject({ metadata: { name: "waits" } });
 });
 
 test("the TTL is rechecked on expiry, so an end that is newer than the cache counts", async () => {
-  await world.run("ci", { a: job(["one"]) });
-  await world.ask("ci", "Suspend", {}, { name: "asked" });
+  await fixture.run("ci", { a: job(["one"]) });
+  await fixture.ask("ci", "Suspend", {}, { name: "asked" });
   // The cache never receives the event.
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { drop: true } : undefined;
-  await world.plane.elapse(30_000);
-  const action = await world.action("asked");
-  const later = { ...action.status, phase: "Succeeded" as const, completionTime: timestamp(world.plane.clock.now()) };
-  await world.plane.client.of(workflowActions).update({ ...action, status: later }, "status");
-  await world.plane.elapse(31_000);
-  expect(await isThere("asked")).toBe(true);
-  await world.plane.elapse(30_000);
-  expect(await isThere("asked")).toBe(false);
+  await fixture.plane.elapse(30_000);
+  const action = await fixture.action("asked");
+  const later = { ...action.status, phase: "Succeeded" as const, completionTime: timestamp(fixture.plane.clock.now()) };
+  await fixture.plane.client.of(workflowActions).update({ ...action, status: later }, "status");
+  await fixture.plane.elapse(31_000);
+  expect(await exists("asked")).toBe(true);
+  await fixture.plane.elapse(30_000);
+  expect(await exists("asked")).toBe(false);
 });
 
 test("only the examined action is deleted, not a new action with the same name", async () => {
-  await world.run("ci", { a: job(["one"]) });
-  await world.ask("ci", "Suspend", {}, { name: "asked" });
+  await fixture.run("ci", { a: job(["one"]) });
+  await fixture.ask("ci", "Suspend", {}, { name: "asked" });
   let replaced = false;
-  world.plane.api.faults.onRequest = (request) => {
+  fixture.plane.api.faults.onRequest = (request) => {
     if (!isDeletion(request) || replaced) return undefined;
     replaced = true;
-    const actions = world.plane.client.of(workflowActions);
-    void actions.delete({ name: "asked", namespace }).then(() => world.create("ci", "Resume", {}, { name: "asked" }));
+    const actions = fixture.plane.client.of(workflowActions);
+    void actions.delete({ name: "asked", namespace }).then(() => fixture.create("ci", "Resume", {}, { name: "asked" }));
     return { kind: "delay", ms: 50 };
   };
-  await world.plane.elapse(61_000);
+  await fixture.plane.elapse(61_000);
   expect(replaced).toBe(true);
-  expect(await world.action("asked")).toMatchObject({ spec: { action: "Resume" }, status: { phase: "Succeeded" } });
+  expect(await fixture.action("asked")).toMatchObject({ spec: { action: "Resume" }, status: { phase: "Succeeded" } });
 });
 
 test("an action outlives its run until its TTL expires", async () => {
-  await world.run("ci", { a: job(["one"]) });
-  await world.ask("ci", "Stop", {}, { name: "asked" });
-  await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
-  await world.plane.elapse(59_000);
-  expect(await world.action("asked")).toMatchObject({ status: { phase: "Succeeded" } });
-  await world.plane.elapse(2000);
-  expect(await isThere("asked")).toBe(false);
+  await fixture.run("ci", { a: job(["one"]) });
+  await fixture.ask("ci", "Stop", {}, { name: "asked" });
+  await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
+  await fixture.plane.elapse(59_000);
+  expect(await fixture.action("asked")).toMatchObject({ status: { phase: "Succeeded" } });
+  await fixture.plane.elapse(2000);
+  expect(await exists("asked")).toBe(false);
 });

@@ -13,10 +13,10 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { createAnswering } from "./answer.ts";
+import { createResultWriter } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
 import { isTarget, needsArchive, rejectionOf } from "./rejection.ts";
-import { answersWithoutTarget } from "./without-target.ts";
+import { resultsWithoutTarget } from "./without-target.ts";
 
 export interface ActionSettings {
   /** How long an action is kept after it has been processed, in seconds. */
@@ -37,21 +37,21 @@ export function createWorkflowActionController(
 ): Controller {
   const { client, clock } = deps;
   const actions = client.of(workflowActions);
-  const answering = createAnswering(deps, informers);
+  const resultWriter = createResultWriter(deps, informers);
   const resyncKeys = () => keysOf(informers.workflowActions, (action) => !hasEnded(action));
   const controller = createController({ name: "workflow-action", reconcile, resyncKeys, workers: 4, ...deps });
-  const decided = answersWithoutTarget(informers);
+  const decided = resultsWithoutTarget(informers);
   informers.workflowActions.onChange((old, next) => {
     if (old !== undefined && (next === undefined || hasEnded(next))) decided.delete(old.metadata.uid);
     if (next !== undefined) controller.enqueue(keyOf(next));
   });
   informers.workflowRuns.onChange((old, next) => {
     const run = next ?? old;
-    const isGoing = next === undefined || next.metadata.deletionTimestamp !== undefined;
-    const isReplaced = isGoing || old?.metadata.uid !== next.metadata.uid;
+    const isDeleted = next === undefined || next.metadata.deletionTimestamp !== undefined;
+    const isReplaced = isDeleted || old?.metadata.uid !== next.metadata.uid;
     if (run === undefined || !(isReplaced || (isUnfinished(old) && !isUnfinished(next)))) return;
     for (const action of informers.workflowActions.byIndex("target", keyOf(run))) {
-      if (hasEnded(action) && leftOf(action) <= 0) controller.enqueue(keyOf(action));
+      if (hasEnded(action) && remainingTtlMs(action) <= 0) controller.enqueue(keyOf(action));
       if (hasEnded(action) || !isReplaced) continue;
       const record = old?.status?.appliedActions?.find(({ uid }) => uid === action.metadata.uid);
       if (record !== undefined) decided.set(record.uid, record);
@@ -69,8 +69,8 @@ export function createWorkflowActionController(
     const { namespace, uid } = action.metadata;
     const earlier = decided.get(uid);
     if (earlier !== undefined) {
-      const live = await answering.find(action.metadata, namespace);
-      if (live !== undefined) await answering.answer(live, earlier);
+      const live = await resultWriter.find(action.metadata, namespace);
+      if (live !== undefined) await resultWriter.writeResult(live, earlier);
       return done;
     }
     const { name } = action.spec.workflowRef;
@@ -84,22 +84,22 @@ export function createWorkflowActionController(
     if (hasArchive && needsArchive(action, target)) return done;
     const rejection = rejectionOf(targetObservers, { action, run: target, hasArchive, now: clock.now() });
     if (rejection === undefined) return after(recheckIntervalMs, "the target is not in the cache yet");
-    const live = await answering.find(action.metadata, namespace);
+    const live = await resultWriter.find(action.metadata, namespace);
     if (live === undefined || hasEnded(live) || hasTarget()) return done;
-    const answer = record ?? rejection;
-    decided.set(uid, answer);
-    await answering.answer(live, answer);
+    const result = record ?? rejection;
+    decided.set(uid, result);
+    await resultWriter.writeResult(live, result);
     return done;
   }
 
   /** Counts from when the action was processed. A manually written status may omit that time. */
-  function leftOf({ metadata, status }: WorkflowAction): number {
+  function remainingTtlMs({ metadata, status }: WorkflowAction): number {
     const ended = parseTime(status?.completionTime) ?? parseTime(metadata.creationTimestamp) ?? 0;
     return ended + ttlSeconds * 1000 - clock.now();
   }
 
   async function collect(cached: WorkflowAction): Promise<Outcome> {
-    const left = leftOf(cached);
+    const left = remainingTtlMs(cached);
     if (left > 0) return after(left, "TTL");
     const target = informers.workflowRuns.get(`${cached.metadata.namespace}/${cached.spec.workflowRef.name}`);
     // A run can stay unfinished for days, so its end wakes the action.
@@ -107,7 +107,7 @@ export function createWorkflowActionController(
     try {
       const live = await actions.get(cached.metadata);
       if (live.metadata.uid !== cached.metadata.uid || !hasEnded(live)) return done;
-      if (leftOf(live) > 0) return after(leftOf(live), "TTL");
+      if (remainingTtlMs(live) > 0) return after(remainingTtlMs(live), "TTL");
       const reason = `its TTL of ${ttlSeconds}s has expired`;
       await deleteObject(deps, workflowActions, live, { reason, ifUnchanged: true });
       informers.workflowActions.noteDelete(live);

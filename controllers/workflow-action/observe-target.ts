@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 
-export interface TargetSeen {
+export interface ObservedTarget {
   readonly action: WorkflowAction;
   /** The run with the name that the action specifies. */
   readonly run: WorkflowRun | undefined;
@@ -11,7 +11,7 @@ export interface TargetSeen {
   readonly now: number;
 }
 
-export const targetObservers: Observers<typeof workflowActionMachine, TargetSeen> = {
+export const targetObservers: Observers<typeof workflowActionMachine, ObservedTarget> = {
   TARGET_SEEN({ action: { spec, status }, run, hasArchive = false, now }) {
     const { name, uid: wantedUid = "" } = status?.resultingWorkflow ?? spec.workflowRef;
     const { uid, deletionTimestamp } = run?.metadata ?? {};

@@ -4,17 +4,17 @@ import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { step } from "#machines/lib/settle.ts";
 import { restoreWorkflowAction, workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { timestamp } from "#util/time.ts";
-import type { Answer } from "./answer.ts";
+import type { ActionResult } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
 
 const pending = restoreWorkflowAction(undefined);
 
 /** Returns the result with which the statechart rejects a pending action, or undefined if the action can be applied. */
-export function rejectionOf<Seen>(
-  observers: Observers<typeof workflowActionMachine, Seen>,
-  seen: Seen,
-): Answer | undefined {
-  const event = nextEvent(workflowActionMachine, pending, observers, seen);
+export function rejectionOf<ObservedState>(
+  observers: Observers<typeof workflowActionMachine, ObservedState>,
+  observed: ObservedState,
+): ActionResult | undefined {
+  const event = nextEvent(workflowActionMachine, pending, observers, observed);
   if (event === undefined) return undefined;
   const { value, context } = step(workflowActionMachine, pending, event).snapshot;
   if (value !== "Failed") return undefined;
@@ -24,8 +24,8 @@ export function rejectionOf<Seen>(
 
 /** Whether this run is not the action's target, and the statechart would look for the target in an archive. */
 export function needsArchive(action: WorkflowAction, run: WorkflowRun | undefined): boolean {
-  const seen = { action, run, hasArchive: true, now: 0 };
-  return !isTarget(action, run) && nextEvent(workflowActionMachine, pending, targetObservers, seen) === undefined;
+  const observed = { action, run, hasArchive: true, now: 0 };
+  return !isTarget(action, run) && nextEvent(workflowActionMachine, pending, targetObservers, observed) === undefined;
 }
 
 /** Whether the statechart accepts this run as the action's target. */

@@ -11,10 +11,10 @@ import { jsonEqual } from "#util/json.ts";
  * informational, because the creator of an action can set any actor. Use the cluster's audit log for a trusted record.
  */
 export function stamp(target: { readonly metadata: ObjectMeta }, action: WorkflowAction): object | undefined {
-  const full = creatorOf(action);
+  const creator = creatorOf(action);
   const wanted = {
-    labels: { [labels.action]: action.spec.action, [labels.actor]: full === undefined ? null : labelValue(full) },
-    annotations: { [annotations.actor]: full ?? null },
+    labels: { [labels.action]: action.spec.action, [labels.actor]: creator === undefined ? null : labelValue(creator) },
+    annotations: { [annotations.actor]: creator ?? null },
   };
   const now = {
     labels: {

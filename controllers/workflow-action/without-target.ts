@@ -1,15 +1,15 @@
 import type { Informers } from "#controllers/informers.ts";
-import type { Answer } from "./answer.ts";
+import type { ActionResult } from "./answer.ts";
 
-const byCaches = new WeakMap<Informers, Map<string, Answer>>();
+const byCaches = new WeakMap<Informers, Map<string, ActionResult>>();
 
 /**
  * Results for actions without a target that have been decided but may not be stored yet, by action UID. Controllers
  * that share caches also share this map, so that a WorkflowRun created in the meantime does not apply an action that is
  * about to fail for lack of a target.
  */
-export function answersWithoutTarget(informers: Informers): Map<string, Answer> {
-  const answers = byCaches.get(informers) ?? new Map();
-  byCaches.set(informers, answers);
-  return answers;
+export function resultsWithoutTarget(informers: Informers): Map<string, ActionResult> {
+  const results = byCaches.get(informers) ?? new Map();
+  byCaches.set(informers, results);
+  return results;
 }

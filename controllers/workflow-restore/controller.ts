@@ -8,11 +8,11 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import {
-  type Answer,
-  answersWithoutTarget,
-  createAnswering,
+  type ActionResult,
+  createResultWriter,
   needsArchive,
   rejectionOf,
+  resultsWithoutTarget,
 } from "#controllers/workflow-action/index.ts";
 import { inOrder } from "#controllers/workflow-run/actions/apply.ts";
 import { readChangedTemplates } from "#controllers/workflow-run/actions/changed-templates.ts";
@@ -24,14 +24,14 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
-import { archiveObservers, refusalObservers } from "./observe-archive.ts";
+import { archiveObservers, rejectionObservers } from "./observe-archive.ts";
 import { completePlaceholder, isCopyOf, placeholderOf } from "./recreate.ts";
 import { retryArchived } from "./retry-archived.ts";
 
 /** Limits how long a Retry keeps waiting after the archive has recovered. */
 const maxDelayMs = 30_000;
 
-const again = after(0, "another Retry or a placeholder may remain");
+const requeue = after(0, "another Retry or a placeholder may remain");
 
 /** Whether the action has recorded this run as its result. */
 const hasClaimed = ({ status }: WorkflowAction, run: WorkflowRun | undefined): boolean =>
@@ -49,8 +49,8 @@ const hasClaimed = ({ status }: WorkflowAction, run: WorkflowRun | undefined): b
 export function createWorkflowRestore(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock, archive, recorder } = deps;
   const api = client.of(workflowRuns);
-  const answering = createAnswering(deps, informers);
-  const decided = answersWithoutTarget(informers);
+  const resultWriter = createResultWriter(deps, informers);
+  const decided = resultsWithoutTarget(informers);
   const sources = createSources(deps, informers);
   const controller = createController({ name: "workflow-restore", reconcile, workers: 2, maxDelayMs, ...deps });
   informers.workflowActions.onChange((old, next) => {
@@ -83,7 +83,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     const live = await orNothing(api.get({ namespace, name }));
     const waiting: WorkflowAction[] = [];
     for (const cached of inOrder(actionsFor(key)).filter((each) => isWaiting(each, live))) {
-      const action = await answering.find(cached.metadata, namespace);
+      const action = await resultWriter.find(cached.metadata, namespace);
       if (action !== undefined && isWaiting(action, live)) waiting.push(action);
     }
     const action = waiting.find((each) => hasClaimed(each, live)) ?? waiting[0];
@@ -95,10 +95,10 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
       if (deps.archiver?.isMismatched()) throw new Error("the database is not this cluster's archive");
       record = await archive?.find(metadata.uid, { kind: "WorkflowRun", ...action.spec.workflowRef });
     } catch (error) {
-      for (const each of waiting) await answering.send(each, { type: "ARCHIVE_UNAVAILABLE", now: clock.now() });
+      for (const each of waiting) await resultWriter.send(each, { type: "ARCHIVE_UNAVAILABLE", now: clock.now() });
       return retry(error);
     }
-    return restore(action, record, live).catch((error: unknown) => reportRefusal(action, error));
+    return restore(action, record, live).catch((error: unknown) => reportRejection(action, error));
   }
 
   async function restore(
@@ -106,7 +106,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     record: ArchiveRecord | undefined,
     live: WorkflowRun | undefined,
   ): Promise<Outcome> {
-    const finish = (answer: Answer) => answering.answer(action, answer).then(() => again);
+    const finish = (result: ActionResult) => resultWriter.writeResult(action, result).then(() => requeue);
     const members = record ? [record.workflowRun, ...record.calledRuns] : [];
     const archived = members.find(({ metadata }) => metadata.uid === action.spec.workflowRef.uid);
     // The action may have been applied just before the run left the cluster.
@@ -129,21 +129,21 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
 
     const placeholder = live ?? (await api.create(placeholderOf(archived, action.metadata.namespace ?? "")));
     const { name, uid, resourceVersion } = placeholder.metadata;
-    if (!(await answering.send(action, { type: "RUN_RECREATED", name, uid, now: clock.now() }))) return again;
+    if (!(await resultWriter.send(action, { type: "RUN_RECREATED", name, uid, now: clock.now() }))) return requeue;
     informers.workflowRuns.noteWrite(await completePlaceholder(deps, record, placeholder, status), resourceVersion);
     const message = `${action.spec.action} was applied to the archived run ${archived.metadata.uid}, as requested by WorkflowAction ${action.metadata.name}`;
     recordEvent(recorder, workflowRuns, placeholder, { type: "Normal", reason: "WorkflowActionApplied", message });
-    return again;
+    return requeue;
   }
 
   /** Fails the action if a policy or a quota rejects an object, because only an outage may keep an action pending. */
-  async function reportRefusal({ metadata }: WorkflowAction, error: unknown): Promise<Outcome> {
+  async function reportRejection({ metadata }: WorkflowAction, error: unknown): Promise<Outcome> {
     if (!(error instanceof StatusError && [400, 403, 413, 422].includes(error.code))) throw error;
     const message = `could not recreate the archived run: ${error.message}`;
-    const action = await answering.find(metadata, metadata.namespace);
-    const answer = rejectionOf(refusalObservers, { message, now: clock.now() });
-    if (action && answer) await answering.answer(action, answer);
-    return again;
+    const action = await resultWriter.find(metadata, metadata.namespace);
+    const result = rejectionOf(rejectionObservers, { message, now: clock.now() });
+    if (action && result) await resultWriter.writeResult(action, result);
+    return requeue;
   }
 
   /** Deletes a placeholder that no Retry will complete, so that its name is free again. */
@@ -157,7 +157,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     await orNothing(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
     const message = `deleted the WorkflowRun, because ${reason}`;
     recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "WorkflowNotFound", message });
-    return again;
+    return requeue;
   }
 
   return controller;

@@ -6,7 +6,7 @@ import type { workflowActionMachine } from "#machines/workflow-action/machine.ts
 import { parseTime } from "#util/time.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 
-export interface ArchiveSeen {
+export interface ObservedArchive {
   readonly action: WorkflowAction;
   /** The archived run with the name and UID that the action specifies. */
   readonly archived: WorkflowRun | undefined;
@@ -15,7 +15,7 @@ export interface ArchiveSeen {
   readonly now: number;
 }
 
-export const archiveObservers: Observers<typeof workflowActionMachine, ArchiveSeen> = {
+export const archiveObservers: Observers<typeof workflowActionMachine, ObservedArchive> = {
   ARCHIVE_SEEN({ action, archived, live, now }) {
     const { name, uid: wantedUid = "" } = action.spec.workflowRef;
     const holder = live && {
@@ -29,11 +29,11 @@ export const archiveObservers: Observers<typeof workflowActionMachine, ArchiveSe
   },
 };
 
-interface Refusal {
+interface Rejection {
   readonly message: string;
   readonly now: number;
 }
 
-export const refusalObservers: Observers<typeof workflowActionMachine, Refusal> = {
+export const rejectionObservers: Observers<typeof workflowActionMachine, Rejection> = {
   RUN_REFUSED: ({ message, now }) => ({ message, now }),
 };

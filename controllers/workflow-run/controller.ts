@@ -20,7 +20,7 @@ import { inSlices } from "#system/in-slices.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
 import { readChangedTemplates, readRevision } from "./actions/changed-templates.ts";
 import { createActionInbox } from "./actions/inbox.ts";
-import { createEffects, effectsAtOnce } from "./children/effects.ts";
+import { createEffects, maxConcurrentEffects } from "./children/effects.ts";
 import { lacksTtl, needsTermination } from "./children/follow-ups.ts";
 import { findChildren, isCacheStale } from "./children/lookup.ts";
 import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./children/names.ts";
@@ -219,7 +219,7 @@ export function createWorkflowRunController(
         lanes: {
           laneOf: (effect) =>
             effect.type === "followUp" || effect.type === "reportResults" ? effect.type : `job ${effect.job}`,
-          limit: effectsAtOnce,
+          limit: maxConcurrentEffects,
         },
         nextWake,
       },
@@ -247,7 +247,9 @@ export function createWorkflowRunController(
       return undefined;
     }
     const state = stateOf(uid);
-    state.placedJobs = ownWorkspaces.filter((one) => lacksTtl(one) && one.status?.phase === "Bound").length;
+    state.placedJobs = ownWorkspaces.filter(
+      (workspace) => lacksTtl(workspace) && workspace.status?.phase === "Bound",
+    ).length;
     const ownChildren = informers.workflowRuns.byIndex("owner", uid);
     const ownBatches = informers.batches.byIndex("owner", uid);
     state.firstSeenTimes = new Map(

@@ -17,10 +17,10 @@ import { createGroups } from "./concurrency/groups.ts";
 const depths = fc.nat(3);
 
 /** Returns a job that runs one script through `depth` called Workflows. */
-async function nestedJob(world: ActionWorld, depth: number): Promise<JobSpec> {
+async function nestedJob(fixture: ActionWorld, depth: number): Promise<JobSpec> {
   if (depth === 0) return job(["one"]);
-  const spec = { jobs: { a: await nestedJob(world, depth - 1) } };
-  await world.plane.create(workflows, { metadata: { name: `level-${depth}`, namespace }, spec });
+  const spec = { jobs: { a: await nestedJob(fixture, depth - 1) } };
+  await fixture.plane.create(workflows, { metadata: { name: `level-${depth}`, namespace }, spec });
   return { uses: `level-${depth}` };
 }
 
@@ -30,31 +30,31 @@ async function firstRun({ plane }: ActionWorld) {
 }
 
 test("a concurrency group stays closed until the program of a deleted Run has had time to exit", () =>
-  forAllInWorld(fc.tuple(depths, fc.boolean()), 6, async ([depth, restarts], world) => {
-    const { plane } = await world.start();
+  forAllInWorld(fc.tuple(depths, fc.boolean()), 6, async ([depth, restarts], fixture) => {
+    const { plane } = await fixture.start();
     const concurrency = { group: "deploy", queue: "max" };
-    await world.run("holder", { a: { ...(await nestedJob(world, depth)), concurrency } });
-    const { metadata } = await firstRun(world);
-    await world.run("next", { a: job(["one"], { concurrency }) });
+    await fixture.run("holder", { a: { ...(await nestedJob(fixture, depth)), concurrency } });
+    const { metadata } = await firstRun(fixture);
+    await fixture.run("next", { a: job(["one"], { concurrency }) });
     await plane.elapse(1000);
     if (restarts) plane.stopControllers();
     await plane.client.of(runs).delete(metadata);
-    if (restarts) await world.start();
+    if (restarts) await fixture.start();
     await plane.elapse(exitMs - 1000);
-    expect(await world.child("next", "a", "one")).toBeUndefined();
+    expect(await fixture.child("next", "a", "one")).toBeUndefined();
     await plane.elapse(2000);
-    expect(await world.child("next", "a", "one")).toBeDefined();
+    expect(await fixture.child("next", "a", "one")).toBeDefined();
   }));
 
 test("`retry` repeats a failure at any depth, but never work that a user has deleted", () =>
-  forAllInWorld(fc.tuple(depths, fc.boolean()), 12, async ([depth, isDeleted], world) => {
-    await world.start();
-    await world.run("ci", { a: { ...(await nestedJob(world, depth)), retry: { attempts: 2, backoff: "1s" } } });
-    const { metadata } = await firstRun(world);
-    if (isDeleted) await world.plane.client.of(runs).delete(metadata);
-    else await world.finish(metadata.ownerReferences?.[0]?.name ?? "", "a", "one", "Failed");
-    await world.plane.elapse(5000);
-    expect((await world.status("ci")).jobs?.a).toMatchObject(
+  forAllInWorld(fc.tuple(depths, fc.boolean()), 12, async ([depth, isDeleted], fixture) => {
+    await fixture.start();
+    await fixture.run("ci", { a: { ...(await nestedJob(fixture, depth)), retry: { attempts: 2, backoff: "1s" } } });
+    const { metadata } = await firstRun(fixture);
+    if (isDeleted) await fixture.plane.client.of(runs).delete(metadata);
+    else await fixture.finish(metadata.ownerReferences?.[0]?.name ?? "", "a", "one", "Failed");
+    await fixture.plane.elapse(5000);
+    expect((await fixture.status("ci")).jobs?.a).toMatchObject(
       isDeleted ? { phase: "Failed", attempt: 1 } : { phase: "Running", attempt: 2 },
     );
   }));
@@ -62,18 +62,18 @@ test("`retry` repeats a failure at any depth, but never work that a user has del
 const verbs = fc.subarray(["Suspend", "Resume", "Stop", "Terminate", "Retry"], { minLength: 1 });
 
 test("the unprocessed WorkflowActions of a run fail as soon as the run is deleted", () =>
-  forAllInWorld(fc.tuple(verbs, fc.boolean()), 5, async ([actions, hasFinalizer], world) => {
-    const { plane } = world;
+  forAllInWorld(fc.tuple(verbs, fc.boolean()), 5, async ([actions, hasFinalizer], fixture) => {
+    const { plane } = fixture;
     await plane.start((deps, informers) => [createWorkflowActionController(deps, informers, { ttlSeconds: 60 })]);
     const metadata = { name: "ci", namespace, finalizers: hasFinalizer ? ["example.com/hold"] : [] };
     await plane.create(workflowRuns, { metadata, spec: { jobs: { a: job(["one"]) } } });
     await plane.settle();
     for (const action of actions)
-      expect((await world.ask("ci", action, {}, { name: action.toLowerCase() })).phase).toBe("Pending");
+      expect((await fixture.ask("ci", action, {}, { name: action.toLowerCase() })).phase).toBe("Pending");
     await plane.client.of(workflowRuns).delete(metadata);
     await plane.settle();
     for (const action of actions)
-      expect((await world.action(action.toLowerCase())).status).toMatchObject({
+      expect((await fixture.action(action.toLowerCase())).status).toMatchObject({
         phase: "Failed",
         reason: "WorkflowNotFound",
       });
@@ -89,11 +89,11 @@ const children: { kind: string; resource: ResourceType<KubeObject>; spec: JobSpe
 test.each(children.flatMap((child) => [true, false].map((isCached) => ({ ...child, isCached }))))(
   "a job fails when its $kind is deleted, and not before (in the cache: $isCached)",
   ({ kind, resource, spec, isCached }) =>
-    forAllInWorld(fc.integer({ min: 2000, max: 20_000 }), 1, async (ms, world) => {
-      const { plane } = await world.start();
-      await nestedJob(world, 1);
-      await world.run("ci", { a: spec });
-      if (kind === "workspace") await world.finish("ci", "a", "first");
+    forAllInWorld(fc.integer({ min: 2000, max: 20_000 }), 1, async (ms, fixture) => {
+      const { plane } = await fixture.start();
+      await nestedJob(fixture, 1);
+      await fixture.run("ci", { a: spec });
+      if (kind === "workspace") await fixture.finish("ci", "a", "first");
       await plane.elapse(2000);
       const client = plane.client.of(resource);
       const { metadata } =
@@ -104,35 +104,35 @@ test.each(children.flatMap((child) => [true, false].map((isCached) => ({ ...chil
           ? { ...request, query: { ...request.query, labelSelector: `!${labels.job}` } }
           : request,
       );
-      await world.start();
+      await fixture.start();
       await client.patch(metadata, { metadata: { finalizers: null } });
       await plane.elapse(ms);
-      expect((await world.status("ci")).jobs?.a?.phase).toBe("Running");
+      expect((await fixture.status("ci")).jobs?.a?.phase).toBe("Running");
       await client.delete(metadata);
       await plane.elapse(isCached ? 0 : recheckIntervalMs);
-      expect((await world.status("ci")).jobs?.a?.phase).toBe("Failed");
+      expect((await fixture.status("ci")).jobs?.a?.phase).toBe("Failed");
     }),
 );
 
 test("a concurrency group stays closed until the workspace of a deleted run is released, even if a watch is late", () =>
-  forAllInWorld(fc.tuple(fc.nat(1), fc.boolean()), 4, async ([depth, isLate], world) => {
-    const { plane } = await world.start();
+  forAllInWorld(fc.tuple(fc.nat(1), fc.boolean()), 4, async ([depth, isLate], fixture) => {
+    const { plane } = await fixture.start();
     const concurrency = { group: "deploy" };
-    const holder = await world.run("holder", { a: { ...(await nestedJob(world, depth)), concurrency } });
-    const name = (await firstRun(world)).spec.workspace?.name ?? "";
+    const holder = await fixture.run("holder", { a: { ...(await nestedJob(fixture, depth)), concurrency } });
+    const name = (await firstRun(fixture)).spec.workspace?.name ?? "";
     plane.stopControllers();
     if (isLate) stallWatches(plane, persistentWorkspaces);
-    await world.start();
-    await world.run("next", { a: job(["one"], { concurrency }) });
+    await fixture.start();
+    await fixture.run("next", { a: job(["one"], { concurrency }) });
     await plane.client.of(workflowRuns).delete(holder.metadata);
     await plane.elapse(2 * exitMs);
-    expect((await world.status("next")).concurrency).toMatchObject([
+    expect((await fixture.status("next")).concurrency).toMatchObject([
       { phase: "Pending", message: expect.stringContaining(name) },
     ]);
     if (isLate) return;
     await plane.client.of(persistentWorkspaces).patch({ name, namespace }, { metadata: { finalizers: null } });
     await plane.settle();
-    expect(await world.child("next", "a", "one")).toBeDefined();
+    expect(await fixture.child("next", "a", "one")).toBeDefined();
   }));
 
 test("a run that is deleted during its reconcile gets no event that could give it a concurrency group", () =>

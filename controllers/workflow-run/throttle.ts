@@ -13,7 +13,7 @@
  */
 
 import type { Clock } from "#system/ports.ts";
-import { effectsAtOnce } from "./children/effects.ts";
+import { maxConcurrentEffects } from "./children/effects.ts";
 
 /** A small run that has made no progress for this long has ended, or is executing a long step. */
 export const quietMs = 250;
@@ -25,8 +25,9 @@ export const maxThrottledMs = 5000;
 
 /** A request has queued if it took this many times the base latency. */
 const congestedLatency = 2;
-/** Ten fast requests raise the limit by one, and seven slow requests halve it. */
+/** Ten fast requests raise the limit by one. */
 const limitIncrease = 0.1;
+/** Seven slow requests halve the limit. */
 const limitDecrease = 0.9;
 /** The estimate falls about 100 times as fast as it rises, so it settles at the first percentile and ignores single outliers. */
 const baseLatencyFall = 0.8;
@@ -57,7 +58,7 @@ export function createThrottle(clock: Clock): Throttle {
   /** The time of a request that does not queue. */
   let baseLatencyMs: number | undefined;
   /** The number of concurrent requests that the API server handles without a queue. */
-  let limit = effectsAtOnce;
+  let limit = maxConcurrentEffects;
 
   function measure(ms: number, inFlight: number): void {
     baseLatencyMs = Math.max(
@@ -65,7 +66,7 @@ export function createThrottle(clock: Clock): Throttle {
       baseLatencyMs === undefined ? ms : baseLatencyMs * (ms < baseLatencyMs ? baseLatencyFall : baseLatencyRise),
     );
     const hasQueued = ms > congestedLatency * baseLatencyMs;
-    limit = hasQueued ? Math.max(1, limitDecrease * limit) : Math.min(effectsAtOnce, limit + limitIncrease);
+    limit = hasQueued ? Math.max(1, limitDecrease * limit) : Math.min(maxConcurrentEffects, limit + limitIncrease);
     if (hasQueued) pauseBudgetMs = Math.min(maxPauseMs, pauseBudgetMs + (ms - baseLatencyMs) / inFlight);
   }
 
@@ -103,11 +104,11 @@ export function createThrottle(clock: Clock): Throttle {
         cancel();
       }
       if (signal.aborted) return;
-      const begun = clock.monotonic();
+      const startedAt = clock.monotonic();
       inFlight++;
       try {
         await request();
-        measure(clock.monotonic() - begun, inFlight);
+        measure(clock.monotonic() - startedAt, inFlight);
       } finally {
         inFlight--;
         wakeAll();

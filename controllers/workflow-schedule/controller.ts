@@ -27,7 +27,7 @@ import { observeSchedules } from "./observed.ts";
 import { progressStatus, scheduleStatus } from "./status.ts";
 
 /** Timers do not follow the wall clock when the clock is set or the machine sleeps. */
-const longestWaitMs = 600_000;
+const maxWaitMs = 600_000;
 
 /** How often a postponed start or removal is checked again. The end of a run triggers a check at once. */
 const recheckMs = 15_000;
@@ -78,7 +78,7 @@ export function createWorkflowSchedule(
     await removeRuns(expired.slice(0, maxRemovalsPerReconcile)).catch((error: unknown) => errors.push(error));
     const isWaiting = expired.length > maxRemovalsPerReconcile || decisions.some((decision) => decision?.isWaiting);
     const waitMs = Math.min(
-      isWaiting ? recheckMs : longestWaitMs,
+      isWaiting ? recheckMs : maxWaitMs,
       ...entries.flatMap(({ spec }) => nextTime(spec, now) ?? []).map((time) => Math.max(0, time - clock.now())),
     );
     if (errors.length > 0) return retry(errors[0], waitMs);
@@ -109,8 +109,8 @@ export function createWorkflowSchedule(
       summaries.list({ namespace, ...unfinishedRunsSelector(name) }),
       Promise.all(known.map((run) => orNothing(summaries.get(run.metadata)))),
     ]);
-    const all = [...current.filter((run) => run !== undefined), ...unfinished.items];
-    const byName = new Map(all.map((run) => [run.metadata.name, run]));
+    const allRuns = [...current.filter((run) => run !== undefined), ...unfinished.items];
+    const byName = new Map(allRuns.map((run) => [run.metadata.name, run]));
     return [...byName.values()].filter(
       (run) => run.spec.workflowRef?.name === name && !isTrial(run) && !isIgnoredAfterRestore(run),
     );

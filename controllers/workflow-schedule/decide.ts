@@ -55,16 +55,19 @@ export interface Decision {
 /** @param runs all runs of the Workflow */
 export function decide(entry: Entry, runs: readonly WorkflowRun[], context: DecisionContext): Decision {
   const { now, hasDefaultLimits } = context;
-  const own = runs.filter((run) => belongsTo(entry.status, run));
+  const entryRuns = runs.filter((run) => belongsTo(entry.status, run));
   const time = pendingTime(entry, runs, now);
   const name = time === undefined ? undefined : runName(entry, time);
-  const expired = [...expiredRuns(entry, own), ...(hasDefaultLimits ? runsBeyondDefaultLimits(entry, own) : [])];
+  const expired = [
+    ...expiredRuns(entry, entryRuns),
+    ...(hasDefaultLimits ? runsBeyondDefaultLimits(entry, entryRuns) : []),
+  ];
   const remove = expired
     .filter((run) => now >= createdAt(run) + minLifetimeMs)
     .filter((run) => !isEvidence(entry, time, run) && !hasUnrecordedResult(entry, run));
   const decision = { stop: [], remove, isWaiting: remove.length < expired.length };
   if (time === undefined) return decision;
-  const blocking = own.some((run) => run.metadata.name === name) ? [] : blockingRuns(entry, runs, context);
+  const blocking = entryRuns.some((run) => run.metadata.name === name) ? [] : blockingRuns(entry, runs, context);
   if (blocking.length === 0) return { ...decision, start: time };
   const replaces = entry.spec.concurrencyPolicy === "Replace";
   return { stop: blocking.filter((run) => replaces && replacedAt(run) === undefined), remove, isWaiting: true };
@@ -136,11 +139,11 @@ function blockingRuns(
 }
 
 /** Returns the runs that were replaced, or exceed a limit that the entry sets. */
-function expiredRuns({ spec }: Entry, own: readonly WorkflowRun[]): WorkflowRun[] {
-  const replaced = own.filter((run) => run.metadata.deletionTimestamp === undefined && wasReplaced(run));
+function expiredRuns({ spec }: Entry, entryRuns: readonly WorkflowRun[]): WorkflowRun[] {
+  const replaced = entryRuns.filter((run) => run.metadata.deletionTimestamp === undefined && wasReplaced(run));
   const excess = historyLimits.flatMap(({ result, key }) => {
     const limit = spec[key];
-    return limit === undefined ? [] : historyOf(own, result).slice(limit);
+    return limit === undefined ? [] : historyOf(entryRuns, result).slice(limit);
   });
   return [...replaced, ...excess];
 }
@@ -154,16 +157,16 @@ export function runsBeyondDefaultLimits(
   { spec, status, workflow }: Entry,
   runs: readonly WorkflowRun[],
 ): WorkflowRun[] {
-  const own = runs.filter((run) => belongsTo(status, run));
+  const entryRuns = runs.filter((run) => belongsTo(status, run));
   return historyLimits
     .filter(({ key }) => spec[key] === undefined)
-    .flatMap(({ result, defaultLimit }) => historyOf(own, result).slice(defaultLimit))
+    .flatMap(({ result, defaultLimit }) => historyOf(entryRuns, result).slice(defaultLimit))
     .filter((run) => runTtl(run, workflow) === undefined);
 }
 
 /** The newest run is first. Replaced runs do not count, so that they do not push a real failure out of the history. */
-function historyOf(own: readonly WorkflowRun[], phase: string): WorkflowRun[] {
-  return own
+function historyOf(entryRuns: readonly WorkflowRun[], phase: string): WorkflowRun[] {
+  return entryRuns
     .filter((run) => run.status?.phase === phase && run.metadata.deletionTimestamp === undefined && !wasReplaced(run))
     .map((run) => ({ run, time: createdAt(run) }))
     .sort((a, b) => b.time - a.time || b.run.metadata.name.localeCompare(a.run.metadata.name))

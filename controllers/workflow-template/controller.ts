@@ -92,7 +92,7 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
       const workflow = informers.workflows.get(name);
       // These are written together with the condition, so a schedule is never in force before its edit time is stored.
       const schedules = workflow && (await observeSchedules(workflow, () => editTimeOf(workflow)));
-      return judge(
+      return validate(
         workflows,
         informers.workflows,
         workflow,
@@ -101,7 +101,7 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
         schedules,
       );
     }
-    return judge(actions, informers.actions, informers.actions.get(name), ({ spec }) => compilingAction(spec));
+    return validate(actions, informers.actions, informers.actions.get(name), ({ spec }) => compilingAction(spec));
   }
 
   /** Reads the Workflow from the API server, because caches drop `managedFields`. */
@@ -110,7 +110,7 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
     return scheduleEditTime((await orNothing(deps.client.of(workflows).get(workflow.metadata))) ?? workflow, now);
   }
 
-  async function judge<T extends (Workflow | Action) & KubeObject>(
+  async function validate<T extends (Workflow | Action) & KubeObject>(
     resource: ResourceType<T>,
     informer: Informer<T>,
     object: T | undefined,

@@ -28,7 +28,7 @@ export const pause: Update<"SAVED"> = (_, { snapshot }) => ({ outcome: { kind: "
 export const lose: Update<"RESUME"> = () => ({ outcome: executorRestarted });
 export const clearOutcome: Update<"FENCED"> = () => ({ outcome: undefined });
 export const fail: Update<"FAILED"> = (_, event) => ({ outcome: failure(event) });
-export const exitBadly: Update<"EXIT"> = (_, event) => ({ outcome: exitOutcome(event) });
+export const exitWithError: Update<"EXIT"> = (_, event) => ({ outcome: exitOutcome(event) });
 
 export const keepOutputs: Update<"COLLECTED"> = (_, { outputs }) => ({ outputs });
 export const succeed: Update<"COLLECTED"> = (_, { outputs }) => ({ outcome: success(outputs, []) });

@@ -12,13 +12,13 @@ function describeOutcome(outcome: AttemptOutcome): string {
 }
 
 /** Returns the states and effects that these events produce. */
-function way(...events: AttemptEvent[]): string[] {
+function traceOf(...events: AttemptEvent[]): string[] {
   let snapshot = newAttempt();
   const trace: string[] = [];
   for (const event of events) {
-    const moved = step(attemptMachine, snapshot, event);
-    snapshot = moved.snapshot;
-    const effects = moved.effects.map((effect) =>
+    const result = step(attemptMachine, snapshot, event);
+    snapshot = result.snapshot;
+    const effects = result.effects.map((effect) =>
       effect.type === "report" ? `report ${describeOutcome(effect.outcome)}` : effect.type,
     );
     trace.push([snapshot.value, ...effects].join(" "));
@@ -27,18 +27,18 @@ function way(...events: AttemptEvent[]): string[] {
 }
 
 const active = ["Claiming claim", "Preparing prepare", "Staging stage", "Starting start"];
-const begun: AttemptEvent[] = [{ type: "ADMIT" }, { type: "CLAIMED" }, { type: "PREPARED" }, { type: "STAGED" }];
+const started: AttemptEvent[] = [{ type: "ADMIT" }, { type: "CLAIMED" }, { type: "PREPARED" }, { type: "STAGED" }];
 
 test("a successful attempt runs to completion, and the executor releases it after the report", () => {
   const events: AttemptEvent[] = [
-    ...begun,
+    ...started,
     { type: "STARTED" },
     { type: "EXIT", exitCode: 0 },
     { type: "COLLECTED", outputs: {}, artifacts: 1 },
     { type: "UPLOADED", artifactRefs: [] },
     { type: "REPORTED" },
   ];
-  expect(way(...events)).toEqual([
+  expect(traceOf(...events)).toEqual([
     "Claiming claim",
     "Preparing prepare",
     "Staging stage",
@@ -51,7 +51,7 @@ test("a successful attempt runs to completion, and the executor releases it afte
   ]);
 });
 
-const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
+const paths: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   "a Pod that is full hands the Run back without claiming it": {
     events: [{ type: "REFUSE", message: "full" }, { type: "REPORTED" }],
     want: ["Reporting report HandedBack", "Done cleanup forget"],
@@ -69,9 +69,9 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
     want: ["Claiming claim", "Claiming", "Preparing prepare", "Killing kill"],
   },
-  "a cancelled program is gone before that is reported, and what it wrote is read": {
+  "a cancellation is reported after the program has exited and its outputs are read": {
     events: [
-      ...begun,
+      ...started,
       { type: "STARTED" },
       { type: "CANCEL", message: "m" },
       { type: "GONE" },
@@ -79,9 +79,9 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
     want: [...active, "Executing", "Killing kill", "Salvaging collect", 'Reporting report Cancelled m {"a":"b"}'],
   },
-  "a program out of time is gone before that is reported, and what it wrote is read": {
+  "a timeout is reported after the program has exited and its outputs are read": {
     events: [
-      ...begun,
+      ...started,
       { type: "TIMEOUT", message: "m" },
       { type: "GONE" },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 1 },
@@ -97,7 +97,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   },
   "a failed program keeps its outputs and its exit code, even if its artifacts cannot be stored": {
     events: [
-      ...begun,
+      ...started,
       { type: "STARTED" },
       { type: "EXIT", exitCode: 3 },
       { type: "TIMEOUT", message: "m" },
@@ -117,7 +117,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   },
   "unreadable outputs do not replace the reason of an earlier failure": {
     events: [
-      ...begun,
+      ...started,
       { type: "STARTED" },
       { type: "EXIT", exitCode: 3 },
       { type: "FAILED", reason: "OutputsInvalid", message: "outputs line 1: no" },
@@ -131,7 +131,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   },
   "artifacts that cannot be stored do not take the outputs away": {
     events: [
-      ...begun,
+      ...started,
       { type: "STARTED" },
       { type: "EXIT", exitCode: 0 },
       { type: "COLLECTED", outputs: { a: "b" }, artifacts: 1 },
@@ -146,11 +146,11 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
   },
   "nothing is reported for a Run that is fenced while its outputs are read": {
-    events: [...begun, { type: "STARTED" }, { type: "EXIT", exitCode: 3 }, { type: "FENCED" }],
+    events: [...started, { type: "STARTED" }, { type: "EXIT", exitCode: 3 }, { type: "FENCED" }],
     want: [...active, "Executing", "Salvaging collect", "Done cleanup forget"],
   },
-  "a start that failed is cleared up before it is reported": {
-    events: [...begun, { type: "FAILED", reason: "StartFailed", message: "no such file" }, { type: "GONE" }],
+  "a failed start is cleaned up before it is reported": {
+    events: [...started, { type: "FAILED", reason: "StartFailed", message: "no such file" }, { type: "GONE" }],
     want: [
       "Claiming claim",
       "Preparing prepare",
@@ -161,7 +161,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
   },
   "a fenced attempt is killed and never reported": {
-    events: [...begun, { type: "FENCED" }, { type: "GONE" }],
+    events: [...started, { type: "FENCED" }, { type: "GONE" }],
     want: [
       "Claiming claim",
       "Preparing prepare",
@@ -171,8 +171,8 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
       "Done cleanup forget",
     ],
   },
-  "a fence during the kill takes the report away": {
-    events: [...begun, { type: "TIMEOUT", message: "m" }, { type: "FENCED" }, { type: "GONE" }],
+  "a fence during the kill suppresses the report": {
+    events: [...started, { type: "TIMEOUT", message: "m" }, { type: "FENCED" }, { type: "GONE" }],
     want: [
       "Claiming claim",
       "Preparing prepare",
@@ -184,7 +184,7 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
     ],
   },
   "an upload is not cut off by the time limit of the program": {
-    events: [...begun, { type: "STARTED" }, { type: "EXIT", exitCode: 0 }, { type: "TIMEOUT", message: "m" }],
+    events: [...started, { type: "STARTED" }, { type: "EXIT", exitCode: 0 }, { type: "TIMEOUT", message: "m" }],
     want: [
       "Claiming claim",
       "Preparing prepare",
@@ -197,8 +197,8 @@ const ways: Record<string, { events: AttemptEvent[]; want: string[] }> = {
   },
 };
 
-test.each(Object.entries(ways))("%s", (_, { events, want }) => {
-  expect(way(...events)).toEqual(want);
+test.each(Object.entries(paths))("%s", (_, { events, want }) => {
+  expect(traceOf(...events)).toEqual(want);
 });
 
 const claimed: RunStatus = { phase: "Running", attempt: 1, startTime: "2026-07-06T12:00:00.000000Z" };

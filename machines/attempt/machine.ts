@@ -200,7 +200,7 @@ const statechart = base.createStateConfig({
                       },
                       {
                         target: "Salvaging",
-                        actions: [remember(updates.exitBadly), "collect"],
+                        actions: [remember(updates.exitWithError), "collect"],
                         description:
                           "The program exited with a non-zero code, so the attempt has failed. The agent reads any outputs that the program wrote.",
                         meta: { writer: "agent", reason: ["ExitNonZero", "OutOfMemory"] },
@@ -447,12 +447,12 @@ export function newAttempt(): AttemptSnapshot {
  * @param executorBootTime milliseconds since the epoch. The agent and the executor share their Pod's clock.
  */
 export function resumption(run: RunStatus, listed: boolean, executorBootTime: number): AttemptEvent | undefined {
-  const serves = run.phase === "Ready" || run.phase === "Finalizing";
-  if (run.phase !== "Running" && !serves) return undefined;
+  const isServing = run.phase === "Ready" || run.phase === "Finalizing";
+  if (run.phase !== "Running" && !isServing) return undefined;
   const claimed = parseTime(run.startTime);
-  const wasThere = claimed !== undefined && executorBootTime <= claimed;
+  const bootedBeforeClaim = claimed !== undefined && executorBootTime <= claimed;
   // A session or function is intact as long as the executor has not restarted, whether or not a program is running.
-  if (serves ? wasThere : listed) return { type: "RESUME", execution: "Known" };
-  if (serves) return { type: "RESUME", execution: "Lost" };
-  return { type: "RESUME", execution: wasThere ? "NeverStarted" : "Lost" };
+  if (isServing ? bootedBeforeClaim : listed) return { type: "RESUME", execution: "Known" };
+  if (isServing) return { type: "RESUME", execution: "Lost" };
+  return { type: "RESUME", execution: bootedBeforeClaim ? "NeverStarted" : "Lost" };
 }

@@ -69,10 +69,10 @@ export function withOutputs(outcome: AttemptOutcome | undefined, outputs: Output
 }
 
 /** Handles an unsuccessful outcome whose outputs cannot be recorded. The original reason is kept. */
-export function withoutOutputs(outcome: AttemptOutcome | undefined, why: string): AttemptOutcome | undefined {
+export function withoutOutputs(outcome: AttemptOutcome | undefined, explanation: string): AttemptOutcome | undefined {
   if (outcome?.kind !== "Failed" && outcome?.kind !== "Cancelled") return outcome;
   const { outputs: _, ...rest } = outcome;
-  return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${why}` };
+  return { ...rest, message: `${outcome.message}; its outputs were not recorded: ${explanation}` };
 }
 
 /** Whether the program failed or was stopped, and no upload was tried yet. A drain has no time for one. */

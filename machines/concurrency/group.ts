@@ -56,12 +56,12 @@ const holdersOf = <Member extends Omit<GroupMember, "name">>(members: readonly M
 /** Returns the waiting members in the order in which they start. */
 function waitersOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member[] {
   const waiting = members.filter(({ phase }) => phase === "Pending");
-  return [...waiting.filter((one) => one.isReserved), ...waiting.filter((one) => !one.isReserved)];
+  return [...waiting.filter((member) => member.isReserved), ...waiting.filter((member) => !member.isReserved)];
 }
 
 /**
  * Returns, for each member that a lower limit holds back, the member ahead that sets this limit. Among equal limits, it selects the
- * member that starts last, so the result rarely changes while the line moves. `members` is sorted by age.
+ * member that starts last, so the result rarely changes while the queue advances. `members` is sorted by age.
  */
 export function limitersOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Map<Member, Member> {
   const limiters = new Map<Member, Member>();
@@ -89,19 +89,19 @@ export function memberAhead(group: GroupFacts): string | undefined {
 }
 
 /** A trial can displace only another trial. */
-const rivalsAmong = (members: readonly GroupMember[], { own }: GroupFacts): readonly GroupMember[] =>
+const competitorsAmong = (members: readonly GroupMember[], { own }: GroupFacts): readonly GroupMember[] =>
   own?.isTrial ? members : members.filter(({ isTrial }) => !isTrial);
 
 export function waitingAhead(group: GroupFacts): number {
   const admitted = admittedIn(group);
-  return rivalsAmong(group.older, group).filter((member) => !admitted.includes(member)).length;
+  return competitorsAmong(group.older, group).filter((member) => !admitted.includes(member)).length;
 }
 
 /** Returns the newest member that cancels this member, or takes its place as the only waiting member. */
 export function successorIn(group: GroupFacts): GroupMember | undefined {
-  // A member with a limit keeps its place in line.
+  // A member with a limit keeps its position in the queue.
   const ahead = group.own?.limit === undefined ? memberAhead(group) : undefined;
-  return rivalsAmong(group.newer, group).findLast(
+  return competitorsAmong(group.newer, group).findLast(
     ({ name, cancelInProgress, queue }) =>
       cancelInProgress || (ahead !== undefined && name !== ahead && queue !== "max"),
   );

@@ -38,11 +38,11 @@ export const isDeadlocked = ({ group }: Fields, enclosingGroups: readonly string
 
 export const isReplaced = (group: GroupFacts): boolean => successorIn(group) !== undefined;
 
-const where = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}"`;
+const describeGroup = ({ group }: Pick<Fields, "group">) => `concurrency group "${group}"`;
 
 /** Names the limit that applies to a waiting member, and how to change it. */
 export function slotMessage(member: Pick<Fields, "group">, limit: number, limiter: GroupMember | undefined): string {
-  const wait = `waiting for a free slot in ${where(member)}`;
+  const wait = `waiting for a free slot in ${describeGroup(member)}`;
   if (limiter === undefined)
     return `${wait} (limit: ${limit}); to change the limit, edit concurrency.limit and replace the unfinished runs, which keep their limits`;
   return `${wait} (limit: ${limiter.limit ?? 1}, set by ${limiter.name}); to use a limit of ${limit}, stop the members with a lower limit, or wait for them to end`;
@@ -50,13 +50,13 @@ export function slotMessage(member: Pick<Fields, "group">, limit: number, limite
 
 function wait(fields: Fields, group: GroupFacts): Fields {
   const first = memberAhead(group);
-  // Naming the first member would rewrite the status of every member in a long line whenever the line moves.
+  // Naming the first member would rewrite the status of every member in a long queue whenever the queue advances.
   if (first !== undefined && group.own?.limit !== undefined)
     return setMessage(fields, { message: slotMessage(fields, group.own.limit, limiterIn(group)) });
   const message =
     first === undefined
-      ? `waiting for ${leftoverIn(group)} of the previous member of ${where(fields)} to end`
-      : `${first} is in progress in ${where(fields)}`;
+      ? `waiting for ${leftoverIn(group)} of the previous member of ${describeGroup(fields)} to end`
+      : `${first} is in progress in ${describeGroup(fields)}`;
   return setMessage(fields, { message });
 }
 
@@ -65,20 +65,22 @@ const isNewWait = (fields: Fields, group: GroupFacts) => fields.message !== wait
 const awaitsPreviousWork = (group: GroupFacts) => memberAhead(group) === undefined && leftoverIn(group) !== undefined;
 
 function breakCycle(fields: Fields, { cycle = [] }: GroupFacts): Fields {
-  const waits = cycle.map((one) => `${one.name} waits for ${where(one)}, which is held while`).join(" ");
+  const waits = cycle
+    .map((member) => `${member.name} waits for ${describeGroup(member)}, which is held while`)
+    .join(" ");
   const message = `deadlock: ${waits} ${cycle[0]?.name} waits; nest these groups in the same order in all workflows`;
   return setMessage({ ...fields, reason: "ConcurrencyDeadlock" }, { message });
 }
 
 const overflow = (fields: Fields): Fields =>
   setMessage(fields, {
-    message: `${maxQueued} runs and jobs are already waiting in ${where(fields)}, which is the limit`,
+    message: `${maxQueued} runs and jobs are already waiting in ${describeGroup(fields)}, which is the limit`,
   });
 
 function cancel(fields: Fields, group: GroupFacts): Fields {
   if (!isDeadlocked(fields, group.enclosingGroups))
-    return setMessage(fields, { message: `superseded by ${successorIn(group)?.name} in ${where(fields)}` });
-  const message = `the enclosing job or WorkflowRun is also in ${where(fields)}, so they would wait for each other forever; use a different group`;
+    return setMessage(fields, { message: `superseded by ${successorIn(group)?.name} in ${describeGroup(fields)}` });
+  const message = `the enclosing job or WorkflowRun is also in ${describeGroup(fields)}, so they would wait for each other forever; use a different group`;
   return setMessage({ ...fields, reason: "ConcurrencyDeadlock" }, { message });
 }
 

@@ -56,10 +56,10 @@ const failFastTrigger = ({ instances, runAttempt = 1 }: Instances) =>
 function firstFailed(
   instances: readonly (readonly [id: string, status: JobStatus])[],
 ): readonly [string, JobStatus] | undefined {
-  const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
+  const completedAt = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
   return instances
     .filter(([, status]) => (status.phase === "Failed" || status.reason === "Superseded") && isBad(status))
-    .toSorted(([, a], [, b]) => when(a) - when(b))[0];
+    .toSorted(([, a], [, b]) => completedAt(a) - completedAt(b))[0];
 }
 
 function fail(fields: updates.JobFields, event: Instances): updates.JobFields {

@@ -78,7 +78,7 @@ const nameIn = (child: ChildName): ChildName =>
   "batchName" in child ? { batchName: child.batchName } : { workflowRunName: child.workflowRunName };
 
 /** Records which child is to be created. */
-function order(fields: updates.JobFields, child: ChildName & { startTime?: string }): updates.JobFields {
+function requestChild(fields: updates.JobFields, child: ChildName & { startTime?: string }): updates.JobFields {
   const { reason: _reason, message: _message, nextAttemptTime: _time, ...rest } = fields;
   return { ...updates.withStart(rest, child), ...nameIn(child) };
 }
@@ -89,7 +89,7 @@ function rename(fields: updates.JobFields, child: ChildName): updates.JobFields 
 }
 
 /** Records that the child exists, and what it is waiting for. */
-function see(fields: updates.JobFields, { startTime, wait }: ChildProgress): updates.JobFields {
+function recordProgress(fields: updates.JobFields, { startTime, wait }: ChildProgress): updates.JobFields {
   const { reason: _reason, message: _message, ...rest } = fields;
   return { startTime, ...rest, ...wait };
 }
@@ -171,14 +171,14 @@ export const jobWorkflowMachine = setup({
           {
             guard: { type: "continuesCall", params: ({ event }) => event },
             target: "Running",
-            actions: write(order),
+            actions: write(requestChild),
             description:
               "The job has a free slot, and names its previous WorkflowRun. That run begins another attempt, and keeps its successful jobs.",
             meta: { writer: "controller" },
           },
           {
             target: "Running",
-            actions: [write(order), "createChild"],
+            actions: [write(requestChild), "createChild"],
             description:
               "The job has a free slot under spec.parallelism. The controller records the name of the child and then creates it. After a Retry of its failed items, the job names its previous Batch, which begins another attempt.",
             meta: { writer: "controller" },
@@ -211,7 +211,7 @@ export const jobWorkflowMachine = setup({
         CHILD_MISSING: child.CHILD_MISSING,
         CHILD_SEEN: {
           guard: { type: "childStatusChanged", params: ({ event }) => event },
-          actions: write(see),
+          actions: write(recordProgress),
           description: "The child exists. If a Batch is waiting for its Runtime, the job reports why.",
           meta: { writer: "controller" },
         },

@@ -1,6 +1,6 @@
 import { write } from "../lib/write.ts";
 import { type CleanupClock, isOutOfCleanupTime } from "../work/cleanup.ts";
-import { facts, type IfResult, type Update, type Why } from "../work/start.ts";
+import { type Cause, facts, type IfResult, type Update } from "../work/start.ts";
 import * as updates from "./status.ts";
 
 export interface StopRequest {
@@ -20,7 +20,7 @@ export interface CancelFacts extends StopRequest, CleanupClock, Partial<Pick<IfR
 }
 
 type Cancel = CancelFacts & { readonly now: number };
-type Stop = Update<updates.JobFields, Why<updates.JobCancelReason>>;
+type Stop = Update<updates.JobFields, Cause<updates.JobCancelReason>>;
 
 /** Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished. */
 function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {

@@ -117,13 +117,13 @@ export const jobMachine = jobSetup.createMachine({
         ],
         CANCEL: {
           target: "Stopping",
-          ...unlessCleanupJob(updates.askToEnd),
+          ...unlessCleanupJob(updates.requestStop),
           description: "The workflow is stopping. The running step is asked to stop.",
           meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
         TIME_OUT: {
           target: "Stopping",
-          actions: write(updates.askToEnd, { reason: "Timeout" }),
+          actions: write(updates.requestStop, { reason: "Timeout" }),
           description: "The job exceeded its timeout. The running step is asked to stop.",
           meta: { writer: "controller", reason: "Timeout" },
         },
@@ -158,13 +158,13 @@ export const jobMachine = jobSetup.createMachine({
         QUEUE_SEEN: leavesQueue,
         CANCEL: {
           target: "Stopping",
-          ...unlessCleanupJob(updates.askToEnd),
+          ...unlessCleanupJob(updates.requestStop),
           description: "The workflow is stopping. The gate is cancelled.",
           meta: { writer: "controller", reason: updates.jobCancelReasons },
         },
         TIME_OUT: {
           target: "Stopping",
-          actions: write(updates.askToEnd, { reason: "Timeout" }),
+          actions: write(updates.requestStop, { reason: "Timeout" }),
           description: "The job exceeded its timeout. The gate is cancelled.",
           meta: { writer: "controller", reason: "Timeout" },
         },

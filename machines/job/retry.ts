@@ -9,10 +9,18 @@ import { restoreStep, stepMachine, stepStatus } from "../step/machine.ts";
 import { skipReasonOf } from "../step/status.ts";
 import { restoreStepAction, stepActionMachine, stepActionStatus } from "../step-action/machine.ts";
 import { restoreStepGate, stepGateMachine, stepGateStatus } from "../step-gate/machine.ts";
-import { attemptsMade, attemptsOf, type End, type JobFields, type RetryFacts, type Why, withStart } from "./status.ts";
+import {
+  attemptsMade,
+  attemptsOf,
+  type Cause,
+  type End,
+  type JobFields,
+  type RetryFacts,
+  withStart,
+} from "./status.ts";
 
 /** Restarts the job from its first step in a new workspace. The previous attempt is kept only in the history. */
-export function repeat(fields: JobFields, event: Why<Reason> & RetryFacts): JobFields {
+export function repeat(fields: JobFields, event: Cause<Reason> & RetryFacts): JobFields {
   const { reason, message, retry = { attempts: 1, backoffMs: 0 }, now } = event;
   const { collision: _collision, artifacts: _artifacts, workflowRunName: _child, batchName: _batch, ...kept } = fields;
   const { savedFiles: _files, moves: _moves, cannotMove: _problem, ...unmoved } = kept;

@@ -54,7 +54,7 @@ export interface End extends ChildStart {
   readonly noRetry?: boolean;
 }
 
-export interface Why<R extends Reason> extends End {
+export interface Cause<R extends Reason> extends End {
   readonly reason: R;
   readonly message: string;
 }
@@ -191,8 +191,11 @@ export function formerInstances(
 
 /** Returns the reason why an attempt failed, once all its steps have finished. */
 export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; message: string } {
-  const bad = steps.find(isBad);
-  return { reason: reasonOf(bad?.reason), message: notSucceeded(`step ${bad && quotedStepName(bad)}`, bad ?? {}) };
+  const unsuccessful = steps.find(isBad);
+  return {
+    reason: reasonOf(unsuccessful?.reason),
+    message: notSucceeded(`step ${unsuccessful && quotedStepName(unsuccessful)}`, unsuccessful ?? {}),
+  };
 }
 
 /** Returns whether recording the steps would change anything. */
@@ -204,8 +207,8 @@ export function stepsChanged(fields: JobFields, { steps, artifacts = [] }: Steps
 /** Records the steps. If several steps produce an artifact with the same name, the latest successful step wins. */
 export function setSteps(fields: JobFields, { steps, artifacts = [] }: Steps): JobFields {
   if (artifacts.length === 0) return { ...fields, steps };
-  const fresh = Object.fromEntries(artifacts.map((artifact) => [artifact.name, artifact]));
-  return { ...fields, steps, artifacts: { ...fields.artifacts, ...fresh } };
+  const newArtifacts = Object.fromEntries(artifacts.map((artifact) => [artifact.name, artifact]));
+  return { ...fields, steps, artifacts: { ...fields.artifacts, ...newArtifacts } };
 }
 
 /** Records the steps, and reports what the active step is waiting for. */
@@ -233,26 +236,26 @@ function written({ outputs = {}, artifacts, noRetry }: End): Pick<JobFields, "ou
 }
 
 /** Ends the job without success, and skips the steps that have not started. */
-export function end({ nextAttemptTime: _, ...fields }: JobFields, why: Why<SkipReason>): JobFields {
+export function end({ nextAttemptTime: _, ...fields }: JobFields, cause: Cause<SkipReason>): JobFields {
   const { steps } = fields;
-  return close({ ...fields, ...(steps !== undefined && { steps: skipWaiting(steps, why) }) }, why);
+  return close({ ...fields, ...(steps !== undefined && { steps: skipWaiting(steps, cause) }) }, cause);
 }
 
 /** Starts stopping the job while a step is active, and records the reason. */
-export function stop(fields: JobFields, why: { reason: SkipReason; message: string }): JobFields {
-  return { ...fields, reason: why.reason, message: clip(why.message) };
+export function stop(fields: JobFields, cause: { reason: SkipReason; message: string }): JobFields {
+  return { ...fields, reason: cause.reason, message: clip(cause.message) };
 }
 
 /** Records that the job must stop. It may clean up first. */
-export function askToEnd(fields: JobFields, why: Why<SkipReason>): JobFields {
-  return { ...stop(fields, why), stopTime: timestamp(why.now) };
+export function requestStop(fields: JobFields, cause: Cause<SkipReason>): JobFields {
+  return { ...stop(fields, cause), stopTime: timestamp(cause.now) };
 }
 
 /** Finishes stopping the job, and keeps the recorded reason. */
-export function stopped(fields: JobFields, when: End): JobFields {
+export function stopped(fields: JobFields, completion: End): JobFields {
   const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
   const reason = skipReasonOf(rest.reason);
-  return end(rest, { reason, message: rest.message ?? "", ...when });
+  return end(rest, { reason, message: rest.message ?? "", ...completion });
 }
 
 /** Returns whether the reason means that the workflow asked the job to stop. */
@@ -271,14 +274,14 @@ function reasonOf(step: string | undefined): SkipReason {
 }
 
 /** Records the end of the job. */
-export function close(fields: JobFields, why: Why<Reason>): JobFields {
-  const { reason, message, now, continued = false } = why;
+export function close(fields: JobFields, cause: Cause<Reason>): JobFields {
+  const { reason, message, now, continued = false } = cause;
   return {
-    ...withStart(fields, why),
+    ...withStart(fields, cause),
     reason,
     message: clip(message),
     completionTime: timestamp(now),
-    ...written(why),
+    ...written(cause),
     ...(continued && { continued: true }),
   };
 }
@@ -287,12 +290,12 @@ export function close(fields: JobFields, why: Why<Reason>): JobFields {
 const skippedMessage = 128;
 
 /** Skips the steps that have not started, using their own statechart. */
-export function skipWaiting(steps: readonly StepStatus[], why: Why<SkipReason>): StepStatus[] {
+export function skipWaiting(steps: readonly StepStatus[], cause: Cause<SkipReason>): StepStatus[] {
   // There can be thousands of these messages. The parent's status has the full text.
-  const message = clip(why.message.split("\n", 1)[0] ?? "", skippedMessage);
+  const message = clip(cause.message.split("\n", 1)[0] ?? "", skippedMessage);
   return steps.map((status) =>
     status.phase === "Waiting"
-      ? stepStatus(step(stepMachine, restoreStep(status), { ...why, type: "PARENT_ENDED", message }).snapshot)
+      ? stepStatus(step(stepMachine, restoreStep(status), { ...cause, type: "PARENT_ENDED", message }).snapshot)
       : status,
   );
 }

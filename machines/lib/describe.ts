@@ -115,7 +115,7 @@ function describeTransition(
   const guard = nameOf(declared);
   if (declared !== undefined && guard === undefined) reject(machine, id, "has an unnamed guard");
   const to = branch.target?.[0]?.key ?? from;
-  const named = branch.actions.map(nameOf).filter((name) => name !== undefined);
+  const actionNames = branch.actions.map(nameOf).filter((name) => name !== undefined);
   return {
     ...source,
     to,
@@ -125,13 +125,13 @@ function describeTransition(
     description: branch.description ?? reject(machine, id, "has no description"),
     writers: list(meta.writer),
     reasons: list(meta.reason),
-    effects: named.filter((name) => isEffect(machine, name)),
+    effects: actionNames.filter((name) => isEffect(machine, name)),
     reopens: meta.reopens === true,
   };
 }
 
-function reject(machine: AnyStateMachine, where: string, what: string): never {
-  throw new UnsupportedStatechartError(`${machine.id}: ${where} ${what}`);
+function reject(machine: AnyStateMachine, location: string, problem: string): never {
+  throw new UnsupportedStatechartError(`${machine.id}: ${location} ${problem}`);
 }
 
 /** Whether the transition leads to another phase, or to another substate of its phase. */
@@ -144,10 +144,10 @@ export function isTerminalState(model: StatechartModel, state: string): boolean 
 }
 
 /** The name of a guard or action that `setup` knows by name; inline functions have none. */
-function nameOf(named: unknown): string | undefined {
-  if (typeof named === "string") return named;
-  if (typeof named !== "object" || named === null || !("type" in named)) return undefined;
-  return typeof named.type === "string" ? named.type : undefined;
+function nameOf(reference: unknown): string | undefined {
+  if (typeof reference === "string") return reference;
+  if (typeof reference !== "object" || reference === null || !("type" in reference)) return undefined;
+  return typeof reference.type === "string" ? reference.type : undefined;
 }
 
 /** Emitting actions are named after the effect that they emit. A generated test enforces this. */

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { flatten } from "./flatten.ts";
 
 test("a state has the transitions of all its parents, and of no other", () => {
-  const chart = {
+  const statechart = {
     on: { ALL: "B" },
     states: { parent: { on: { SOME: "B" }, states: { A: { on: { OWN: "B" } } } }, B: { tags: ["end"] } },
   };
   const root = { name: "", description: "", events: ["ALL"] };
   const parent = { name: "parent", description: "", events: ["SOME"] };
-  expect(flatten(chart)).toEqual({
+  expect(flatten(statechart)).toEqual({
     A: { on: { OWN: "B", SOME: "B", ALL: "B" }, meta: { parents: [root, parent] } },
     B: { tags: ["end"], on: { ALL: "B" }, meta: { parents: [root] } },
   });

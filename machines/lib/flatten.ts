@@ -49,8 +49,8 @@ function leavesOf(
   parents: readonly Parent[],
 ): [string, object][] {
   const events = Object.keys(node.on ?? {});
-  const twice = events.find((event) => event in first || event in last);
-  if (twice !== undefined) throw new RangeError(`${name} and its parent both handle ${twice}`);
+  const duplicate = events.find((event) => event in first || event in last);
+  if (duplicate !== undefined) throw new RangeError(`${name} and its parent both handle ${duplicate}`);
   const on = { ...first, ...node.on, ...last };
   if (node.states === undefined) return [[name, { ...node, on, meta: { parents } satisfies FlattenedMeta }]];
   const path = [...parents, { name, description: node.description ?? "", events }];

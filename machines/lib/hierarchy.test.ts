@@ -5,8 +5,8 @@ import { describe } from "./describe.ts";
 import { flatten } from "./flatten.ts";
 import { nest } from "./hierarchy.ts";
 
-const machineOf = (chart: Parameters<typeof flatten>[0]) =>
-  createMachine({ id: "test", description: "A test.", initial: "A", states: flatten(chart) });
+const machineOf = (statechart: Parameters<typeof flatten>[0]) =>
+  createMachine({ id: "test", description: "A test.", initial: "A", states: flatten(statechart) });
 
 const leaf = { description: "A state." };
 

@@ -3,7 +3,7 @@ import { restoreRun } from "../run/machine.ts";
 import { restoreStep } from "../step/machine.ts";
 import { clip } from "./text.ts";
 
-const refused: Record<string, { status: unknown; error: string; want: string }> = {
+const rejected: Record<string, { status: unknown; error: string; want: string }> = {
   "a phase that this version does not know": {
     status: { phase: "Frozen" },
     error: "UnknownPhaseError",
@@ -19,12 +19,12 @@ const refused: Record<string, { status: unknown; error: string; want: string }> 
     error: "MalformedStatusError",
     want: 'status of the run statechart must be an object, found "Running"',
   },
-  "a count that is no number": {
+  "a count that is not a number": {
     status: { phase: "Running", attempt: "1" },
     error: "MalformedStatusError",
     want: 'status.attempt of the run statechart must be a non-negative integer, found "1"',
   },
-  "a time that is no time": {
+  "an invalid timestamp": {
     status: { phase: "Pending", nextAttemptTime: "soon" },
     error: "MalformedStatusError",
     want: 'status.nextAttemptTime of the run statechart must be an RFC 3339 time, found "soon"',
@@ -39,7 +39,7 @@ const refused: Record<string, { status: unknown; error: string; want: string }> 
 // Accepts a status as raw JSON, because these tests violate its type.
 const restoreAny: (status: unknown) => unknown = (status) => restoreRun(status as Parameters<typeof restoreRun>[0]);
 
-test.each(Object.entries(refused))("%s is rejected", (_, { status, error, want }) => {
+test.each(Object.entries(rejected))("%s is rejected", (_, { status, error, want }) => {
   expect(() => restoreAny(status)).toThrow(
     expect.objectContaining({ name: error, message: expect.stringContaining(want) }),
   );

@@ -72,55 +72,55 @@ export function stored<Machine extends AnyStateMachine, Schema extends TSchema>(
 ): Stored<Static<Schema> | undefined, SnapshotFrom<Machine>>;
 export function stored(machine: AnyStateMachine, schema: TSchema, initial?: object) {
   const phases = Object.keys(machine.states);
-  const forms = formsOf(schema);
+  const fieldTypes = fieldTypesOf(schema);
   return {
     restore(status: unknown = initial) {
-      const { phase, ...fields } = checkStatus(machine.id, status, phases, forms);
+      const { phase, ...fields } = checkStatus(machine.id, status, phases, fieldTypes);
       return machine.resolveState({ value: phase, context: { status: fields } });
     },
     toStatus: ({ value, context }: SnapshotFrom<AnyStateMachine>) => ({ phase: value, ...context.status }),
   };
 }
 
-interface Form {
+interface FieldType {
   readonly expected: string;
   readonly isRequired?: boolean;
-  holds(value: unknown): boolean;
+  matches(value: unknown): boolean;
 }
 
-const forms = {
-  count: { expected: "a non-negative integer", holds: (value) => Number.isInteger(value) && Number(value) >= 0 },
-  text: { expected: "a string", holds: (value) => typeof value === "string" },
+const fieldTypes = {
+  count: { expected: "a non-negative integer", matches: (value) => Number.isInteger(value) && Number(value) >= 0 },
+  text: { expected: "a string", matches: (value) => typeof value === "string" },
   time: {
     expected: "an RFC 3339 time",
-    holds: (value) => typeof value === "string" && !Number.isNaN(Date.parse(value)),
+    matches: (value) => typeof value === "string" && !Number.isNaN(Date.parse(value)),
   },
-  list: { expected: "a list", holds: Array.isArray },
-  map: { expected: "a map", holds: isObject },
+  list: { expected: "a list", matches: Array.isArray },
+  map: { expected: "a map", matches: isObject },
   conditions: {
     expected: "a list of conditions with type, status, reason, message and lastTransitionTime",
-    holds: (value) => Array.isArray(value) && value.every(isCondition),
+    matches: (value) => Array.isArray(value) && value.every(isCondition),
   },
-} as const satisfies Readonly<Record<string, Form>>;
+} as const satisfies Readonly<Record<string, FieldType>>;
 
 /** Returns the expected type of each status field, by name. */
-function formsOf({ properties, required = [] }: TSchema): [field: string, form: Form][] {
+function fieldTypesOf({ properties, required = [] }: TSchema): [field: string, form: FieldType][] {
   return Object.entries<TSchema>(properties).flatMap(([field, schema]) => {
-    const form = field === "phase" ? undefined : formOf(schema);
-    return form === undefined ? [] : [[field, { ...form, isRequired: required.includes(field) }]];
+    const fieldType = field === "phase" ? undefined : fieldTypeOf(schema);
+    return fieldType === undefined ? [] : [[field, { ...fieldType, isRequired: required.includes(field) }]];
   });
 }
 
-function formOf(schema: TSchema): Form | undefined {
+function fieldTypeOf(schema: TSchema): FieldType | undefined {
   switch (schema.type) {
     case "string":
-      return schema.format === "date-time" ? forms.time : forms.text;
+      return schema.format === "date-time" ? fieldTypes.time : fieldTypes.text;
     case "integer":
-      return schema.minimum >= 0 ? forms.count : undefined;
+      return schema.minimum >= 0 ? fieldTypes.count : undefined;
     case "array":
-      return schema.items.properties?.lastTransitionTime === undefined ? forms.list : forms.conditions;
+      return schema.items.properties?.lastTransitionTime === undefined ? fieldTypes.list : fieldTypes.conditions;
     case "object":
-      return forms.map;
+      return fieldTypes.map;
     default:
       return undefined;
   }
@@ -131,15 +131,15 @@ function checkStatus(
   statechart: string,
   status: unknown,
   phases: readonly string[],
-  fields: readonly (readonly [field: string, form: Form])[],
+  fields: readonly (readonly [field: string, form: FieldType])[],
 ): { readonly phase: string } {
   if (!isObject(status)) throw new MalformedStatusError(statechart, "status", "an object", status);
   const { phase } = status;
   if (typeof phase !== "string") throw new MalformedStatusError(statechart, "status.phase", "a string", phase);
   if (!phases.includes(phase)) throw new UnknownPhaseError(statechart, phase, phases);
-  for (const [field, { isRequired, expected, holds }] of fields) {
+  for (const [field, { isRequired, expected, matches }] of fields) {
     const value = status[field];
-    if ((value !== undefined || isRequired) && !holds(value)) {
+    if ((value !== undefined || isRequired) && !matches(value)) {
       throw new MalformedStatusError(statechart, `status.${field}`, expected, value);
     }
   }

@@ -1,19 +1,19 @@
 import type { StatechartModel, TransitionModel } from "./describe.ts";
 
 /**
- * Returns every state that is reachable from `from` by transitions that `may` accepts. It includes `from`, because a status
+ * Returns every state that is reachable from `from` by transitions that `isAllowed` accepts. It includes `from`, because a status
  * write that keeps the phase needs no transition.
  */
 export function reachable(
   model: StatechartModel,
   from: string,
-  may: (transition: TransitionModel) => boolean,
+  isAllowed: (transition: TransitionModel) => boolean,
 ): Set<string> {
   const found = new Set([from]);
   const open = [from];
   for (let state = open.pop(); state !== undefined; state = open.pop()) {
     for (const transition of model.transitions) {
-      if (transition.from === state && may(transition) && !found.has(transition.to)) {
+      if (transition.from === state && isAllowed(transition) && !found.has(transition.to)) {
         found.add(transition.to);
         open.push(transition.to);
       }

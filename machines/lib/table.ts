@@ -33,15 +33,15 @@ export function stateTable(model: StatechartModel): string {
 export function transitionTable(model: StatechartModel): string {
   return markdownTable(
     ["From", "Event", "Guard", "To", "Writer", "What happens", "Reasons", "Effects"],
-    model.transitions.map((each) => [
-      code(qualifiedName(each.from, each.substate?.from)),
-      code(each.event),
-      each.guard === undefined ? "" : code(each.guard),
-      leavesSource(each) ? code(qualifiedName(each.to, each.substate?.to)) : "stays",
-      each.writers.join(", "),
-      `${each.description}${each.reopens ? " This starts a new attempt." : ""}`,
-      each.reasons.join(", "),
-      each.effects.map(code).join(", "),
+    model.transitions.map((transition) => [
+      code(qualifiedName(transition.from, transition.substate?.from)),
+      code(transition.event),
+      transition.guard === undefined ? "" : code(transition.guard),
+      leavesSource(transition) ? code(qualifiedName(transition.to, transition.substate?.to)) : "stays",
+      transition.writers.join(", "),
+      `${transition.description}${transition.reopens ? " This starts a new attempt." : ""}`,
+      transition.reasons.join(", "),
+      transition.effects.map(code).join(", "),
     ]),
   );
 }

@@ -15,9 +15,9 @@ export function firstLine(text: string): string {
  */
 export function notSucceeded(
   part: string,
-  why: { reason?: string | undefined } & Parameters<typeof stepMessage>[0],
+  status: { reason?: string | undefined } & Parameters<typeof stepMessage>[0],
 ): string {
-  const message = stepMessage(why);
-  const cause = [why.reason, message && firstLine(summarizeExit(message))].filter(Boolean).join(": ");
+  const message = stepMessage(status);
+  const cause = [status.reason, message && firstLine(summarizeExit(message))].filter(Boolean).join(": ");
   return `${part} did not succeed${cause === "" ? "" : ` (${cause})`}`;
 }

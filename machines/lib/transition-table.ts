@@ -21,14 +21,14 @@ export type WriterTable = Omit<TransitionTable, "initial">;
 /** The identities that have transitions in a statechart. Other identities must not write that status at all. */
 export type WriterTables = Readonly<Partial<Record<Writer, WriterTable>>>;
 
-function tableOf(model: StatechartModel, may: (transition: TransitionModel) => boolean): WriterTable {
+function tableOf(model: StatechartModel, isAllowed: (transition: TransitionModel) => boolean): WriterTable {
   const byPhase = (targetsOf: (from: string) => Set<string>): PhaseMap => {
     const entries = model.states.map(({ name }) => [name, inOrder(model, targetsOf(name))] as const);
     return Object.fromEntries(entries.filter(([, targets]) => targets.length > 0));
   };
-  const reopening = model.transitions.filter((each) => each.reopens && may(each));
+  const reopening = model.transitions.filter((each) => each.reopens && isAllowed(each));
   return {
-    moves: byPhase((from) => reachable(model, from, (each) => !each.reopens && may(each))),
+    moves: byPhase((from) => reachable(model, from, (each) => !each.reopens && isAllowed(each))),
     reopens: byPhase((from) => new Set(reopening.filter((each) => each.from === from).map(({ to }) => to))),
   };
 }

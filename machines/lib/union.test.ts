@@ -37,8 +37,11 @@ test("an unchanged statechart gives the same table, in the same order", () => {
 });
 
 test("a writer keeps its previous transitions, even if it has none in the current release", () => {
-  const of = (table: TransitionTable) => ({ moves: table.moves, reopens: table.reopens });
-  const united = uniteWriters({ controller: of(now) }, { controller: of(before), agent: of(before) });
+  const writerTableOf = (table: TransitionTable) => ({ moves: table.moves, reopens: table.reopens });
+  const united = uniteWriters(
+    { controller: writerTableOf(now) },
+    { controller: writerTableOf(before), agent: writerTableOf(before) },
+  );
   const { moves, reopens } = uniteTables(now, before);
-  expect(united).toEqual({ controller: { moves, reopens }, agent: of(before) });
+  expect(united).toEqual({ controller: { moves, reopens }, agent: writerTableOf(before) });
 });

@@ -11,10 +11,10 @@ interface Fields {
 const add = (fields: Fields, { by }: { by: number }): Fields => ({ ...fields, count: (fields.count ?? 0) + by });
 const fail = (fields: Fields, { reason }: { reason: string }): Fields => ({ ...fields, reason });
 
-const charts = setup({
+const statecharts = setup({
   types: { context: {} as { status: Fields }, events: {} as { type: "ADD"; by: number } | { type: "FAIL" } },
 });
-const machine = charts.createMachine({
+const machine = statecharts.createMachine({
   context: { status: {} },
   initial: "Open",
   states: {
@@ -34,8 +34,8 @@ test("a move receives the status, the event and the fields that the statechart a
 
 test("a move that needs more than its event provides is a type error", () => {
   // @ts-expect-error FAIL has no `by`
-  charts.createStateConfig({ on: { FAIL: { actions: write(add) } } });
-  // @ts-expect-error ADD has no reason, and the chart adds none
-  charts.createStateConfig({ on: { ADD: { actions: write(fail) } } });
-  expect(charts.createStateConfig({ on: { FAIL: { actions: write(fail, { reason: "Asked" }) } } })).toBeDefined();
+  statecharts.createStateConfig({ on: { FAIL: { actions: write(add) } } });
+  // @ts-expect-error ADD has no reason, and the statechart adds none
+  statecharts.createStateConfig({ on: { ADD: { actions: write(fail) } } });
+  expect(statecharts.createStateConfig({ on: { FAIL: { actions: write(fail, { reason: "Asked" }) } } })).toBeDefined();
 });

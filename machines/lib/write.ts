@@ -9,17 +9,17 @@ type Writes<Status, Event> = (
 /**
  * Creates the action of a transition that updates the status. `update` is a pure function, defined next to the statechart, that
  * returns the status after the event.
- * @param also fields to add to the event, usually the reason
+ * @param extra fields to add to the event, usually the reason
  */
-export function write<Status extends object, Event extends object, const Also extends object = Record<never, never>>(
+export function write<Status extends object, Event extends object, const Extra extends object = Record<never, never>>(
   update: (status: Status, event: Event) => NoInfer<Status>,
-  also?: Also & Partial<NoInfer<Event>>,
-): Writes<Status, Omit<Event, keyof Also>> {
+  extra?: Extra & Partial<NoInfer<Event>>,
+): Writes<Status, Omit<Event, keyof Extra>> {
   // XState types an action by its statechart. This action requires less, so it fits any statechart that has these fields.
   const action: unknown = assign(({ context, event }: { context: { status: Status }; event: AnyEventObject }) => ({
-    status: update(context.status, { ...event, ...also } as object as Event),
+    status: update(context.status, { ...event, ...extra } as object as Event),
   }));
-  return action as Writes<Status, Omit<Event, keyof Also>>;
+  return action as Writes<Status, Omit<Event, keyof Extra>>;
 }
 
 /** Like {@link write}, for a statechart without a stored status. `update` returns the changes to the context. */

@@ -44,6 +44,6 @@ export const isFatal = (problem: PodProblem): boolean => timeLeft(problem) <= 0;
 
 /** Returns the problem that fails the Pod first, if any ever does. */
 export function mostUrgent(problems: readonly PodProblem[]): PodProblem | undefined {
-  const least = Math.min(Number.MAX_VALUE, ...problems.map(timeLeft));
-  return problems.find((problem) => timeLeft(problem) === least);
+  const minTimeLeft = Math.min(Number.MAX_VALUE, ...problems.map(timeLeft));
+  return problems.find((problem) => timeLeft(problem) === minTimeLeft);
 }

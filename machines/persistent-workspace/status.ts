@@ -27,7 +27,7 @@ export type Readiness =
   | { readonly ready: true }
   | { readonly ready: false; readonly reason: UnreadyReason; readonly message: string };
 
-interface Why<R extends Reason> {
+interface Cause<R extends Reason> {
   readonly reason: R;
   readonly message: string;
   readonly now: number;
@@ -46,9 +46,9 @@ export function podReadiness(fields: WorkspaceFields, readiness: Readiness): Con
 }
 
 /** Records why the workspace is not bound. */
-export function wait(fields: WorkspaceFields, why: Why<UnboundReason>): WorkspaceFields {
-  const condition = unbound(why);
-  return { ...withCondition(fields, condition, why.now), reason: why.reason, message: condition.message };
+export function wait(fields: WorkspaceFields, cause: Cause<UnboundReason>): WorkspaceFields {
+  const condition = unbound(cause);
+  return { ...withCondition(fields, condition, cause.now), reason: cause.reason, message: condition.message };
 }
 
 /** Records the Pod that holds the directory. */
@@ -79,10 +79,10 @@ export function failToStart(
 /** Records that the files are lost. The report of a crashing service is kept, because it explains why the Pod was removed. */
 export function lose(
   fields: WorkspaceFields,
-  why: Why<LoseReason | "PodStartFailed" | "RestoreFailed">,
+  cause: Cause<LoseReason | "PodStartFailed" | "RestoreFailed">,
 ): WorkspaceFields {
-  const { reason, now } = why;
-  const message = clip(why.message);
+  const { reason, now } = cause;
+  const message = clip(cause.message);
   const wasRestoring = findCondition(fields.conditions, "Restored")?.status === "False";
   const ended = wasRestoring
     ? withCondition(fields, { type: "Restored", status: "False", reason, message }, now)
@@ -93,8 +93,8 @@ export function lose(
 }
 
 /** Records that no new Run may claim the workspace. */
-export function release(fields: WorkspaceFields, why: Why<ReleaseReason>): WorkspaceFields {
-  return { ...fields, reason: why.reason, message: clip(why.message) };
+export function release(fields: WorkspaceFields, cause: Cause<ReleaseReason>): WorkspaceFields {
+  return { ...fields, reason: cause.reason, message: clip(cause.message) };
 }
 
 /** The facts that determine how long a workspace is kept. */

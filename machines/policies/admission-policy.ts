@@ -47,7 +47,8 @@ export const isAgentOf = (name: string, uid: string): string =>
 
 /** Returns the CEL conditions under which an update changes only these keys of the labels or annotations. */
 export const changesOnly = (field: string, keys: readonly string[]): string[] => {
-  const [after, before] = ["object", "oldObject"].map((object) => orEmpty(`${object}.metadata.${field}`, "{}"));
+  const after = orEmpty(`object.metadata.${field}`, "{}");
+  const before = orEmpty(`oldObject.metadata.${field}`, "{}");
   return [
     [after, before],
     [before, after],

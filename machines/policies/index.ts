@@ -37,7 +37,7 @@ interface Rule {
 export const overrideVerb = "override";
 
 /** The key of the audit annotation on a write that is only allowed with the override verb. */
-const againstTheRules = "against-the-rules";
+const violationAuditKey = "against-the-rules";
 
 /**
  * A verb on {@link markerResource} that only agents have, through their ClusterRole. It permits nothing, and only lets the
@@ -111,7 +111,7 @@ function statusPolicy(
     // Rejected writes are annotated too, because the override check is not available here. The response code distinguishes them.
     auditAnnotations: [
       {
-        key: againstTheRules,
+        key: violationAuditKey,
         valueExpression: `${rules.map(({ rule }) => `(${rule})`).join(" && ")} ? '' : ${transition}`,
       },
     ],

@@ -3,7 +3,8 @@ import type { AdmissionPolicy } from "./admission-policy.ts";
 
 const hasAnnotations = (object: string) =>
   `has(${object}.spec.serviceAccount) && has(${object}.spec.serviceAccount.annotations)`;
-const [wanted, before] = ["object", "oldObject"].map((object) => `${object}.spec.serviceAccount.annotations`);
+const wanted = "object.spec.serviceAccount.annotations";
+const before = "oldObject.spec.serviceAccount.annotations";
 
 /**
  * An annotation of a ServiceAccount can select a cloud role, and the controller copies annotations with its own permissions. This policy

@@ -19,7 +19,7 @@ export function transitionCheck(tables: WriterTables): TransitionCheck {
   const step = `variables.writer in variables.moves && ${old} in variables.moves[variables.writer] && object.status.phase in variables.moves[variables.writer][${old}]`;
   if (reopening.length === 0) return { variables: [{ name: "moves", expression: moves }], expression: `(${step})` };
   const reopens = celMap(reopening.map(([writer, table]) => [writer, celPhases(table.reopens)]));
-  const again =
+  const mayReopen =
     `variables.writer in variables.reopens && ${old} in variables.reopens[variables.writer] && ` +
     `object.status.phase in variables.reopens[variables.writer][${old}] && ` +
     "has(object.status.attempt) && has(oldObject.status.attempt) && object.status.attempt == oldObject.status.attempt + 1";
@@ -28,6 +28,6 @@ export function transitionCheck(tables: WriterTables): TransitionCheck {
       { name: "moves", expression: moves },
       { name: "reopens", expression: reopens },
     ],
-    expression: `(${step}) || (${again})`,
+    expression: `(${step}) || (${mayReopen})`,
   };
 }

@@ -101,15 +101,15 @@ const returns: Record<string, RunEvent> = {
 test.each(Object.entries(returns))(
   "a Run that never started returns with %s and spends no attempt",
   (reason, event) => {
-    const back = after(scheduled, event);
-    expect(back).toEqual({ phase: "Pending", assignmentEpoch: 1, reason, message: back.message });
-    expect(after(back, assign)).toEqual({ ...scheduled, assignmentEpoch: 2 });
+    const requeued = after(scheduled, event);
+    expect(requeued).toEqual({ phase: "Pending", assignmentEpoch: 1, reason, message: requeued.message });
+    expect(after(requeued, assign)).toEqual({ ...scheduled, assignmentEpoch: 2 });
   },
 );
 
 test("a retried failure returns to Pending with its history, its reason and its due time", () => {
-  const back = after(running, fail({ retry: retry({ maxAttempts: 3 }) }));
-  expect(back).toMatchObject({
+  const requeued = after(running, fail({ retry: retry({ maxAttempts: 3 }) }));
+  expect(requeued).toMatchObject({
     phase: "Pending",
     reason: "BackingOff",
     message:
@@ -129,20 +129,20 @@ test("a retried failure returns to Pending with its history, its reason and its 
     ],
   });
   for (const field of ["assignedPod", "assignedPodUID", "startTime", "exitCode", "completionTime"]) {
-    expect(back).not.toHaveProperty(field);
+    expect(requeued).not.toHaveProperty(field);
   }
 });
 
 test("a Run is not scheduled before its backoff is over", () => {
-  const back = after(running, fail({ retry: retry({ maxAttempts: 3 }) }));
-  expect(changes(back, { ...assign, now: t0 + 2999 })).toBe(false);
-  expect(changes(back, { ...assign, now: t0 + 3000 })).toBe(true);
+  const requeued = after(running, fail({ retry: retry({ maxAttempts: 3 }) }));
+  expect(changes(requeued, { ...assign, now: t0 + 2999 })).toBe(false);
+  expect(changes(requeued, { ...assign, now: t0 + 3000 })).toBe(true);
 });
 
 const delays: Record<string, { attempt: number; backoffMs: number; want: string }> = {
   "the first failure waits for the back-off": { attempt: 1, backoffMs: 1000, want: "2026-07-06T12:00:03.000000Z" },
-  "the third for four times as long": { attempt: 3, backoffMs: 1000, want: "2026-07-06T12:00:06.000000Z" },
-  "and none for longer than a minute": { attempt: 9, backoffMs: 1000, want: "2026-07-06T12:01:02.000000Z" },
+  "the third failure waits four times as long": { attempt: 3, backoffMs: 1000, want: "2026-07-06T12:00:06.000000Z" },
+  "no failure waits longer than a minute": { attempt: 9, backoffMs: 1000, want: "2026-07-06T12:01:02.000000Z" },
 };
 
 test.each(Object.entries(delays))("%s", (_, { attempt, backoffMs, want }) => {
@@ -203,8 +203,8 @@ test("a Run whose Runtime is deleted is Failed only if it had been scheduled", (
 });
 
 test("a Run that is cancelled while it backs off has no duration and no due time", () => {
-  const back = after(running, fail({ retry: retry({ maxAttempts: 2 }) }));
-  const cancelled = after(back, { type: "CANCEL", message: "cancelled by its owner", now: t0 + 2500 });
+  const requeued = after(running, fail({ retry: retry({ maxAttempts: 2 }) }));
+  const cancelled = after(requeued, { type: "CANCEL", message: "cancelled by its owner", now: t0 + 2500 });
   expect(cancelled).toMatchObject({ phase: "Cancelled", reason: "Cancelled", attempt: 1 });
   expect(cancelled).not.toHaveProperty("nextAttemptTime");
   expect(cancelled).not.toHaveProperty("duration");
@@ -216,8 +216,8 @@ test("a Run that is cancelled while it backs off has no duration and no due time
 
 test("the history keeps the latest ten attempts", () => {
   const attempts = Array.from({ length: 10 }, (_, index) => ({ number: index + 1 }));
-  const back = after({ ...running, attempt: 11, attempts }, fail({ retry: retry({ maxAttempts: 99 }) }));
-  expect(back.attempts?.map((each) => each.number)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
+  const requeued = after({ ...running, attempt: 11, attempts }, fail({ retry: retry({ maxAttempts: 99 }) }));
+  expect(requeued.attempts?.map((each) => each.number)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10, 11]);
 });
 
 test("a finished Run ignores all events", () => {

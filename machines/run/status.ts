@@ -40,9 +40,9 @@ export function isDue(fields: RunFields, now: number): boolean {
 }
 
 /** Records why the Run is waiting, in its reason, its message and the condition Scheduled=False. */
-export function wait(fields: RunFields, why: { reason: WaitingReason; message: string; now: number }): RunFields {
-  const { reason, now } = why;
-  const message = clip(why.message);
+export function wait(fields: RunFields, cause: { reason: WaitingReason; message: string; now: number }): RunFields {
+  const { reason, now } = cause;
+  const message = clip(cause.message);
   const condition = { type: "Scheduled", status: "False", reason, message } as const;
   const { nominatedPodUID: _, ...rest } = fields;
   return { ...rest, reason, message, conditions: [...setCondition(fields.conditions, condition, now)] };

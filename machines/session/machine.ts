@@ -38,7 +38,7 @@ export interface SessionContext {
   message?: string;
 }
 
-const why = (_: SessionContext, { message }: { message: string }): SessionContext => ({ message });
+const keepMessage = (_: SessionContext, { message }: { message: string }): SessionContext => ({ message });
 
 const base = setup({
   types: {} as MachineTypes<SessionContext, SessionEvent, SessionEffect>,
@@ -80,7 +80,7 @@ export const sessionMachine = base.createMachine({
       on: {
         DRAIN: {
           target: "Draining",
-          actions: [remember(why), "finalize"],
+          actions: [remember(keepMessage), "finalize"],
           description: "A drain was requested. New requests are rejected.",
           meta: { writer: "agent", reason: "Finalizing" },
         },
@@ -92,7 +92,7 @@ export const sessionMachine = base.createMachine({
         },
         EXPIRE: {
           target: "Expired",
-          actions: [remember(why), "expire"],
+          actions: [remember(keepMessage), "expire"],
           description: "The session or function is no longer in use.",
           meta: { writer: "agent", reason: "Timeout" },
         },

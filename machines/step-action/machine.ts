@@ -63,18 +63,25 @@ function timeOut(fields: updates.StepFields, { message, now }: { message: string
 }
 
 /** Ends a step that timed out. The Action's remaining steps never start. */
-function failTimedOut(fields: updates.StepFields, when: updates.RunEnd & { continued?: boolean }): updates.StepFields {
+function failTimedOut(
+  fields: updates.StepFields,
+  completion: updates.RunEnd & { continued?: boolean },
+): updates.StepFields {
   const { stopTime: _time, pauseTime: _pause, ...rest } = fields;
-  const why = { ...when, reason: "Timeout", message: fields.message ?? "" } as const;
-  return updates.fail({ ...rest, steps: skipWaiting(stepsOf(fields), why) }, why);
+  const cause = { ...completion, reason: "Timeout", message: fields.message ?? "" } as const;
+  return updates.fail({ ...rest, steps: skipWaiting(stepsOf(fields), cause) }, cause);
 }
 
 /** Ends a step that the workflow cancelled. */
-function cancel(fields: updates.StepFields, when: updates.RunEnd): updates.StepFields {
-  const why = { reason: "StepFailed", message: "the step that uses the Action was stopped", now: when.now } as const;
+function cancel(fields: updates.StepFields, completion: updates.RunEnd): updates.StepFields {
+  const cause = {
+    reason: "StepFailed",
+    message: "the step that uses the Action was stopped",
+    now: completion.now,
+  } as const;
   return {
-    ...updates.cancel(fields, { ...when, message: "the step was cancelled because its job was stopping" }),
-    steps: skipWaiting(stepsOf(fields), why),
+    ...updates.cancel(fields, { ...completion, message: "the step was cancelled because its job was stopping" }),
+    steps: skipWaiting(stepsOf(fields), cause),
   };
 }
 

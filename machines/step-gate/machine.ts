@@ -52,8 +52,8 @@ function wait(fields: updates.StepFields, event: Extract<StepGateEvent, { type: 
 
 /** Opens the gate, and records who approved it. */
 function approve(fields: updates.StepFields, event: Extract<StepGateEvent, { type: "RESUME" }>): updates.StepFields {
-  const opened = updates.succeed(fields, event);
-  return event.user ? { ...opened, gate: { ...fields.gate, approvedBy: event.user } } : opened;
+  const approved = updates.succeed(fields, event);
+  return event.user ? { ...approved, gate: { ...fields.gate, approvedBy: event.user } } : approved;
 }
 
 /** Fails the gate, and records who rejected it. */

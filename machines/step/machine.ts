@@ -167,7 +167,7 @@ export const stepMachine = setup({
         CHILD_MISSING: child.CHILD_MISSING,
         CHILD_SEEN: {
           guard: { type: "childStatusChanged", params: ({ event }) => event },
-          actions: write(updates.see),
+          actions: write(updates.recordObservation),
           description: "The Run exists. If the Run is waiting, the step reports why.",
           meta: { writer: "controller" },
         },

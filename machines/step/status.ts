@@ -97,7 +97,7 @@ export interface ChildObservation {
   readonly message?: string;
 }
 
-/** Whether {@link see} would change the status. */
+/** Whether {@link recordObservation} would change the status. */
 export function observationChanged(fields: StepFields, observation: ChildObservation): boolean {
   const { startTime, hasLeftQueue = false, attempt, reason, message } = observation;
   return (
@@ -110,7 +110,7 @@ export function observationChanged(fields: StepFields, observation: ChildObserva
 }
 
 /** Records that the Run exists, and why it is waiting. */
-export function see(fields: StepFields, event: ChildObservation): StepFields {
+export function recordObservation(fields: StepFields, event: ChildObservation): StepFields {
   return {
     ...withoutWaitReason(fields),
     ...(event.attempt !== undefined && { attempt: event.attempt }),
@@ -145,14 +145,14 @@ export function cancelMissing(fields: StepFields, { now }: { now: number }): Ste
   return cancel(fields, { message: `Run ${fields.runName} does not exist or was deleted`, now });
 }
 
-export function skip(fields: StepFields, why: { reason: SkipReason; message: string; now: number }): StepFields {
-  return { ...fields, reason: why.reason, message: clip(why.message), completionTime: timestamp(why.now) };
+export function skip(fields: StepFields, cause: { reason: SkipReason; message: string; now: number }): StepFields {
+  return { ...fields, reason: cause.reason, message: clip(cause.message), completionTime: timestamp(cause.now) };
 }
 
 /** Skips a step whose Run found that there was nothing to do. */
-export function skipLate(fields: StepFields, why: { message: string; now: number }): StepFields {
+export function skipLate(fields: StepFields, cause: { message: string; now: number }): StepFields {
   const { startTime: _, ...rest } = fields;
-  return skip(rest, { ...why, reason: "ConditionNotMet" });
+  return skip(rest, { ...cause, reason: "ConditionNotMet" });
 }
 
 function ended(fields: StepFields, end: RunEnd): StepFields {

@@ -8,7 +8,7 @@ import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
 import { type CleanupFacts, isCleaningUp } from "./cleanup.ts";
 import { hasStepToStart, isActive, sumOfSteps } from "./derive.ts";
-import { facts, type Update, type Why } from "./start.ts";
+import { type Cause, facts, type Update } from "./start.ts";
 
 /**
  * `outputs` contains the sequence's outputs that have a value. `continued` is true if `continue-on-error` tolerates a failure.
@@ -41,7 +41,7 @@ export const hasStopped = ({ steps = [] }: WithSteps, event: CleanupFacts): bool
 
 /** Adds the cause of the failure to the event. The cause is the first unsuccessful step, unless an output has failed. */
 export const withCause =
-  <Fields extends WithSteps>(update: Update<Fields, Why>): Update<Fields, StepsFinished> =>
+  <Fields extends WithSteps>(update: Update<Fields, Cause>): Update<Fields, StepsFinished> =>
   (fields, end) =>
     update(fields, { ...causeOf(fields.steps ?? []), ...end });
 
@@ -64,10 +64,10 @@ export function followsSteps<Fields extends WithSteps>({
   fail,
 }: {
   readonly succeed: Update<Fields, End>;
-  readonly fail: Update<Fields, Why>;
+  readonly fail: Update<Fields, Cause>;
 }) {
-  const giveUp: Update<Fields, Why<"WorkspaceLost">> = (fields, why) =>
-    fail({ ...fields, steps: skipWaiting(fields.steps ?? [], why) }, why);
+  const failAsLost: Update<Fields, Cause<"WorkspaceLost">> = (fields, cause) =>
+    fail({ ...fields, steps: skipWaiting(fields.steps ?? [], cause) }, cause);
   return {
     STEPS_FINISHED: [
       {
@@ -91,7 +91,7 @@ export function followsSteps<Fields extends WithSteps>({
     WORKSPACE_LOST: {
       guard: "hasStepToStart",
       target: "Failed",
-      actions: write(giveUp, { reason: "WorkspaceLost" }),
+      actions: write(failAsLost, { reason: "WorkspaceLost" }),
       description:
         "The job's workspace was lost, and a later step needs its files. The failure is reported after any running step has finished.",
       meta: { writer: "controller", reason: "WorkspaceLost" },

@@ -5,7 +5,7 @@
 import type { Reason } from "#api/status/reasons.ts";
 import { write } from "../lib/write.ts";
 import { hasNamesLeft } from "../step/status.ts";
-import type { Update, Why } from "./start.ts";
+import type { Cause, Update } from "./start.ts";
 
 /** Events that explain why the child does not exist. `Name` holds the next name to try. */
 export type AbsenceEvent<Name> =
@@ -34,7 +34,7 @@ interface Child<Fields, Name, Create> {
   readonly create: Create;
   readonly rename: Update<Fields, Name>;
   readonly succeed: Update<Fields, { now: number }>;
-  readonly fail: Update<Fields, Why>;
+  readonly fail: Update<Fields, Cause>;
   readonly failReasons: readonly Reason[];
 }
 

@@ -8,19 +8,19 @@ const jobs = (...phases: JobStatus["phase"][]): JobStatus[] => phases.map((phase
 
 const stepSums: Record<string, { of: StepStatus[]; want: ReturnType<typeof sumOfSteps> }> = {
   "a job whose steps all succeeded succeeds": { of: steps("Succeeded", "Succeeded"), want: "Succeeded" },
-  "a skipped step is no failure": { of: steps("Succeeded", "Skipped"), want: "Succeeded" },
-  "a bad step fails the job only when all have ended": { of: steps("Failed", "Waiting"), want: "Open" },
-  "a bad step fails the job although one that cleaned up succeeded": {
+  "a skipped step is not a failure": { of: steps("Succeeded", "Skipped"), want: "Succeeded" },
+  "an unsuccessful step fails the job only when all steps have ended": { of: steps("Failed", "Waiting"), want: "Open" },
+  "an unsuccessful step fails the job although a cleanup step succeeded": {
     of: steps("Failed", "Succeeded"),
     want: "Failed",
   },
-  "a failure that is passed over fails no job": {
+  "a failure with continue-on-error does not fail the job": {
     of: [{ name: "s1", phase: "Failed", continued: true }],
     want: "Succeeded",
   },
   "a job with a running step is open": { of: steps("Succeeded", "Running"), want: "Open" },
   "a job with a step to come is open": { of: steps("Succeeded", "Waiting"), want: "Open" },
-  "a cancelled step is a bad one": { of: steps("Cancelled"), want: "Failed" },
+  "a cancelled step is unsuccessful": { of: steps("Cancelled"), want: "Failed" },
 };
 
 test.each(Object.entries(stepSums))("%s", (_, { of, want }) => {
@@ -29,8 +29,11 @@ test.each(Object.entries(stepSums))("%s", (_, { of, want }) => {
 
 const jobSums: Record<string, { of: JobStatus[]; want: ReturnType<typeof sumOfJobs> }> = {
   "a run whose jobs all ended well succeeds": { of: jobs("Succeeded", "Skipped"), want: "Succeeded" },
-  "a bad job fails the run only when all have ended": { of: jobs("Failed", "Running"), want: "Open" },
-  "a bad job fails the run although others succeeded": { of: jobs("Succeeded", "Failed"), want: "Failed" },
+  "an unsuccessful job fails the run only when all jobs have ended": { of: jobs("Failed", "Running"), want: "Open" },
+  "an unsuccessful job fails the run although other jobs succeeded": {
+    of: jobs("Succeeded", "Failed"),
+    want: "Failed",
+  },
   "a run with a queued job is open": { of: jobs("Succeeded", "Queued"), want: "Open" },
 };
 

@@ -89,8 +89,8 @@ export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" 
 
 /** Returns the first failure in a job or step. If its steps were only cancelled or skipped, its own reason is the cause. */
 export function firstFailure({ reason, exitCode, steps = [] }: FailureCause & Pick<JobStatus, "steps">): FailureCause {
-  const bad = steps.find(isBad);
-  return bad?.phase === "Failed" ? firstFailure(bad) : { reason, exitCode };
+  const unsuccessful = steps.find(isBad);
+  return unsuccessful?.phase === "Failed" ? firstFailure(unsuccessful) : { reason, exitCode };
 }
 
 type StoppingRun = Pick<WorkflowRunStatus, "reason" | "jobs">;
@@ -110,6 +110,6 @@ export function hasUnlimitedCleanup(run: StoppingRun): boolean {
 
 /** Returns the number of finished jobs out of all jobs, for `status.progress`. A matrix job counts as its instances. */
 export function progressOf(jobs: Readonly<Record<string, JobStatus>>): string {
-  const all = Object.values(jobs).filter((job) => job.instances === undefined);
-  return `${all.filter((job) => hasEnded(job.phase)).length}/${all.length}`;
+  const leafJobs = Object.values(jobs).filter((job) => job.instances === undefined);
+  return `${leafJobs.filter((job) => hasEnded(job.phase)).length}/${leafJobs.length}`;
 }

@@ -7,8 +7,8 @@ import { cannotStartReasons } from "../step/status.ts";
 export type Update<Fields, Event> = (fields: Fields, event: Event) => Fields;
 
 /** The explanation of an unsuccessful end. */
-export interface Why<Of extends Reason = Reason> {
-  readonly reason: Of;
+export interface Cause<R extends Reason = Reason> {
+  readonly reason: R;
   readonly message: string;
   readonly now: number;
 }
@@ -36,7 +36,7 @@ export const ifGuards = {
 };
 
 /** Returns the transition for a job or step whose inputs cannot be resolved. */
-export function failsToStart<Fields extends object>(fail: Update<Fields, Why<(typeof cannotStartReasons)[number]>>) {
+export function failsToStart<Fields extends object>(fail: Update<Fields, Cause<(typeof cannotStartReasons)[number]>>) {
   return {
     target: "Failed",
     actions: write(fail),

@@ -8,12 +8,12 @@ import type { NeededArtifacts } from "./needed-artifacts.ts";
 import type { PartialJobs } from "./partial-jobs.ts";
 
 /** `name` and `phase` always describe the WorkflowRun. `now` is milliseconds since the epoch. */
-interface About {
+interface Subject {
   readonly name: string;
   readonly now: number;
 }
 
-export interface Target extends About {
+export interface Target extends Subject {
   /** Empty if the request selects the run by name only. */
   readonly wantedUid: string;
   /** Absent if no run has that name. */
@@ -25,7 +25,7 @@ export interface Target extends About {
   readonly hasRecreated: boolean;
 }
 
-export interface Archived extends About {
+export interface Archived extends Subject {
   readonly wantedUid: string;
   readonly isArchived: boolean;
   /** The run that has the name in the cluster. */
@@ -39,13 +39,13 @@ export interface Archived extends About {
     | undefined;
 }
 
-export interface Request extends About {
+export interface Request extends Subject {
   readonly verb: string;
   readonly phase: WorkflowRunStatus["phase"];
   readonly runReason?: string | undefined;
 }
 
-export interface Gates extends About {
+export interface Gates extends Subject {
   /** Empty if the request has no selector. */
   readonly selector: string;
   readonly waiting: readonly string[];
@@ -75,13 +75,13 @@ export interface GateOutputs {
   readonly now: number;
 }
 
-interface RetrySelector extends About {
+interface RetrySelector extends Subject {
   readonly selector: string;
   readonly restartSuccessful: boolean;
 }
 
 /** The run that a Retry or a Skip would reopen. */
-export interface LastAttempt extends About {
+export interface LastAttempt extends Subject {
   readonly phase: WorkflowRunStatus["phase"];
   readonly parent?: string | undefined;
   readonly hasJobs: boolean;
@@ -137,19 +137,19 @@ export function whyNameTaken({ name, wantedUid, holder, now }: Archived): string
 /** Returns the problem of the first gate that cannot be opened. A Resume opens either all of its gates or none of them. */
 export function outputsProblem({ gates, freeBytes }: GateOutputs): { message: string; causes?: Cause[] } | undefined {
   let bytes = 0;
-  for (const each of gates) {
-    if ("message" in each) return each;
-    bytes += each.bytes;
+  for (const gate of gates) {
+    if ("message" in gate) return gate;
+    bytes += gate.bytes;
     if (bytes > freeBytes) {
-      return { message: `the outputs of gate ${each.gate} would exceed the size limit of the WorkflowRun's status` };
+      return { message: `the outputs of gate ${gate.gate} would exceed the size limit of the WorkflowRun's status` };
     }
   }
   return undefined;
 }
 
 export function unknownAction({ verb }: Request): string {
-  const meant = workflowActionVerbs.find((each) => each.toLowerCase() === verb.toLowerCase());
-  return `this controller does not support the action ${verb}${meant === undefined ? "" : `; did you mean ${meant}?`}`;
+  const suggestion = workflowActionVerbs.find((each) => each.toLowerCase() === verb.toLowerCase());
+  return `this controller does not support the action ${verb}${suggestion === undefined ? "" : `; did you mean ${suggestion}?`}`;
 }
 
 export const runEnded = ({ name, phase, runReason }: Request): string =>

@@ -118,11 +118,11 @@ function reject<Facts extends { readonly now: number }>(
   explain: (event: Facts) => string | { message: string; causes?: Cause[] } | undefined,
 ) {
   return write((fields: ActionFields, event: Facts) => {
-    const why = explain(event) ?? "";
+    const explanation = explain(event) ?? "";
     return ended(fields, {
       status: "False",
       reason,
-      ...(typeof why === "string" ? { message: why } : why),
+      ...(typeof explanation === "string" ? { message: explanation } : explanation),
       now: event.now,
     });
   });

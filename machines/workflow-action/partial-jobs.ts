@@ -79,10 +79,10 @@ function overrideAdvice(job: PartialJob): string {
 const cleanupStep: Rule = (job, ignoreCleanup) => {
   const { steps } = job;
   if (steps?.laterStep === undefined) return undefined;
-  const why = `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
+  const explanation = `the later step "${steps.laterStep}" has run, and may have undone earlier steps`;
   // The last steps of a GitHub job always remove what its actions have set up.
-  if (steps.isGithubJob) return why;
-  return ignoreCleanup ? undefined : `${why}; ${overrideAdvice(job)}`;
+  if (steps.isGithubJob) return explanation;
+  return ignoreCleanup ? undefined : `${explanation}; ${overrideAdvice(job)}`;
 };
 
 const cleanupJob: Rule = (job, ignoreCleanup) => {

@@ -20,36 +20,38 @@ interface Interruption {
   readonly now: number;
 }
 
-export function interruptJobs(jobs: Jobs | undefined, why: Interruption): Jobs {
-  const entries = Object.entries(jobs ?? {}).map(([id, job]) => [id, job.instances ? job : endJob(job, why)] as const);
-  const ending = { reason: "Terminated", message: why.message } as const;
+export function interruptJobs(jobs: Jobs | undefined, interruption: Interruption): Jobs {
+  const entries = Object.entries(jobs ?? {}).map(
+    ([id, job]) => [id, job.instances ? job : endJob(job, interruption)] as const,
+  );
+  const ending = { reason: "Terminated", message: interruption.message } as const;
   function endMatrix(id: string, job: JobStatus): JobStatus {
     const instances = entries.filter(([key]) => key.startsWith(`${id}.`));
-    const event = { type: "INSTANCES_SEEN", instances, outputs: {}, ending, now: why.now } as const;
+    const event = { type: "INSTANCES_SEEN", instances, outputs: {}, ending, now: interruption.now } as const;
     return jobMatrixStatus(send(jobMatrixMachine, restoreJobMatrix(job), [event]));
   }
   return Object.fromEntries(entries.map(([id, job]) => [id, job.instances ? endMatrix(id, job) : job]));
 }
 
-function endJob(job: JobStatus, why: Interruption): JobStatus {
-  const { now } = why;
-  const cancel = { type: "CANCEL", reason: "Terminated", ...why } as const;
+function endJob(job: JobStatus, interruption: Interruption): JobStatus {
+  const { now } = interruption;
+  const cancel = { type: "CANCEL", reason: "Terminated", ...interruption } as const;
   if (job.steps === undefined) {
     return jobWorkflowStatus(send(jobWorkflowMachine, restoreJobWorkflow(job), [cancel, { type: "CHILD_ENDED", now }]));
   }
-  const steps = job.steps.map((each) => endStep(each, why));
+  const steps = job.steps.map((each) => endStep(each, interruption));
   return jobStatus(send(jobMachine, restoreJob(job), [cancel, { type: "STEPS", steps }, { type: "STEPS_ENDED", now }]));
 }
 
-function endStep(status: StepStatus, why: Interruption): StepStatus {
+function endStep(status: StepStatus, interruption: Interruption): StepStatus {
   if (!isActive(status)) return status;
-  const { now } = why;
+  const { now } = interruption;
   const cancel = { type: "CANCEL", now } as const;
   if (status.phase === "Suspended") return stepGateStatus(send(stepGateMachine, restoreStepGate(status), [cancel]));
   if (status.steps === undefined) {
-    return stepStatus(send(stepMachine, restoreStep(status), [cancel, { type: "CHILD_CANCELLED", ...why }]));
+    return stepStatus(send(stepMachine, restoreStep(status), [cancel, { type: "CHILD_CANCELLED", ...interruption }]));
   }
-  const steps = status.steps.map((each) => endStep(each, why));
+  const steps = status.steps.map((each) => endStep(each, interruption));
   const events = [cancel, { type: "STEPS", steps }, { type: "STEPS_ENDED", now }] as const;
   return stepActionStatus(send(stepActionMachine, restoreStepAction(status), events));
 }

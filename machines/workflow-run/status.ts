@@ -48,7 +48,7 @@ interface End extends Outputs {
   readonly now: number;
 }
 
-interface Why extends End {
+interface Cause extends End {
   readonly reason: Reason;
   readonly message: string;
 }
@@ -121,22 +121,26 @@ export function succeed(fields: WorkflowRunFields, end: End): WorkflowRunFields 
 }
 
 /** Ends the run without success. Jobs that have not started never will. */
-export function fail(fields: WorkflowRunFields, why: Why): WorkflowRunFields {
-  const message = clip(why.message);
-  return { ...ended(skipRest(fields, { ...why, message }), "False", { ...why, message }), reason: why.reason, message };
+export function fail(fields: WorkflowRunFields, cause: Cause): WorkflowRunFields {
+  const message = clip(cause.message);
+  return {
+    ...ended(skipRest(fields, { ...cause, message }), "False", { ...cause, message }),
+    reason: cause.reason,
+    message,
+  };
 }
 
 /** Ends the run because a job failed. */
-export function failByJob(fields: WorkflowRunFields, when: End): WorkflowRunFields {
-  const why = whyBad(fields.jobs ?? {}) ?? { reason: "JobFailed", message: "a job did not succeed" };
-  return fail(fields, { ...why, ...when });
+export function failByJob(fields: WorkflowRunFields, completion: End): WorkflowRunFields {
+  const cause = whyBad(fields.jobs ?? {}) ?? { reason: "JobFailed", message: "a job did not succeed" };
+  return fail(fields, { ...cause, ...completion });
 }
 
 /** Returns why the run can no longer succeed, based on the first job that failed. Undefined if it can still succeed. */
 export function whyBad(
   jobs: Readonly<Record<string, JobStatus>>,
 ): { readonly reason: Reason; readonly message: string } | undefined {
-  const [id, job] = firstBad(jobs) ?? [];
+  const [id, job] = firstFailedJob(jobs) ?? [];
   if (job === undefined) return undefined;
   return { reason: reasonOf(job.reason), message: notSucceeded(`job ${id}`, job) };
 }
@@ -205,15 +209,15 @@ export function followSpec(
   fields: WorkflowRunFields,
   { wanted, now }: { wanted: boolean; now: number },
 ): WorkflowRunFields {
-  const noted = { ...fields, observedSpecSuspend: wanted };
-  if ((fields.suspended ?? false) === wanted) return noted;
-  return wanted ? suspend(noted, { now }) : resume(noted, { now });
+  const updated = { ...fields, observedSpecSuspend: wanted };
+  if ((fields.suspended ?? false) === wanted) return updated;
+  return wanted ? suspend(updated, { now }) : resume(updated, { now });
 }
 
 /** Restarts the run with these jobs. The previous outcome is cleared, and the timeout restarts. */
 export function retry(
   fields: WorkflowRunFields,
-  again: {
+  nextAttempt: {
     rootAttempt?: number;
     expiredArtifacts?: ExpiredArtifacts;
     jobs: Jobs;
@@ -236,14 +240,14 @@ export function retry(
   const { shutdown: _shutdown, suspended: _suspended, conditions, observedSpecShutdown: _spec, ...rest } = left;
   const cleared = new Set(["Succeeded", "Finished", "Suspended"]);
   const kept = conditions?.filter(({ type }) => !cleared.has(type)) ?? [];
-  const { jobs, inputs, displayName, trigger, suspend, shutdown, now } = again;
+  const { jobs, inputs, displayName, trigger, suspend, shutdown, now } = nextAttempt;
   return summarized({
     ...rest,
     ...(inputs !== undefined && { inputs }),
     ...(displayName !== undefined && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
-    ...(again.rootAttempt && { rootAttempt: again.rootAttempt }),
-    ...(again.expiredArtifacts && { expiredArtifacts: again.expiredArtifacts }),
+    ...(nextAttempt.rootAttempt && { rootAttempt: nextAttempt.rootAttempt }),
+    ...(nextAttempt.expiredArtifacts && { expiredArtifacts: nextAttempt.expiredArtifacts }),
     attempt: (fields.attempt ?? 1) + 1,
     startTime: timestamp(now),
     jobs,
@@ -279,9 +283,9 @@ export function forgetActions(fields: WorkflowRunFields, { uids }: { uids: reado
 }
 
 /** Finishes stopping the run, and keeps the recorded reason. */
-export function stopped(fields: WorkflowRunFields, when: End): WorkflowRunFields {
+export function stopped(fields: WorkflowRunFields, completion: End): WorkflowRunFields {
   const reason = cancelReasons.find((each) => each === fields.reason) ?? "TimedOut";
-  return fail(fields, { reason, message: fields.message ?? "", ...when });
+  return fail(fields, { reason, message: fields.message ?? "", ...completion });
 }
 
 export interface WorkspaceWait {
@@ -320,9 +324,9 @@ export function isWaitingForWorkspace(fields: WorkflowRunFields): boolean {
 function ended(
   { concurrency: _, waiting: _waiting, stopTime: _time, ...fields }: WorkflowRunFields,
   succeeded: Condition["status"],
-  why: Why,
+  cause: Cause,
 ): WorkflowRunFields {
-  const { reason, message, now, outputs = {}, artifacts = {} } = why;
+  const { reason, message, now, outputs = {}, artifacts = {} } = cause;
   // No job is waiting for its workspace any longer.
   const conditions = fields.conditions?.filter((each) => each.type !== "WorkspaceReady" || each.status === "True");
   const rest = {
@@ -344,21 +348,23 @@ function reasonOf(job: string | undefined): Reason {
   return (["WorkspaceLost", ...cannotStartReasons] as const).find((reason) => reason === job) ?? "JobFailed";
 }
 
-export function firstBad(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
-  const when = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
-  const all = Object.entries(jobs).filter(([, job]) => failsRun(job));
+export function firstFailedJob(jobs: Readonly<Jobs>): [string, JobStatus] | undefined {
+  const completedAt = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
+  const failedJobs = Object.entries(jobs).filter(([, job]) => failsRun(job));
   // A skipped job is a consequence, unless a Retry has fixed its cause.
-  const causes = all.filter(([, job]) => isBad(job));
-  return (causes.length > 0 ? causes : all).sort(([idA, a], [idB, b]) => when(a) - when(b) || (idA < idB ? -1 : 1))[0];
+  const causes = failedJobs.filter(([, job]) => isBad(job));
+  return (causes.length > 0 ? causes : failedJobs).sort(
+    ([idA, a], [idB, b]) => completedAt(a) - completedAt(b) || (idA < idB ? -1 : 1),
+  )[0];
 }
 
 /** Skips the jobs that have not started, using their own statechart. */
-function skipRest(fields: WorkflowRunFields, why: Why): WorkflowRunFields {
-  const reason = cancelReasons.find((each) => each === why.reason);
+function skipRest(fields: WorkflowRunFields, cause: Cause): WorkflowRunFields {
+  const reason = cancelReasons.find((each) => each === cause.reason);
   const open = Object.entries(fields.jobs ?? {}).filter(([, job]) => !hasEnded(job.phase));
   if (reason === undefined || open.length === 0) return fields;
   const skipped = open.map(([id, job]) => {
-    const event = { type: "CANCEL", reason, message: why.message, now: why.now } as const;
+    const event = { type: "CANCEL", reason, message: cause.message, now: cause.now } as const;
     return [id, jobStatus(step(jobMachine, restoreJob(job), event).snapshot)] as const;
   });
   return setJobs(fields, { jobs: { ...fields.jobs, ...Object.fromEntries(skipped) } });

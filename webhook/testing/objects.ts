@@ -64,29 +64,29 @@ export const workspace = (
   spec: { runtime, mode: "RuntimePodLocal" },
 });
 
-const never = (what: string) => async (): Promise<never> => {
-  throw new Error(`nobody should ask for ${what}`);
+const unexpected = (lookup: string) => async (): Promise<never> => {
+  throw new Error(`nobody should ask for ${lookup}`);
 };
 
 /** Builds lookups that allow only the given methods. Cached lookups default to the stored objects. */
-export const lookups = (given: Partial<Lookups>): Lookups => ({
-  runtime: never("a Runtime"),
-  workspace: never("a workspace"),
-  workflowRun: never("a WorkflowRun"),
-  workflowRunWithJobs: never("a WorkflowRun"),
-  workflow: never("a Workflow"),
-  action: never("an Action"),
+export const lookups = (overrides: Partial<Lookups>): Lookups => ({
+  runtime: unexpected("a Runtime"),
+  workspace: unexpected("a workspace"),
+  workflowRun: unexpected("a WorkflowRun"),
+  workflowRunWithJobs: unexpected("a WorkflowRun"),
+  workflow: unexpected("a Workflow"),
+  action: unexpected("an Action"),
   workflowPage: async () => ({ items: [], metadata: {} }),
-  archivedRun: never("an archived run"),
-  snapshot: never("a ControllerRevision"),
-  recentWorkspace: given.workspace ?? never("a workspace"),
-  recentWorkflowRun: given.workflowRun ?? never("a WorkflowRun"),
+  archivedRun: unexpected("an archived run"),
+  snapshot: unexpected("a ControllerRevision"),
+  recentWorkspace: overrides.workspace ?? unexpected("a workspace"),
+  recentWorkflowRun: overrides.workflowRun ?? unexpected("a WorkflowRun"),
   inSlices: async (work) => finish(work),
-  mayStart: never("a review"),
-  run: never("a Run"),
+  mayStart: unexpected("a review"),
+  run: unexpected("a Run"),
   function: async () => undefined,
-  mayUse: never("a review"),
-  mayRestore: never("a review"),
-  sessionSnapshot: never("a SessionSnapshot"),
-  ...given,
+  mayUse: unexpected("a review"),
+  mayRestore: unexpected("a review"),
+  sessionSnapshot: unexpected("a SessionSnapshot"),
+  ...overrides,
 });

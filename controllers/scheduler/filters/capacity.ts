@@ -2,7 +2,7 @@ import type { Filter, Verdict } from "../framework.ts";
 import { canUse, couldFit, fits } from "../slot.ts";
 
 const reason = "InsufficientCapacity";
-const tooSmall: Verdict = { reason, message: "too small", lasting: true };
+const tooSmall: Verdict = { reason, message: "too small", isPermanent: true };
 const isolated: Verdict = { reason, message: "used exclusively by another Run" };
 const notEmpty: Verdict = { reason, message: "already in use (isolation: Pod requires an empty Pod)" };
 const full: Verdict = { reason, message: "full" };

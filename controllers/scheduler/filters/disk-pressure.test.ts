@@ -5,7 +5,7 @@ import { trimPod } from "../caches.ts";
 import { defaultPlugins } from "../plugins.ts";
 import { viewPod } from "../pod-view.ts";
 import { makePod, makeReplicaSet, makeWorkload, makeWorkspace } from "../testing/builders.ts";
-import { SmallWorld } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/small-world.ts";
 
 test.each<[string, Partial<RunSpec>, string[]]>([
   ["accepts a Run whose workspace it holds", { workspace: { name: "own" } }, []],
@@ -13,12 +13,12 @@ test.each<[string, Partial<RunSpec>, string[]]>([
 ])("a Pod with a nearly full disk %s", (_, spec, messages) => {
   const pod = makePod("full");
   const marked = { ...pod, metadata: { ...pod.metadata, annotations: { [annotations.diskPressure]: "true" } } };
-  const world = new SmallWorld(viewPod(trimPod(marked), () => makeReplicaSet(), "uid-bash"));
+  const cluster = new FakeClusterState(viewPod(trimPod(marked), () => makeReplicaSet(), "uid-bash"));
   const status = { phase: "Bound", runtime: "bash", boundPod: "full", boundPodUID: "uid-full" } as const;
-  world.workspaces.set("own", makeWorkspace("own", status));
+  cluster.workspaces.set("own", makeWorkspace("own", status));
   const run = makeWorkload("r", { spec });
   const verdicts = defaultPlugins.filters.flatMap(
-    ({ filter }) => filter(run, world.pod("full"), world.snapshot(run)) ?? [],
+    ({ filter }) => filter(run, cluster.pod("full"), cluster.snapshot(run)) ?? [],
   );
   expect(verdicts.map(({ message }) => message)).toEqual(messages);
 });

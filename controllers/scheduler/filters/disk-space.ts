@@ -4,7 +4,7 @@ import type { Filter, Verdict } from "../framework.ts";
 const tooFull: Verdict = {
   reason: "InsufficientCapacity",
   message: "without disk space for the files to download",
-  lasting: true,
+  isPermanent: true,
 };
 
 /** A Run whose workspace is bound can use no other Pod, so it waits for space in the agent. */
@@ -13,7 +13,7 @@ export const diskSpace: Filter = {
   filter({ diskBytes = 0 }, { view, bookings }, { workspace }) {
     if (diskBytes === 0 || workspace?.kind === "bound") return undefined;
     // A drain moves several workspaces at once, before the Pod has reported any of them.
-    const promised = bookings.values().reduce((sum, booking) => sum + (booking.diskBytes ?? 0), 0);
-    return hasSpaceFor(view?.space, diskBytes, promised) ? undefined : tooFull;
+    const bookedBytes = bookings.values().reduce((sum, booking) => sum + (booking.diskBytes ?? 0), 0);
+    return hasSpaceFor(view?.space, diskBytes, bookedBytes) ? undefined : tooFull;
   },
 };

@@ -3,7 +3,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { viewPod } from "../pod-view.ts";
 import { makePod, makeReplicaSet, makeWorkload, makeWorkspace } from "../testing/builders.ts";
-import { SmallWorld } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/small-world.ts";
 import { isolation } from "./isolation.ts";
 import { workspacePod } from "./workspace.ts";
 
@@ -15,17 +15,17 @@ test.each<[string, Partial<RunSpec>, string | undefined]>([
 ])("a reserved Pod accepts only the Runs of its workspace: %s", (_, spec, message) => {
   const set = makeReplicaSet();
   const reserved = { ...set, metadata: { ...set.metadata, annotations: { [annotations.reservedFor]: "uid-own" } } };
-  const world = new SmallWorld(
+  const cluster = new FakeClusterState(
     viewPod(makePod("own", { isolated: true }), () => reserved, "uid-bash"),
     "other",
   );
   for (const name of ["own", "other"]) {
     const status = { phase: "Bound", runtime: "bash", boundPod: name, boundPodUID: `uid-${name}` } as const;
-    world.workspaces.set(name, makeWorkspace(name, status));
+    cluster.workspaces.set(name, makeWorkspace(name, status));
   }
   const run = makeWorkload("r", { spec });
   const [verdict] = [isolation, workspacePod].flatMap(
-    ({ filter }) => filter(run, world.pod("own"), world.snapshot(run)) ?? [],
+    ({ filter }) => filter(run, cluster.pod("own"), cluster.snapshot(run)) ?? [],
   );
   expect(verdict?.message).toBe(message);
 });

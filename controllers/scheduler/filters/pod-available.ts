@@ -1,4 +1,4 @@
-import type { Filter, Refusal } from "../framework.ts";
+import type { Filter, Rejection } from "../framework.ts";
 import type { Availability } from "../pod-view.ts";
 
 const phrases: Readonly<Record<Exclude<Availability, "available">, string>> = {
@@ -12,7 +12,7 @@ const phrases: Readonly<Record<Exclude<Availability, "available">, string>> = {
 // Preallocate one object per message, because this filter runs for every Pod in a decision.
 const verdicts = Object.fromEntries(
   Object.entries(phrases).map(([availability, message]) => [availability, { reason: "NoReadyPods", message }]),
-) as Readonly<Record<Exclude<Availability, "available">, Refusal>>;
+) as Readonly<Record<Exclude<Availability, "available">, Rejection>>;
 
 /**
  * Accepts only ready Pods of the Runtime's own ReplicaSets. A draining Pod is accepted only for Runs whose workspace is bound to

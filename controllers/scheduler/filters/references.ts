@@ -9,9 +9,11 @@ export const references: Filter = {
   name: "references",
   filter(run, pod, { runtime, workspace }) {
     if (run.references.length === 0 || workspace !== undefined) return undefined;
-    const has = pod.view?.references ?? [];
-    const late = run.references.find((one) => !has.includes(one) && runtime?.references.includes(one));
-    if (late === undefined) return undefined;
-    return { reason: "NoReadyPods", message: `created before the Runtime listed ${late.replace("/", " ")}` };
+    const mounted = pod.view?.references ?? [];
+    const unmounted = run.references.find(
+      (reference) => !mounted.includes(reference) && runtime?.references.includes(reference),
+    );
+    if (unmounted === undefined) return undefined;
+    return { reason: "NoReadyPods", message: `created before the Runtime listed ${unmounted.replace("/", " ")}` };
   },
 };

@@ -1,8 +1,8 @@
-import type { Filter, Refusal, Verdict } from "../framework.ts";
+import type { Filter, Rejection, Verdict } from "../framework.ts";
 
 const reason = "AffinityNotSatisfied";
 /** The rejection for a Pod that has no Run matching the required affinity. */
-export const withoutCohort: Refusal = { reason, message: "without a Run that matches the required affinity" };
+export const withoutCohort: Rejection = { reason, message: "without a Run that matches the required affinity" };
 const avoided: Verdict = { reason, message: "with a Run that matches the required anti-affinity" };
 const repelled: Verdict = { reason, message: "with a Run whose anti-affinity matches this Run", byLabels: true };
 

@@ -1,7 +1,7 @@
-import type { Filter, Refusal } from "../framework.ts";
+import type { Filter, Rejection } from "../framework.ts";
 
 /** The rejection for every Pod other than the one that the Run's workspace is bound to. */
-export const withoutWorkspace: Refusal = { reason: "WorkspacePodMismatch", message: "without the workspace" };
+export const withoutWorkspace: Rejection = { reason: "WorkspacePodMismatch", message: "without the workspace" };
 
 /** A Run with a workspace runs on the exact Pod (by UID) that the workspace is bound to, or waits. */
 export const workspacePod: Filter = {

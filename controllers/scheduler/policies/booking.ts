@@ -5,7 +5,7 @@ import { restoreBytesOf } from "#api/workspaces/disk-space.ts";
 import { podKey } from "../pod-view.ts";
 import { type Booking, couldFit, type Slot } from "../slot.ts";
 import { maxUpdateWaitMs } from "../up-to-date.ts";
-import type { Standing, Workload } from "../workload.ts";
+import type { BookingRole, Workload } from "../workload.ts";
 
 /** Capacity that the Runs of a workspace have been given. It is kept only in memory. */
 export interface Grant {
@@ -39,8 +39,8 @@ export interface BookingFacts {
 export interface BookingPlan {
   readonly booking?: Booking;
   readonly grant?: Grant;
-  /** The standing of the next Run. A nominated Run stays out of the queue until its workspace is bound. */
-  readonly standing?: Standing | "nominated";
+  /** The booking role of the next Run. A nominated Run stays out of the queue until its workspace is bound. */
+  readonly bookingRole?: BookingRole | "nominated";
   readonly acceptsOutdatedPod?: boolean;
   /** The Pod on whose state the plan depends. */
   readonly podKey?: string;
@@ -66,8 +66,8 @@ export function planBooking(facts: BookingFacts): BookingPlan {
 function planUnbound({ workspace, slot, now }: BookingFacts, { run, nominatedPodUID, ageMs }: NextRun): BookingPlan {
   const unplaced: BookingPlan =
     ageMs < maxUpdateWaitMs
-      ? { standing: "first", due: now + Math.ceil(maxUpdateWaitMs - ageMs) }
-      : { standing: "first", acceptsOutdatedPod: true };
+      ? { bookingRole: "first", due: now + Math.ceil(maxUpdateWaitMs - ageMs) }
+      : { bookingRole: "first", acceptsOutdatedPod: true };
   if (nominatedPodUID === undefined) return unplaced;
   const key = podKey(run.namespace, nominatedPodUID);
   const view = slot(key)?.view;
@@ -79,7 +79,7 @@ function planUnbound({ workspace, slot, now }: BookingFacts, { run, nominatedPod
     requests: run.requests,
     ...(diskBytes > 0 && { diskBytes }),
   };
-  return { standing: "nominated", booking, grant: { booking, handoffMs: 0 }, podKey: key };
+  return { bookingRole: "nominated", booking, grant: { booking, handoffMs: 0 }, podKey: key };
 }
 
 function planBound({ grant, slot, now }: BookingFacts, next: NextRun, key: string): BookingPlan {
@@ -93,10 +93,10 @@ function planBound({ grant, slot, now }: BookingFacts, next: NextRun, key: strin
   if (pod === undefined || !couldFit(pod, requests)) return { podKey: key };
   if (grant?.booking.podKey === key) {
     const booking = { ...grant.booking, requests };
-    return { standing: "booked", booking, grant: { booking, handoffMs }, podKey: key };
+    return { bookingRole: "booked", booking, grant: { booking, handoffMs }, podKey: key };
   }
   if (!isInSequence) return {};
-  return { standing: "returning", booking: { kind: "awaited", podKey: key, requests }, podKey: key };
+  return { bookingRole: "returning", booking: { kind: "awaited", podKey: key, requests }, podKey: key };
 }
 
 function planHandoff({ grant, now }: BookingFacts): BookingPlan {

@@ -1,8 +1,8 @@
 import type { RunStatus } from "#api/kinds/run.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 
-const base = 250;
-const longest = 15_000;
+const baseDelayMs = 250;
+const maxDelayMs = 15_000;
 
 /**
  * Returns how long a Run that came back from a Pod unclaimed waits before it is rescheduled, in milliseconds. The first time has
@@ -11,5 +11,5 @@ const longest = 15_000;
  */
 export function bounceDelay(status: RunStatus | undefined): number {
   const bounces = (status?.assignmentEpoch ?? 0) - (status?.attempt ?? 0);
-  return bounces < 2 ? 0 : exponentialDelay(bounces - 1, base, longest);
+  return bounces < 2 ? 0 : exponentialDelay(bounces - 1, baseDelayMs, maxDelayMs);
 }

@@ -30,8 +30,8 @@ export function pendingAction(run: Run, now: number): PendingAction {
 
 /** Describes the invalid requests and how to fix them. */
 export function invalidRequests(run: Run): string {
-  const wrong = Object.entries(run.spec.resources?.requests ?? {})
+  const invalid = Object.entries(run.spec.resources?.requests ?? {})
     .filter(([name, amount]) => requestsOf({ resources: { requests: { [name]: amount } } }) === undefined)
     .map(([name, amount]) => `spec.resources.requests.${name} is ${JSON.stringify(amount)}`);
-  return `${wrong.join(", ")}; use non-negative integers`;
+  return `${invalid.join(", ")}; use non-negative integers`;
 }

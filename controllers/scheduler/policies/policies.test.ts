@@ -32,11 +32,11 @@ const pending: Record<string, { run: Run; want: PendingAction }> = {
     run: makeRun("a", { requests: { runs: "500m", gpu: 1, mem: "much" } }),
     want: { kind: "invalid" },
   },
-  "a request that is whole in other words is fine": {
+  "an integer request in another notation is valid": {
     run: makeRun("a", { requests: { runs: "2000m" } }),
     want: { kind: "place" },
   },
-  "P4: a back-off is slept over": {
+  "P4: a Run sleeps during its back-off": {
     run: makeRun("a", { status: { nextAttemptTime: at(5000) } }),
     want: { kind: "sleep", until: now + 5000 },
   },
@@ -50,7 +50,7 @@ test.each(Object.entries(pending))("%s", (_, { run, want }) => {
   expect(pendingAction(run, now)).toEqual(want);
 });
 
-const waits: WaitState = { reason: "NoReadyPods", message: "m", hopeless: false, since: 0, reasonSince: 0 };
+const waits: WaitState = { reason: "NoReadyPods", message: "m", neverFits: false, since: 0, reasonSince: 0 };
 const silent: Written = { reason: undefined, message: undefined, at: 0 };
 const full = { ...waits, reason: "InsufficientCapacity" } as const;
 const write: Report = { kind: "write" };
@@ -60,7 +60,7 @@ const reports: Record<string, { state: WaitState; written?: Written; now: number
   "no ready Pods: written after 5 s": { state: waits, now: 5000, want: write },
   "no capacity: silent before 30 s": { state: full, now: 29_999, want: { kind: "later", at: 30_000 } },
   "no capacity: written after 30 s": { state: full, now: 30_000, want: write },
-  "no capacity ever: written with the first decision": { state: { ...full, hopeless: true }, now: 200, want: write },
+  "no capacity ever: written with the first decision": { state: { ...full, neverFits: true }, now: 200, want: write },
   "a missing Runtime: written with the first decision": {
     state: { ...waits, reason: "RuntimeNotFound" },
     now: 200,
@@ -87,7 +87,7 @@ const reports: Record<string, { state: WaitState; written?: Written; now: number
     now: 30_000,
     want: { kind: "later", at: 40_000 },
   },
-  "what is written already is not written again": {
+  "an unchanged reason is not written again": {
     state: waits,
     written: { reason: "NoReadyPods", message: "m", at: 5000 },
     now: 1e9,
@@ -99,7 +99,7 @@ const reports: Record<string, { state: WaitState; written?: Written; now: number
     now: 64_999,
     want: { kind: "later", at: 65_000 },
   },
-  "then they are written": {
+  "changed counts are written after a minute": {
     state: waits,
     written: { reason: "NoReadyPods", message: "other", at: 5000 },
     now: 65_000,
@@ -124,8 +124,8 @@ test.each(Object.entries(reports))("%s", (_, { state, written = silent, now: whe
 
 const bounces: Record<string, { status: Partial<RunStatus> | undefined; want: number }> = {
   "never placed": { status: undefined, want: 0 },
-  "came back once": { status: { assignmentEpoch: 1 }, want: 0 },
-  "came back twice": { status: { assignmentEpoch: 2 }, want: 250 },
+  "unassigned once": { status: { assignmentEpoch: 1 }, want: 0 },
+  "unassigned twice": { status: { assignmentEpoch: 2 }, want: 250 },
   "assignments that were claimed do not count": { status: { assignmentEpoch: 5, attempt: 4 }, want: 0 },
   doubles: { status: { assignmentEpoch: 5 }, want: 2000 },
   "is bounded": { status: { assignmentEpoch: 5000 }, want: 15_000 },

@@ -5,7 +5,7 @@ export interface WaitState {
   readonly reason: WaitingReason;
   readonly message: string;
   /** Waiting alone will not help. */
-  readonly hopeless: boolean;
+  readonly neverFits: boolean;
   /** The Run is a session or a function, so a person or a program is blocked until it is placed. */
   readonly interactive?: boolean;
   /** The Run chooses the Pod of its workspace. Its owner times the wait by the reason, so an outdated reason must not stay. */
@@ -37,9 +37,9 @@ export type Report =
  * different kinds catch up with each other. This avoids a needless write for a Run that arrives just before its Runtime. A
  * starting Pod takes seconds, and a full pool is normal for up to half a minute, unless the Run is interactive.
  */
-function delayOf({ reason, hopeless, interactive, isFirst, requestsMemory }: WaitState, written: Written): number {
+function delayOf({ reason, neverFits, interactive, isFirst, requestsMemory }: WaitState, written: Written): number {
   if (reason === "NoReadyPods") return 5000;
-  const isUrgent = hopeless || interactive || (isFirst && (requestsMemory || written.reason !== undefined));
+  const isUrgent = neverFits || interactive || (isFirst && (requestsMemory || written.reason !== undefined));
   return reason === "InsufficientCapacity" && !isUrgent ? 30_000 : 200;
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Score } from "../framework.ts";
 import { makeView, makeWorkload, prefers } from "../testing/builders.ts";
-import { SmallWorld } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/small-world.ts";
 import type { Workload } from "../workload.ts";
 import { leastLoaded } from "./least-loaded.ts";
 import { preferredAffinity } from "./preferred-affinity.ts";
@@ -9,46 +9,46 @@ import { responsive } from "./responsive.ts";
 
 const x = { labels: { team: "x" } };
 const y = { labels: { team: "y" } };
-const ill = () => {
-  const world = new SmallWorld("p");
-  world.ledger.setUnresponsive("ns/uid-p", true);
-  return world;
+const unresponsive = () => {
+  const cluster = new FakeClusterState("p");
+  cluster.ledger.setUnresponsive("ns/uid-p", true);
+  return cluster;
 };
 
-const cases: Record<string, { score: Score; world: SmallWorld; run: Workload; want: number }> = {
+const cases: Record<string, { score: Score; cluster: FakeClusterState; run: Workload; want: number }> = {
   "load is the share that stays free": {
     score: leastLoaded,
-    world: new SmallWorld(makeView("p", { runs: 8 })).put("p", makeWorkload("b")),
+    cluster: new FakeClusterState(makeView("p", { runs: 8 })).put("p", makeWorkload("b")),
     run: makeWorkload("a"),
     want: 0.75,
   },
   "the scarcest resource counts": {
     score: leastLoaded,
-    world: new SmallWorld(makeView("p", { runs: 8, gpu: 2 })),
+    cluster: new FakeClusterState(makeView("p", { runs: 8, gpu: 2 })),
     run: makeWorkload("a", { requests: { gpu: 1 } }),
     want: 0.5,
   },
   "a session leaves nothing": {
     score: leastLoaded,
-    world: new SmallWorld(makeView("p", { runs: 8 })),
+    cluster: new FakeClusterState(makeView("p", { runs: 8 })),
     run: makeWorkload("a", { spec: { isolation: "Pod" } }),
     want: 0,
   },
   "an over-committed Pod is not worse than full": {
     score: leastLoaded,
-    world: new SmallWorld(makeView("p", { runs: 1 })).put("p", makeWorkload("b"), makeWorkload("c")),
+    cluster: new FakeClusterState(makeView("p", { runs: 1 })).put("p", makeWorkload("b"), makeWorkload("c")),
     run: makeWorkload("a"),
     want: 0,
   },
-  "without wishes all Pods are equal": {
+  "without preferences all Pods are equal": {
     score: preferredAffinity,
-    world: new SmallWorld("p"),
+    cluster: new FakeClusterState("p"),
     run: makeWorkload("a"),
     want: 0,
   },
-  "a wish counts by its weight": {
+  "a preference counts by its weight": {
     score: preferredAffinity,
-    world: new SmallWorld("p").put("p", makeWorkload("b", x)),
+    cluster: new FakeClusterState("p").put("p", makeWorkload("b", x)),
     run: makeWorkload("a", {
       spec: prefers([
         [30, x.labels],
@@ -59,7 +59,7 @@ const cases: Record<string, { score: Score; world: SmallWorld; run: Workload; wa
   },
   "a preferred anti-affinity is satisfied where no Run matches": {
     score: preferredAffinity,
-    world: new SmallWorld("p").put("p", makeWorkload("b", x)),
+    cluster: new FakeClusterState("p").put("p", makeWorkload("b", x)),
     run: makeWorkload("a", {
       spec: prefers(
         [],
@@ -71,20 +71,32 @@ const cases: Record<string, { score: Score; world: SmallWorld; run: Workload; wa
     }),
     want: 0.25,
   },
-  "a Pod that claims is responsive": { score: responsive, world: new SmallWorld("p"), run: makeWorkload("a"), want: 1 },
-  "a Pod that let an assignment lie is not": { score: responsive, world: ill(), run: makeWorkload("a"), want: 0 },
+  "a Pod that claims is responsive": {
+    score: responsive,
+    cluster: new FakeClusterState("p"),
+    run: makeWorkload("a"),
+    want: 1,
+  },
+  "a Pod that ignored an assignment is unresponsive": {
+    score: responsive,
+    cluster: unresponsive(),
+    run: makeWorkload("a"),
+    want: 0,
+  },
 };
 
-test.each(Object.entries(cases))("%s", (_, { score, world, run, want }) => {
-  expect(score.score(run, world.pod("p"), world.snapshot(run))).toBeCloseTo(want, 10);
+test.each(Object.entries(cases))("%s", (_, { score, cluster, run, want }) => {
+  expect(score.score(run, cluster.pod("p"), cluster.snapshot(run))).toBeCloseTo(want, 10);
 });
 
 test("a preferred anti-affinity for nodes also avoids the other Pods on the node of a matching Run", () => {
   const nodes = { p: "one", q: "one", r: "two" };
-  const world = new SmallWorld(...Object.entries(nodes).map(([name, node]) => ({ ...makeView(name), node })));
+  const cluster = new FakeClusterState(...Object.entries(nodes).map(([name, node]) => ({ ...makeView(name), node })));
   const runAffinityTerm = { labelSelector: { matchLabels: x.labels }, topologyKey: "kubernetes.io/hostname" } as const;
   const runAntiAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, runAffinityTerm }] };
   const run = makeWorkload("a", { spec: { affinity: { runAntiAffinity } } });
-  const snapshot = world.put("p", makeWorkload("b", x)).snapshot(run);
-  expect(Object.keys(nodes).map((name) => preferredAffinity.score(run, world.pod(name), snapshot))).toEqual([0, 0, 1]);
+  const snapshot = cluster.put("p", makeWorkload("b", x)).snapshot(run);
+  expect(Object.keys(nodes).map((name) => preferredAffinity.score(run, cluster.pod(name), snapshot))).toEqual([
+    0, 0, 1,
+  ]);
 });

@@ -3,19 +3,19 @@ import type { Task } from "../task.ts";
 import { makePod, makeRun, makeWorkspace, prefers, type RunOptions, requires } from "./builders.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 
-/** The number of Runs that each Pod of a crowd can hold. */
-const places = 4;
+/** The number of Runs that each Pod of the cluster can hold. */
+const slotsPerPod = 4;
 
-export interface CrowdSize {
+export interface ClusterSize {
   readonly pods: number;
   readonly runs: number;
 }
 
-/** The `i`th Run of a crowd of that size. */
-type Shape = (i: number, size: CrowdSize) => RunOptions;
+/** The `i`th Run of a cluster of that size. */
+type Shape = (i: number, size: ClusterSize) => RunOptions;
 
 /** Two Runs of a team for each Pod. */
-const team = (i: number, { pods }: CrowdSize) => ({ team: `t${i % (2 * pods)}` });
+const team = (i: number, { pods }: ClusterSize) => ({ team: `t${i % (2 * pods)}` });
 
 /** The workload shapes. Each exercises one aspect of scheduling. */
 export const shapes: Readonly<Record<string, Shape>> = {
@@ -32,9 +32,9 @@ export const shapes: Readonly<Record<string, Shape>> = {
 };
 
 /** Creates many Pending Runs and empty Pods. No events are delivered yet. */
-export function crowd(shape: Shape, size: CrowdSize, plugins?: Plugins): FakeCluster {
-  const cluster = new FakeCluster(plugins).withRuntime({ runs: places });
-  for (let i = 0; i < size.pods; i++) cluster.pods.set(makePod(`p${i}`, { capacity: { runs: places } }));
+export function crowd(shape: Shape, size: ClusterSize, plugins?: Plugins): FakeCluster {
+  const cluster = new FakeCluster(plugins).withRuntime({ runs: slotsPerPod });
+  for (let i = 0; i < size.pods; i++) cluster.pods.set(makePod(`p${i}`, { capacity: { runs: slotsPerPod } }));
   for (let i = 0; i < size.runs; i++) {
     cluster.runs.set(makeRun(`r${i}`, { created: i, version: "1", ...shape(i, size) }));
   }

@@ -25,35 +25,35 @@ type Listener<T> = (old: T | undefined, next: T | undefined) => void;
 
 /** The objects of one kind, both as they really are and as the engine has observed them. */
 class Kind<T extends KubeObject> {
-  readonly truth = new Map<string, T>();
-  readonly seen = new Map<string, T>();
+  readonly stored = new Map<string, T>();
+  readonly cached = new Map<string, T>();
   readonly #listener: Listener<T>;
-  readonly #shows: (object: T) => boolean;
-  readonly #late: string[] = [];
+  readonly #isWatched: (object: T) => boolean;
+  readonly #undelivered: string[] = [];
 
-  constructor(listener: Listener<T>, shows: (object: T) => boolean = () => true) {
+  constructor(listener: Listener<T>, isWatched: (object: T) => boolean = () => true) {
     this.#listener = listener;
-    this.#shows = shows;
+    this.#isWatched = isWatched;
   }
 
-  get behind(): number {
-    return this.#late.length;
+  get lag(): number {
+    return this.#undelivered.length;
   }
 
   set(object: T): void {
-    this.truth.set(keyOf(object), object);
-    this.#late.push(keyOf(object));
+    this.stored.set(keyOf(object), object);
+    this.#undelivered.push(keyOf(object));
   }
 
   delete(key: string): void {
-    this.truth.delete(key);
-    this.#late.push(key);
+    this.stored.delete(key);
+    this.#undelivered.push(key);
   }
 
   /** Delivers changes, oldest first. Each key delivers its latest state, because watches may skip intermediate states. */
   deliver(count = Number.POSITIVE_INFINITY): void {
     for (let i = 0; i < count; i++) {
-      const key = this.#late.shift();
+      const key = this.#undelivered.shift();
       if (key === undefined) return;
       this.show(key);
     }
@@ -61,12 +61,12 @@ class Kind<T extends KubeObject> {
 
   /** Delivers one object to the engine now, as happens after its own write. */
   show(key: string): void {
-    const old = this.seen.get(key);
-    const object = this.truth.get(key);
-    const next = object !== undefined && this.#shows(object) ? object : undefined;
+    const old = this.cached.get(key);
+    const object = this.stored.get(key);
+    const next = object !== undefined && this.#isWatched(object) ? object : undefined;
     if (old === next) return;
-    if (next === undefined) this.seen.delete(key);
-    else this.seen.set(key, next);
+    if (next === undefined) this.cached.delete(key);
+    else this.cached.set(key, next);
     if (old !== undefined && next !== undefined && old.metadata.uid !== next.metadata.uid) {
       this.#listener(old, undefined);
       this.#listener(undefined, next);
@@ -90,12 +90,12 @@ export class FakeCluster {
 
   constructor(plugins: Plugins = defaultPlugins) {
     const objects: Objects = {
-      run: (key) => trimmed(this.runs.seen.get(key)),
-      runtime: (key) => this.runtimes.seen.get(key),
-      replicaSet: (key) => this.sets.seen.get(key),
-      workspace: (key) => this.workspaces.seen.get(key),
+      run: (key) => trimmed(this.runs.cached.get(key)),
+      runtime: (key) => this.runtimes.cached.get(key),
+      replicaSet: (key) => this.sets.cached.get(key),
+      workspace: (key) => this.workspaces.cached.get(key),
       podsOf: (pool) =>
-        [...this.pods.seen.values()].filter(
+        [...this.pods.cached.values()].filter(
           ({ metadata }) => `${metadata.namespace}/${metadata.labels?.[labels.runtime]}` === pool,
         ),
     };
@@ -130,7 +130,7 @@ export class FakeCluster {
 
   /** Changes the status of a Run, as another writer would. */
   setStatus(key: string, status: RunStatus): void {
-    const run = this.runs.truth.get(key);
+    const run = this.runs.stored.get(key);
     if (run === undefined) return;
     this.runs.set({ ...run, metadata: { ...run.metadata, resourceVersion: this.version() }, status });
   }
@@ -155,7 +155,7 @@ export class FakeCluster {
 
   #write({ run, intent }: Task, fault: "lost" | "unseen" | undefined): WriteResult {
     const { key, uid } = run;
-    const known = this.runs.seen.get(key);
+    const known = this.runs.cached.get(key);
     if (known?.metadata.uid !== uid) return { kind: "superseded" };
     const version = known.metadata.resourceVersion;
     const { snapshot, changed } = settle({
@@ -171,7 +171,7 @@ export class FakeCluster {
         ),
     });
     if (!changed) return { kind: "superseded" };
-    if (this.runs.truth.get(key)?.metadata.resourceVersion !== version) return { kind: "superseded", version };
+    if (this.runs.stored.get(key)?.metadata.resourceVersion !== version) return { kind: "superseded", version };
     if (fault === "lost") return { kind: "failed" };
     this.setStatus(key, runStatus(snapshot));
     if (fault === "unseen") return { kind: "unseen", version };

@@ -2,13 +2,13 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { Ledger } from "../ledger.ts";
 import type { PodView } from "../pod-view.ts";
 import type { Slot } from "../slot.ts";
-import type { RuntimeView, Snapshot, World } from "../snapshot.ts";
+import type { ClusterState, RuntimeView, Snapshot } from "../snapshot.ts";
 import { takeSnapshot } from "../snapshot.ts";
 import type { Workload } from "../workload.ts";
 import { makeView } from "./builders.ts";
 
 /** The input for decisions in tests. It is a ledger with Pods of the Runtime `bash` and their Runs. */
-export class SmallWorld implements World {
+export class FakeClusterState implements ClusterState {
   readonly ledger = new Ledger();
   readonly workspaces = new Map<string, PersistentWorkspace>();
   bash: RuntimeView | undefined = {

@@ -12,11 +12,11 @@ import { addToActionHistory } from "#machines/workflow-run/action-history.ts";
 import { ActionWorld, namespace } from "#test/support/action-world.ts";
 import { whyDenied } from "./gates.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const gate = (suspend: StepSpec["suspend"] = {}): JobSpec => ({
   "runs-on": "bash",
@@ -26,31 +26,34 @@ const approvers = { users: ["ann", "bo"], groups: ["release"], excludeSubmitter:
 const by = (username: string, ...groups: string[]) => ({ requester: { username, groups } });
 const claims = (user: string) => ({ annotations: { [annotations.creator]: user } });
 const selector = { nodeFieldSelector: "step=approve" };
-const gateOf = async (job = "deploy", run = "ci") => (await world.status(run)).jobs?.[job]?.steps?.[0];
+const gateOf = async (job = "deploy", run = "ci") => (await fixture.status(run)).jobs?.[job]?.steps?.[0];
 const denied = (text: string) => ({ reason: "ApprovalDenied", message: expect.stringContaining(text) });
 
 async function submit(spec: WorkflowRunSpec = { jobs: { deploy: gate({ approvers }) } }): Promise<void> {
   const metadata = { name: "ci", namespace, annotations: { [annotations.submitter]: "ann" } };
-  await world.plane.create(workflowRuns, { metadata, spec });
-  await world.plane.settle();
+  await fixture.plane.create(workflowRuns, { metadata, spec });
+  await fixture.plane.settle();
 }
 
-test.each([by("bo"), by("cy", "staff", "release")])("$requester.username may approve, and is recorded", async (who) => {
-  await submit();
-  await world.ask("ci", "Resume", who, claims("boss"));
-  const user = who.requester.username;
-  expect(await gateOf()).toMatchObject({ phase: "Succeeded", gate: { approvedBy: user } });
-  expect(await world.target("ci")).toMatchObject({
-    metadata: { labels: { [labels.actor]: "boss" } },
-    status: { actionHistory: [{ action: "Resume", user, attempt: 1, gates: "deploy/approve" }] },
-  });
-});
+test.each([by("bo"), by("cy", "staff", "release")])(
+  "$requester.username may approve, and is recorded",
+  async (actor) => {
+    await submit();
+    await fixture.ask("ci", "Resume", actor, claims("boss"));
+    const user = actor.requester.username;
+    expect(await gateOf()).toMatchObject({ phase: "Succeeded", gate: { approvedBy: user } });
+    expect(await fixture.target("ci")).toMatchObject({
+      metadata: { labels: { [labels.actor]: "boss" } },
+      status: { actionHistory: [{ action: "Resume", user, attempt: 1, gates: "deploy/approve" }] },
+    });
+  },
+);
 
 test("the history keeps the comment of an approval and the reason for a rejection", async () => {
   await submit({ jobs: { deploy: gate(), announce: gate() } });
-  await world.ask("ci", "Resume", { resume: { nodeFieldSelector: "job=deploy", message: "The totals match." } });
-  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "job=announce", message: "Too early." } });
-  expect((await world.status("ci")).actionHistory).toMatchObject([
+  await fixture.ask("ci", "Resume", { resume: { nodeFieldSelector: "job=deploy", message: "The totals match." } });
+  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "job=announce", message: "Too early." } });
+  expect((await fixture.status("ci")).actionHistory).toMatchObject([
     { action: "Resume", gates: "deploy/approve", message: "The totals match." },
     { action: "Stop", gates: "announce/approve", message: "Too early." },
   ]);
@@ -58,37 +61,37 @@ test("the history keeps the comment of an approval and the reason for a rejectio
 
 test("other users, the submitter, a claimed name and spec.suspend do not open the gate", async () => {
   await submit();
-  expect(await world.ask("ci", "Resume", by("release", "bo"))).toMatchObject(denied("user bo and group release"));
-  expect(await world.ask("ci", "Resume", by("ann", "release"))).toMatchObject(denied("ann submitted the run"));
-  expect(await world.ask("ci", "Resume", {}, claims("bo"))).toMatchObject(denied("no verified user"));
-  await world.change("ci", { suspend: true });
-  await world.change("ci", { suspend: false });
+  expect(await fixture.ask("ci", "Resume", by("release", "bo"))).toMatchObject(denied("user bo and group release"));
+  expect(await fixture.ask("ci", "Resume", by("ann", "release"))).toMatchObject(denied("ann submitted the run"));
+  expect(await fixture.ask("ci", "Resume", {}, claims("bo"))).toMatchObject(denied("no verified user"));
+  await fixture.change("ci", { suspend: true });
+  await fixture.change("ci", { suspend: false });
   expect(await gateOf()).toMatchObject({ phase: "Suspended", gate: { restricted: true } });
-  expect((await world.status("ci")).actionHistory).toBeUndefined();
+  expect((await fixture.status("ci")).actionHistory).toBeUndefined();
 });
 
 test("the gate fails at its deadline, although its outputs have defaults and its job has retries", async () => {
   const deploy = gate({ approvers, duration: "10s", outputs: { ok: { default: "yes" } } });
   await submit({ jobs: { deploy: { ...deploy, retry: { attempts: 3 } } } });
-  await world.plane.elapse(11_000);
+  await fixture.plane.elapse(11_000);
   expect(await gateOf()).toMatchObject({ phase: "Failed", reason: "ApprovalTimedOut" });
-  expect((await world.status("ci")).phase).toBe("Failed");
+  expect((await fixture.status("ci")).phase).toBe("Failed");
 });
 
 test("a selector opens all of its gates or none, and a plain Resume does what the user may do", async () => {
   await submit({ jobs: { deploy: gate({ approvers }), open: gate() } });
-  expect(await world.ask("ci", "Resume", { ...by("cy"), resume: selector })).toMatchObject(denied("deploy/approve"));
-  expect((await world.ask("ci", "Resume", by("cy"))).message).toMatch(/^resumed open\/approve; gate deploy\/approve/);
-  await world.ask("ci", "Suspend");
-  await world.ask("ci", "Resume");
-  expect(await world.status("ci")).toMatchObject({ phase: "Running", jobs: { deploy: { phase: "Suspended" } } });
+  expect(await fixture.ask("ci", "Resume", { ...by("cy"), resume: selector })).toMatchObject(denied("deploy/approve"));
+  expect((await fixture.ask("ci", "Resume", by("cy"))).message).toMatch(/^resumed open\/approve; gate deploy\/approve/);
+  await fixture.ask("ci", "Suspend");
+  await fixture.ask("ci", "Resume");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running", jobs: { deploy: { phase: "Suspended" } } });
 });
 
 test("each instance of a matrix has its own approver", async () => {
   await submit({ jobs: { deploy: { ...gate({ approvers }), strategy: { matrix: { zone: [1, 2] } } } } });
-  await world.ask("ci", "Resume", { ...by("bo"), resume: { nodeFieldSelector: "name=deploy.0/approve" } });
-  expect(await world.ask("ci", "Resume", by("ann"))).toMatchObject(denied("deploy.1/approve"));
-  await world.ask("ci", "Resume", by("cy", "release"));
+  await fixture.ask("ci", "Resume", { ...by("bo"), resume: { nodeFieldSelector: "name=deploy.0/approve" } });
+  expect(await fixture.ask("ci", "Resume", by("ann"))).toMatchObject(denied("deploy.1/approve"));
+  await fixture.ask("ci", "Resume", by("cy", "release"));
   expect([await gateOf("deploy.0"), await gateOf("deploy.1")].map((step) => step?.gate?.approvedBy)).toEqual([
     "bo",
     "cy",
@@ -96,7 +99,7 @@ test("each instance of a matrix has its own approver", async () => {
 });
 
 test("a gate that cannot tell whom to exclude fails instead of waiting", async () => {
-  await world.run("ci", { deploy: gate({ approvers }), named: gate({ approvers: { users: ["bo"] } }) });
+  await fixture.run("ci", { deploy: gate({ approvers }), named: gate({ approvers: { users: ["bo"] } }) });
   expect(await gateOf()).toMatchObject({ phase: "Failed", reason: "SubmitterUnknown" });
   expect(await gateOf("named")).toMatchObject({ phase: "Suspended" });
 });
@@ -106,19 +109,19 @@ async function submitCaller(more: Record<string, JobSpec> = {}): Promise<void> {
   const inputs = { version: { default: "1" } };
   const templates = { inner: { deploy: gate({ approvers }) }, outer: { call: { uses: "inner" }, ...more } };
   for (const [name, jobs] of Object.entries(templates))
-    await world.plane.create(workflows, { metadata: { name, namespace }, spec: { inputs, jobs } });
+    await fixture.plane.create(workflows, { metadata: { name, namespace }, spec: { inputs, jobs } });
   await submit({ workflowRef: { name: "outer" } });
 }
 
 async function calledRun(): Promise<string> {
-  await world.plane.elapse(1000);
-  return (await world.status("ci")).jobs?.call?.workflowRunName ?? "";
+  await fixture.plane.elapse(1000);
+  return (await fixture.status("ci")).jobs?.call?.workflowRunName ?? "";
 }
 
-async function rejectAndRetry(who: object, version: string): Promise<void> {
-  await world.ask(await calledRun(), "Stop", { stop: selector });
-  await world.plane.elapse(1000);
-  expect(await world.ask("ci", "Retry", { ...who, retry: { inputs: { version } } })).toMatchObject({
+async function rejectAndRetry(actor: object, version: string): Promise<void> {
+  await fixture.ask(await calledRun(), "Stop", { stop: selector });
+  await fixture.plane.elapse(1000);
+  expect(await fixture.ask("ci", "Retry", { ...actor, retry: { inputs: { version } } })).toMatchObject({
     phase: "Succeeded",
   });
 }
@@ -130,29 +133,29 @@ test("a called Workflow excludes the submitter and everyone who has changed an i
   await rejectAndRetry(by("di"), "3");
   const called = await calledRun();
   for (const user of ["ann", "bo", "cy"])
-    expect(await world.ask(called, "Resume", by(user, "release"))).toMatchObject(denied("or changed its inputs"));
-  expect(await world.ask(called, "Resume", by("di", "release"))).toMatchObject({ phase: "Succeeded" });
+    expect(await fixture.ask(called, "Resume", by(user, "release"))).toMatchObject(denied("or changed its inputs"));
+  expect(await fixture.ask(called, "Resume", by("di", "release"))).toMatchObject({ phase: "Succeeded" });
 });
 
 test("an approver cannot reuse an approval for other inputs", async () => {
   const steps = [{ name: "go", run: "echo ${{ inputs.version }}" }];
   await submitCaller({ ship: { "runs-on": "bash", needs: ["call"], steps } });
-  await world.ask(await calledRun(), "Resume", by("bo"));
-  await world.plane.elapse(1000);
-  await world.finish("ci", "ship", "go", "Failed");
-  await world.plane.elapse(1000);
-  await world.ask("ci", "Retry", { ...by("bo"), retry: { nodeFieldSelector: "job=ship", inputs: { version: "2" } } });
-  expect(await world.ask(await calledRun(), "Resume", by("bo"))).toMatchObject(denied("changed its inputs"));
+  await fixture.ask(await calledRun(), "Resume", by("bo"));
+  await fixture.plane.elapse(1000);
+  await fixture.finish("ci", "ship", "go", "Failed");
+  await fixture.plane.elapse(1000);
+  await fixture.ask("ci", "Retry", { ...by("bo"), retry: { nodeFieldSelector: "job=ship", inputs: { version: "2" } } });
+  expect(await fixture.ask(await calledRun(), "Resume", by("bo"))).toMatchObject(denied("changed its inputs"));
 });
 
 test("the gate of a scheduled run can be approved", async () => {
-  await world.plane.start((...deps) => [createWorkflowTemplate(...deps), createWorkflowSchedule(...deps)]);
+  await fixture.plane.start((...deps) => [createWorkflowTemplate(...deps), createWorkflowSchedule(...deps)]);
   const spec = { on: { schedule: [{ cron: "* * * * *" }] }, jobs: { deploy: gate({ approvers }) } };
-  await world.plane.create(workflows, { metadata: { name: "nightly", namespace }, spec });
-  await world.plane.settle();
-  await world.plane.elapse(61_000);
-  const [run] = (await world.plane.client.of(workflowRuns).list({})).items;
-  expect(await world.ask(run?.metadata.name ?? "", "Resume", by("ann"))).toMatchObject({ phase: "Succeeded" });
+  await fixture.plane.create(workflows, { metadata: { name: "nightly", namespace }, spec });
+  await fixture.plane.settle();
+  await fixture.plane.elapse(61_000);
+  const [run] = (await fixture.plane.client.of(workflowRuns).list({})).items;
+  expect(await fixture.ask(run?.metadata.name ?? "", "Resume", by("ann"))).toMatchObject({ phase: "Succeeded" });
 });
 
 test("changing an input without a verified identity does not avoid the exclusion", async () => {
@@ -165,18 +168,18 @@ test("detaching a called run from its parent does not avoid the exclusion", asyn
   await submitCaller();
   await rejectAndRetry(by("bo"), "2");
   const name = await calledRun();
-  await world.plane.client.of(workflowRuns).patch({ name, namespace }, { metadata: { ownerReferences: null } });
-  expect(await world.ask(name, "Resume", by("bo"))).toMatchObject(denied("is not known"));
+  await fixture.plane.client.of(workflowRuns).patch({ name, namespace }, { metadata: { ownerReferences: null } });
+  expect(await fixture.ask(name, "Resume", by("bo"))).toMatchObject(denied("is not known"));
 });
 
 test("who rejected, retried and stopped outlives the attempt and many pauses", async () => {
   await submit();
-  await world.ask("ci", "Stop", { ...by("cy"), stop: selector }, claims("boss"));
+  await fixture.ask("ci", "Stop", { ...by("cy"), stop: selector }, claims("boss"));
   expect(await gateOf()).toMatchObject({ gate: { rejectedBy: "cy" } });
-  await world.ask("ci", "Retry", by("di"));
-  for (let count = 0; count < maxActionHistory; count++) await world.ask("ci", count % 2 ? "Resume" : "Suspend");
-  await world.ask("ci", "Stop", by("ed"), claims("boss"));
-  const { message, actionHistory = [] } = await world.status("ci");
+  await fixture.ask("ci", "Retry", by("di"));
+  for (let count = 0; count < maxActionHistory; count++) await fixture.ask("ci", count % 2 ? "Resume" : "Suspend");
+  await fixture.ask("ci", "Stop", by("ed"), claims("boss"));
+  const { message, actionHistory = [] } = await fixture.status("ci");
   expect(message).toBe("stopped by ed");
   expect(actionHistory).toHaveLength(maxActionHistory);
   expect(actionHistory.filter(({ user }) => user !== undefined)).toMatchObject([
@@ -188,9 +191,9 @@ test("who rejected, retried and stopped outlives the attempt and many pauses", a
 
 test.each([{}, { excludeSubmitter: false }, { users: ["${{ inputs.user }}"] }])(
   "the approvers %j are invalid",
-  async (given) => {
-    await submit({ jobs: { deploy: gate({ approvers: given }) } });
-    expect(await world.status("ci")).toMatchObject({
+  async (declared) => {
+    await submit({ jobs: { deploy: gate({ approvers: declared }) } });
+    expect(await fixture.status("ci")).toMatchObject({
       reason: "InvalidWorkflow",
       message: expect.stringContaining("suspend.approvers"),
     });

@@ -5,27 +5,27 @@ import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { previewRetry } from "./preview-retry.ts";
 import { readRetryTarget } from "./read-retry-target.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
   const templates = {
     inner: { work: job(["one"]) },
     top: { bad: job(["one"]), call: { needs: "bad", uses: "inner" } },
   };
   for (const [name, jobs] of Object.entries(templates)) {
-    await world.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
+    await fixture.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
   }
-  await world.plane.create(workflowRuns, {
+  await fixture.plane.create(workflowRuns, {
     metadata: { name: "ci", namespace },
     spec: { workflowRef: { name: "top" } },
   });
-  await world.plane.settle();
-  await world.finish("ci", "bad", "one", "Failed");
+  await fixture.plane.settle();
+  await fixture.finish("ci", "bad", "one", "Failed");
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 async function edit(name: string, change: Partial<WorkflowSpec>): Promise<void> {
-  const api = world.plane.client.of(workflows);
+  const api = fixture.plane.client.of(workflows);
   const stored = await api.get({ name, namespace });
   await api.update({ ...stored, spec: { ...stored.spec, ...change } });
 }
@@ -34,13 +34,13 @@ test.each<[string, () => Promise<unknown>, string | undefined]>([
   ["an edit", () => edit("top", { env: { FIXED: "yes" } }), "Workflow top"],
   ["an edit of a called Workflow", () => edit("inner", { env: { FIXED: "yes" } }), "Workflow inner"],
   ["a paused schedule", () => edit("top", { on: { schedule: [{ cron: "0 0 * * *", suspend: true }] } }), undefined],
-  ["a deletion", () => world.plane.client.of(workflows).delete({ name: "top", namespace }), undefined],
+  ["a deletion", () => fixture.plane.client.of(workflows).delete({ name: "top", namespace }), undefined],
 ])(
   "after %s, a Retry and its preview name only the definitions that would run differently",
   async (_, change, named) => {
     await change();
-    const target = await readRetryTarget("ci", {}, { client: world.plane.client, namespace });
-    for (const { message = "" } of [previewRetry(target, {}, 0), await world.ask("ci", "Retry")]) {
+    const target = await readRetryTarget("ci", {}, { client: fixture.plane.client, namespace });
+    for (const { message = "" } of [previewRetry(target, {}, 0), await fixture.ask("ci", "Retry")]) {
       expect(message).toContain("will run again");
       expect(/; ([^;]+) has changed since the run started/.exec(message)?.[1]).toBe(named);
     }

@@ -16,10 +16,10 @@ export function describeAttempt(attempt: AttemptPlan, maxNames?: number): string
     .map(([id]) => id);
   const warning = `the run will fail again, and dependent jobs can be skipped, unless you also retry ${listOf(left, maxNames)}`;
   return [
-    whatRuns(attempt, maxNames),
+    describeReruns(attempt, maxNames),
     ...cleanupWarning(attempt, maxNames),
-    ...(failedItems ? whichItems(batches) : []),
-    ...(fromFailedStep ? [whichSteps(steps, maxNames)] : []),
+    ...(failedItems ? describeItems(batches) : []),
+    ...(fromFailedStep ? [describeSteps(steps, maxNames)] : []),
     ...(left.length > 0 ? [warning] : []),
   ].join("; ");
 }
@@ -52,26 +52,28 @@ function possiblyUndone(attempt: AttemptPlan, prefix = ""): { job: string; clean
   const idsOf = (id: string) => [id, ...instanceKeys(jobs, id)];
   const isKept = (id: string) => idsOf(id).some((key) => nextJobs[key]?.phase === "Succeeded");
   const isPartlyKept = (id: string) => idsOf(id).some((key) => keptCalls.has(key) || keptBatches.get(key));
-  const own = [...plan.jobs.values()].filter(mayUndoAnything).flatMap((cleanup) => {
-    const whole = neededAgain(cleanup, context).filter(isKept);
+  const ownPairs = [...plan.jobs.values()].filter(mayUndoAnything).flatMap((cleanup) => {
+    const fullyKept = neededAgain(cleanup, context).filter(isKept);
     const partial = [...set.keys()].filter((id) => isPartlyKept(id) && hasRunAfter(cleanup, id, jobs));
-    return [...whole, ...partial].map((id) => ({ job: prefix + id, cleanup: prefix + cleanup.id }));
+    return [...fullyKept, ...partial].map((id) => ({ job: prefix + id, cleanup: prefix + cleanup.id }));
   });
-  return [...own, ...[...keptCalls].flatMap(([caller, inner]) => possiblyUndone(inner, `${prefix}${caller}/`))];
+  return [...ownPairs, ...[...keptCalls].flatMap(([caller, inner]) => possiblyUndone(inner, `${prefix}${caller}/`))];
 }
 
-function whichItems(batches: AttemptPlan["keptBatches"]): string[] {
+function describeItems(batches: AttemptPlan["keptBatches"]): string[] {
   if (batches.size === 0) return ["no job has failed items"];
   const ids = (isKept: boolean) => [...batches.keys()].filter((id) => (batches.get(id) !== undefined) === isKept);
-  const some = ids(true);
-  const all = ids(false);
+  const failedItemJobs = ids(true);
+  const allItemJobs = ids(false);
   return [
-    ...(some.length > 0 ? [`only the failed items run in: ${listOf(some)}`] : []),
-    ...(all.length > 0 ? [`all items run, because the earlier results cannot be reused, in: ${listOf(all)}`] : []),
+    ...(failedItemJobs.length > 0 ? [`only the failed items run in: ${listOf(failedItemJobs)}`] : []),
+    ...(allItemJobs.length > 0
+      ? [`all items run, because the earlier results cannot be reused, in: ${listOf(allItemJobs)}`]
+      : []),
   ];
 }
 
-function whichSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): string {
+function describeSteps(keptSteps: AttemptPlan["keptSteps"], maxNames?: number): string {
   if (keptSteps.size === 0) return "every job starts from its first step";
   const names = [...keptSteps].map(([id, { steps }]) => {
     const next = steps.find(({ phase }) => phase === "Waiting");
@@ -92,14 +94,15 @@ function rerunIds({ context, keptCalls }: AttemptPlan): string[] {
     });
 }
 
-function whatRuns(attempt: AttemptPlan, maxNames?: number): string {
+function describeReruns(attempt: AttemptPlan, maxNames?: number): string {
   const ids = rerunIds(attempt);
-  const gone = [...attempt.context.set].flatMap(([id, rerun]) =>
+  const removed = [...attempt.context.set].flatMap(([id, rerun]) =>
     rerun === "all"
       ? []
       : instanceKeys(attempt.context.jobs, id).filter((key) => !rerun.some(({ from }) => from === key)),
   );
   const count = ids.length === 1 ? "1 job" : `${ids.length} jobs`;
-  const again = ids.length === 0 ? "no jobs will run again" : `${count} will run again (${listOf(ids, maxNames)})`;
-  return gone.length === 0 ? again : `${again}; no longer in the matrix: ${listOf(gone)}`;
+  const rerunSummary =
+    ids.length === 0 ? "no jobs will run again" : `${count} will run again (${listOf(ids, maxNames)})`;
+  return removed.length === 0 ? rerunSummary : `${rerunSummary}; no longer in the matrix: ${listOf(removed)}`;
 }

@@ -4,11 +4,11 @@ import { annotations } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const gate = (name: string, suspend: StepSpec["suspend"] = {}): StepSpec => ({ name, suspend });
 const deploy = (suspend?: StepSpec["suspend"], more: Partial<JobSpec> = {}): JobSpec => ({
@@ -21,65 +21,65 @@ const okByDefault = { outputs: { ok: { default: "yes" } } };
 const select = (nodeFieldSelector: string, outputParameters?: Record<string, string>) => ({
   resume: { nodeFieldSelector, ...(outputParameters && { outputParameters }) },
 });
-const stepOf = async (jobId: string, index = 0) => (await world.status("ci")).jobs?.[jobId]?.steps?.[index];
+const stepOf = async (jobId: string, index = 0) => (await fixture.status("ci")).jobs?.[jobId]?.steps?.[index];
 
 test("a gate suspends its job but not the run, and waits until it is resumed", async () => {
-  await world.run("ci", { deploy: deploy({ ...okByDefault, message: "the release of today" }) });
-  const waiting = await world.status("ci");
+  await fixture.run("ci", { deploy: deploy({ ...okByDefault, message: "the release of today" }) });
+  const waiting = await fixture.status("ci");
   expect(waiting.phase).toBe("Running");
   expect(waiting.jobs?.deploy).toMatchObject({
     phase: "Suspended",
     reason: "WaitsForResume",
     message: "the release of today",
   });
-  await world.plane.elapse(24 * 3_600_000);
-  expect((await world.status("ci")).jobs?.deploy?.phase).toBe("Suspended");
-  expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed deploy/approve" });
+  await fixture.plane.elapse(24 * 3_600_000);
+  expect((await fixture.status("ci")).jobs?.deploy?.phase).toBe("Suspended");
+  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed deploy/approve" });
   expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded", outputs: { ok: "yes" } });
-  await world.finish("ci", "deploy", "go");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish("ci", "deploy", "go");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("an answer that names a request does not apply after the gate has asked again", async () => {
   const currentRequest = async () => `name=deploy/approve,startTime=${(await stepOf("deploy"))?.startTime}`;
-  await world.run("ci", { deploy: deploy(okByDefault) });
+  await fixture.run("ci", { deploy: deploy(okByDefault) });
   const first = await currentRequest();
   const rejection = { stop: { nodeFieldSelector: first } };
-  expect(await world.ask("ci", "Stop", rejection)).toMatchObject({ phase: "Succeeded" });
-  await world.plane.elapse(1);
-  await world.ask("ci", "Retry");
-  expect(await world.ask("ci", "Resume", select(first))).toMatchObject({ reason: "NothingToResume" });
-  expect(await world.ask("ci", "Stop", rejection)).toMatchObject({ reason: "NothingToStop" });
-  expect(await world.ask("ci", "Resume", select(await currentRequest()))).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.ask("ci", "Stop", rejection)).toMatchObject({ phase: "Succeeded" });
+  await fixture.plane.elapse(1);
+  await fixture.ask("ci", "Retry");
+  expect(await fixture.ask("ci", "Resume", select(first))).toMatchObject({ reason: "NothingToResume" });
+  expect(await fixture.ask("ci", "Stop", rejection)).toMatchObject({ reason: "NothingToStop" });
+  expect(await fixture.ask("ci", "Resume", select(await currentRequest()))).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a Resume of the run opens only the requests that it lists", async () => {
   const review = async () => ({
     resume: { requests: [`name=deploy/approve,startTime=${(await stepOf("deploy"))?.startTime}`] },
   });
-  await world.run("ci", { deploy: deploy(okByDefault) });
+  await fixture.run("ci", { deploy: deploy(okByDefault) });
   const outdated = await review();
-  await world.ask("ci", "Stop");
-  await world.plane.elapse(1);
-  await world.ask("ci", "Retry");
-  expect(await world.ask("ci", "Resume", outdated)).toMatchObject({ reason: "ApprovalDenied" });
+  await fixture.ask("ci", "Stop");
+  await fixture.plane.elapse(1);
+  await fixture.ask("ci", "Retry");
+  expect(await fixture.ask("ci", "Resume", outdated)).toMatchObject({ reason: "ApprovalDenied" });
   for (const parameters of [outdated, { resume: { requests: [] } }]) {
-    await world.ask("ci", "Suspend");
-    const { message } = await world.ask("ci", "Resume", parameters);
+    await fixture.ask("ci", "Suspend");
+    const { message } = await fixture.ask("ci", "Resume", parameters);
     expect(message).toContain("was resumed; gate deploy/approve was not approved");
     expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
   }
-  await world.ask("ci", "Resume", await review());
+  await fixture.ask("ci", "Resume", await review());
   expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a supplied output reaches the steps after the gate", async () => {
-  await world.run("ci", { deploy: deploy(ok) });
-  const answer = await world.ask("ci", "Resume", select("name=deploy/approve", { ok: "no" }));
-  expect(answer).toMatchObject({ phase: "Succeeded" });
+  await fixture.run("ci", { deploy: deploy(ok) });
+  const result = await fixture.ask("ci", "Resume", select("name=deploy/approve", { ok: "no" }));
+  expect(result).toMatchObject({ phase: "Succeeded" });
   expect(await stepOf("deploy")).toMatchObject({ outputs: { ok: "no" } });
-  const child = await world.child("ci", "deploy", "go");
-  const run = await world.plane.client.of(runs).get({ name: child?.metadata.name ?? "", namespace });
+  const child = await fixture.child("ci", "deploy", "go");
+  const run = await fixture.plane.client.of(runs).get({ name: child?.metadata.name ?? "", namespace });
   expect(JSON.stringify(run.spec)).toContain("no");
 });
 
@@ -89,102 +89,102 @@ test.each<[string, Parameters<ActionWorld["ask"]>[2], RegExp]>([
     {},
     /deploy\/approve requires a value for the output "ok", which has no default/,
   ],
-  ["a value that is no option", select("job=deploy", { ok: "perhaps" }), /"perhaps" is not a valid value/],
+  ["a value that is not an option", select("job=deploy", { ok: "perhaps" }), /"perhaps" is not a valid value/],
   [
     "an output that the gate does not have",
     select("job=deploy", { ok: "yes", who: "me" }),
     /does not expect the output "who"/,
   ],
 ])("%s fails the action and changes nothing", async (_, more, message) => {
-  await world.run("ci", { deploy: deploy(ok), other: deploy(okByDefault) });
-  const before = JSON.stringify(await world.target("ci"));
-  const answer = await world.ask("ci", "Resume", more);
-  expect(answer).toMatchObject({ phase: "Failed", reason: "InvalidOutputParameters" });
-  expect(answer.message).toMatch(message);
-  expect(JSON.stringify(await world.target("ci"))).toBe(before);
+  await fixture.run("ci", { deploy: deploy(ok), other: deploy(okByDefault) });
+  const before = JSON.stringify(await fixture.target("ci"));
+  const result = await fixture.ask("ci", "Resume", more);
+  expect(result).toMatchObject({ phase: "Failed", reason: "InvalidOutputParameters" });
+  expect(result.message).toMatch(message);
+  expect(JSON.stringify(await fixture.target("ci"))).toBe(before);
 });
 
 test("a bare Resume of a suspended run with a gate that lacks a value leaves it suspended", async () => {
-  await world.run("ci", { deploy: deploy(ok), other: deploy(okByDefault) });
-  await world.ask("ci", "Suspend");
-  expect(await world.ask("ci", "Resume")).toMatchObject({ reason: "InvalidOutputParameters" });
-  expect(await world.status("ci")).toMatchObject({ phase: "Suspended", suspended: true });
+  await fixture.run("ci", { deploy: deploy(ok), other: deploy(okByDefault) });
+  await fixture.ask("ci", "Suspend");
+  expect(await fixture.ask("ci", "Resume")).toMatchObject({ reason: "InvalidOutputParameters" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended", suspended: true });
   expect(await stepOf("other")).toMatchObject({ phase: "Suspended" });
 });
 
 test("a selector opens only the matching gates, and does not lift a suspension", async () => {
-  await world.run("ci", { a: deploy(okByDefault), b: deploy(okByDefault), c: deploy(okByDefault) });
-  await world.ask("ci", "Suspend");
-  expect(await world.ask("ci", "Resume", select("type=Gate,job!=b"))).toMatchObject({
+  await fixture.run("ci", { a: deploy(okByDefault), b: deploy(okByDefault), c: deploy(okByDefault) });
+  await fixture.ask("ci", "Suspend");
+  expect(await fixture.ask("ci", "Resume", select("type=Gate,job!=b"))).toMatchObject({
     phase: "Succeeded",
     message: "resumed a/approve, c/approve",
   });
-  const status = await world.status("ci");
+  const status = await fixture.status("ci");
   expect(status).toMatchObject({ phase: "Suspended", suspended: true });
   expect(status.jobs?.a?.steps?.map(({ phase }) => phase)).toEqual(["Succeeded", "Waiting"]);
   expect(status.jobs?.b?.phase).toBe("Suspended");
-  expect(await world.ask("ci", "Resume", select("name=a/approve"))).toMatchObject({
+  expect(await fixture.ask("ci", "Resume", select("name=a/approve"))).toMatchObject({
     reason: "NothingToResume",
     message: "no waiting gate matches name=a/approve; waiting gates: b/approve",
   });
 });
 
 test("a Resume before the gate is waiting fails, and the gate still waits later", async () => {
-  await world.run("ci", { deploy: { ...deploy(okByDefault), needs: ["a"] }, a: job(["one"]) });
-  expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-  await world.finish("ci", "a", "one");
+  await fixture.run("ci", { deploy: { ...deploy(okByDefault), needs: ["a"] }, a: job(["one"]) });
+  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+  await fixture.finish("ci", "a", "one");
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
-  expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a rejected gate and a stopped run name the user, and the failed job counts as failed", async () => {
-  await world.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
+  await fixture.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
   const by = (user: string) => ({ annotations: { [annotations.creator]: user } });
-  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } }, by("ann"));
+  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } }, by("ann"));
   expect(await stepOf("deploy")).toMatchObject({ message: "not today", gate: { rejectedBy: "ann (unverified)" } });
-  expect(await world.status("ci")).toMatchObject({
+  expect(await fixture.status("ci")).toMatchObject({
     progress: "1/2",
     jobResults: "0/2, 1 failed",
     jobs: { deploy: { message: expect.stringContaining("rejected by ann (unverified): not today") } },
   });
-  await world.ask("ci", "Stop", {}, by("bo"));
-  expect((await world.status("ci")).message).toBe("stopped by bo (unverified)");
+  await fixture.ask("ci", "Stop", {}, by("bo"));
+  expect((await fixture.status("ci")).message).toBe("stopped by bo (unverified)");
 });
 
 test("a Stop with a selector fails the gate with its message, and the usual failure rules apply", async () => {
-  await world.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
-  const answer = await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } });
-  expect(answer).toMatchObject({ phase: "Succeeded", message: "stopped deploy/approve" });
+  await fixture.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
+  const result = await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } });
+  expect(result).toMatchObject({ phase: "Succeeded", message: "stopped deploy/approve" });
   expect(await stepOf("deploy")).toMatchObject({ phase: "Failed", reason: "GateStopped", message: "not today" });
   expect(await stepOf("deploy", 1)).toMatchObject({ phase: "Skipped" });
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
-  await world.finish("ci", "a", "one");
-  const ended = await world.status("ci");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
+  await fixture.finish("ci", "a", "one");
+  const ended = await fixture.status("ci");
   expect(ended).toMatchObject({ phase: "Failed", reason: "JobFailed" });
   expect(ended.shutdown).toBeUndefined();
 });
 
 test("a gate with a duration opens on time with its defaults, even while the run is suspended", async () => {
-  await world.run("ci", { deploy: deploy({ ...okByDefault, duration: "30s" }) });
-  await world.ask("ci", "Suspend");
-  await world.plane.elapse(29_000);
+  await fixture.run("ci", { deploy: deploy({ ...okByDefault, duration: "30s" }) });
+  await fixture.ask("ci", "Suspend");
+  await fixture.plane.elapse(29_000);
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
-  await world.plane.elapse(1000);
+  await fixture.plane.elapse(1000);
   expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded", outputs: { ok: "yes" } });
   expect(await stepOf("deploy", 1)).toMatchObject({ phase: "Waiting" });
 });
 
 test("a gate does not start waiting while the run is suspended", async () => {
-  await world.run("ci", { deploy: deploy(okByDefault) }, { suspend: true });
-  expect((await world.status("ci")).jobs?.deploy?.phase).toBe("Waiting");
-  await world.ask("ci", "Resume");
+  await fixture.run("ci", { deploy: deploy(okByDefault) }, { suspend: true });
+  expect((await fixture.status("ci")).jobs?.deploy?.phase).toBe("Waiting");
+  await fixture.ask("ci", "Resume");
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
 });
 
 test.each(["Stop", "Terminate"])("%s immediately ends a run that is only waiting at a gate", async (action) => {
-  await world.run("ci", { deploy: deploy(ok) });
-  expect(await world.ask("ci", action)).toMatchObject({ phase: "Succeeded" });
-  const ended = await world.status("ci");
+  await fixture.run("ci", { deploy: deploy(ok) });
+  expect(await fixture.ask("ci", action)).toMatchObject({ phase: "Succeeded" });
+  const ended = await fixture.status("ci");
   expect(ended).toMatchObject({ phase: "Failed", reason: action === "Stop" ? "Stopped" : "Terminated" });
   expect(ended.jobs?.deploy).toMatchObject({
     phase: "Cancelled",
@@ -193,18 +193,18 @@ test.each(["Stop", "Terminate"])("%s immediately ends a run that is only waiting
 });
 
 test("the deadlines of the run and the job fire while a gate is waiting", async () => {
-  await world.run("ci", { deploy: deploy(ok, { timeout: "20s" }) });
-  await world.plane.elapse(20_000);
-  expect((await world.status("ci")).jobs?.deploy).toMatchObject({ phase: "Failed", reason: "Timeout" });
-  await world.run("other", { deploy: deploy(ok) }, { timeout: "20s" });
-  await world.plane.elapse(20_000);
-  expect(await world.status("other")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
+  await fixture.run("ci", { deploy: deploy(ok, { timeout: "20s" }) });
+  await fixture.plane.elapse(20_000);
+  expect((await fixture.status("ci")).jobs?.deploy).toMatchObject({ phase: "Failed", reason: "Timeout" });
+  await fixture.run("other", { deploy: deploy(ok) }, { timeout: "20s" });
+  await fixture.plane.elapse(20_000);
+  expect(await fixture.status("other")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
 });
 
 test("each matrix instance has a separate gate", async () => {
   const strategy = { matrix: { env: ["test", "prod"] } };
-  await world.run("ci", { deploy: deploy(okByDefault, { strategy }) });
-  expect(await world.ask("ci", "Resume", select("job=deploy,name!=deploy.1/approve"))).toMatchObject({
+  await fixture.run("ci", { deploy: deploy(okByDefault, { strategy }) });
+  expect(await fixture.ask("ci", "Resume", select("job=deploy,name!=deploy.1/approve"))).toMatchObject({
     message: "resumed deploy.0/approve",
   });
   expect(await stepOf("deploy.1")).toMatchObject({ phase: "Suspended" });

@@ -58,8 +58,8 @@ export function whyDenied(
   if (work.approvers === undefined) return undefined;
   // The creation time counts, so that an outage of the controller neither extends the deadline nor loses an approval.
   const isLate = (parseTime(metadata.creationTimestamp) ?? 0) > (parseTime(deadline) ?? Number.POSITIVE_INFINITY);
-  const why = isLate ? "its deadline has passed" : whyNotApprover(work.approvers, spec.requester, authors);
-  return why && `gate ${node.name} was not approved: ${why}`;
+  const denial = isLate ? "its deadline has passed" : whyNotApprover(work.approvers, spec.requester, authors);
+  return denial && `gate ${node.name} was not approved: ${denial}`;
 }
 
 /** Sends an event to each of the given gates, and returns the updated run. */

@@ -9,89 +9,89 @@ import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const chain = { a: job(["one"]), b: job(["two"], { needs: ["a"] }) };
 const isStatusWrite = ({ verb, resource, subresource }: FaultRequest, plural: string) =>
   (verb === "update" || verb === "patch") && resource.startsWith(`${plural}.`) && subresource === "status";
-const statusOf = async (name: string) => (await world.action(name)).status;
+const statusOf = async (name: string) => (await fixture.action(name)).status;
 
 test("the older of two actions is applied first, regardless of their names", async () => {
-  await world.run("ci", chain);
+  await fixture.run("ci", chain);
   // Both actions exist before the controller observes either.
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 5000 } : undefined;
-  await world.create("ci", "Suspend", {}, { name: "z-first" });
-  await world.plane.elapse(1500);
-  await world.create("ci", "Resume", {}, { name: "a-second" });
-  await world.plane.elapse(10_000);
+  await fixture.create("ci", "Suspend", {}, { name: "z-first" });
+  await fixture.plane.elapse(1500);
+  await fixture.create("ci", "Resume", {}, { name: "a-second" });
+  await fixture.plane.elapse(10_000);
   expect(await statusOf("z-first")).toMatchObject({ phase: "Succeeded" });
   expect(await statusOf("a-second")).toMatchObject({ phase: "Succeeded" });
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
 });
 
 test("a run that is not cached yet is found, and its action waits for it", async () => {
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowruns.") ? { delayMs: 3000 } : undefined;
-  await world.run("ci", chain);
-  expect(await world.ask("ci", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
-  await world.plane.elapse(20_000);
+  await fixture.run("ci", chain);
+  expect(await fixture.ask("ci", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
+  await fixture.plane.elapse(20_000);
   expect(await statusOf("end")).toMatchObject({ phase: "Succeeded" });
-  expect(await world.status("ci")).toMatchObject({ shutdown: "Stop" });
+  expect(await fixture.status("ci")).toMatchObject({ shutdown: "Stop" });
 });
 
 test("an action whose target cannot be read right now waits, and is processed later", async () => {
-  world.plane.api.faults.onRequest = ({ verb, resource }) =>
+  fixture.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("workflowruns.") ? { kind: "internal" } : undefined;
-  expect(await world.ask("absent", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
-  await world.plane.elapse(30_000);
+  expect(await fixture.ask("absent", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
+  await fixture.plane.elapse(30_000);
   expect(await statusOf("end")).toMatchObject({ phase: "Pending" });
-  world.plane.api.faults.onRequest = undefined;
-  await world.plane.until(async () => (await statusOf("end"))?.phase === "Failed", 61_000);
+  fixture.plane.api.faults.onRequest = undefined;
+  await fixture.plane.until(async () => (await statusOf("end"))?.phase === "Failed", 61_000);
   expect(await statusOf("end")).toMatchObject({ reason: "WorkflowNotFound" });
 });
 
 test("when a run is recreated with the same name, only an unpinned action applies to it", async () => {
-  const old = await world.run("ci", chain);
+  const old = await fixture.run("ci", chain);
   // No result can be written while this fault is active.
-  world.plane.api.faults.onRequest = (request) =>
+  fixture.plane.api.faults.onRequest = (request) =>
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
-  await world.create("ci", "Stop", { workflowRef: { name: "ci", uid: old.metadata.uid } }, { name: "pinned" });
-  await world.create("ci", "Suspend", {}, { name: "by-name" });
-  await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
-  await world.run("ci", chain);
-  world.plane.api.faults.onRequest = undefined;
-  await world.plane.elapse(70_000);
+  await fixture.create("ci", "Stop", { workflowRef: { name: "ci", uid: old.metadata.uid } }, { name: "pinned" });
+  await fixture.create("ci", "Suspend", {}, { name: "by-name" });
+  await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
+  await fixture.run("ci", chain);
+  fixture.plane.api.faults.onRequest = undefined;
+  await fixture.plane.elapse(70_000);
   expect(await statusOf("pinned")).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
   expect(await statusOf("by-name")).toMatchObject({ phase: "Succeeded" });
-  const status = await world.status("ci");
+  const status = await fixture.status("ci");
   expect(status).toMatchObject({ phase: "Suspended" });
   expect(status.shutdown).toBeUndefined();
 });
 
 test("an action that is pending when its run is deleted reports that the run was not found", async () => {
-  await world.run("ci", chain);
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  await fixture.run("ci", chain);
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
-  await world.create("ci", "Stop", {}, { name: "late" });
-  await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
-  await world.plane.elapse(10_000);
+  await fixture.create("ci", "Stop", {}, { name: "late" });
+  await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
+  await fixture.plane.elapse(10_000);
   expect(await statusOf("late")).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
 });
 
 test("a run that is being deleted accepts no more actions", async () => {
-  await world.run("ci", chain);
+  await fixture.run("ci", chain);
   const finalizers = { metadata: { finalizers: ["example.com/hold"] } };
-  await world.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, finalizers);
-  await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
-  await world.plane.settle();
-  expect(await world.ask("ci", "Stop")).toMatchObject({
+  await fixture.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, finalizers);
+  await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
+  await fixture.plane.settle();
+  expect(await fixture.ask("ci", "Stop")).toMatchObject({
     phase: "Failed",
     reason: "WorkflowNotFound",
     message: "the WorkflowRun ci is being deleted",
@@ -99,65 +99,67 @@ test("a run that is being deleted accepts no more actions", async () => {
 });
 
 test("an action gets its result even if the run is deleted just after the effect is written", async () => {
-  await world.run("ci", chain);
-  world.plane.api.faults.onRequest = (request) =>
+  await fixture.run("ci", chain);
+  fixture.plane.api.faults.onRequest = (request) =>
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
-  await world.create("ci", "Suspend", {}, { name: "hold" });
-  await world.plane.settle();
-  expect(await world.status("ci")).toMatchObject({ phase: "Suspended" });
-  await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
-  world.plane.api.faults.onRequest = undefined;
-  await world.plane.until(async () => (await statusOf("hold"))?.phase !== "Pending", 120_000);
+  await fixture.create("ci", "Suspend", {}, { name: "hold" });
+  await fixture.plane.settle();
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended" });
+  await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
+  fixture.plane.api.faults.onRequest = undefined;
+  await fixture.plane.until(async () => (await statusOf("hold"))?.phase !== "Pending", 120_000);
   expect(await statusOf("hold")).toMatchObject({ phase: "Succeeded", reason: "ActionApplied" });
 });
 
 test("an action deleted between its effect and its result is forgotten, and the run continues", async () => {
-  await world.run("ci", chain);
-  world.plane.api.faults.onRequest = (request) =>
+  await fixture.run("ci", chain);
+  fixture.plane.api.faults.onRequest = (request) =>
     isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
-  await world.create("ci", "Suspend", {}, { name: "hold" });
-  await world.plane.settle();
-  await world.plane.client.of(workflowActions).delete({ name: "hold", namespace });
-  world.plane.api.faults.onRequest = undefined;
-  await world.plane.until(async () => (await world.status("ci")).appliedActions === undefined, 120_000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Suspended" });
-  expect(await world.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+  await fixture.create("ci", "Suspend", {}, { name: "hold" });
+  await fixture.plane.settle();
+  await fixture.plane.client.of(workflowActions).delete({ name: "hold", namespace });
+  fixture.plane.api.faults.onRequest = undefined;
+  await fixture.plane.until(async () => (await fixture.status("ci")).appliedActions === undefined, 120_000);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended" });
+  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
 });
 
 test.each(["conflict", "timeoutAfterCommit", "internal"] as const)(
   "a write of the run that ends in %s neither loses nor repeats an action",
   async (kind) => {
-    await world.run("ci", { a: job(["one", "two"]) });
+    await fixture.run("ci", { a: job(["one", "two"]) });
     let left = 2;
-    world.plane.api.faults.onRequest = (request) =>
+    fixture.plane.api.faults.onRequest = (request) =>
       isStatusWrite(request, "workflowruns") && left-- > 0 ? { kind } : undefined;
-    await world.create("ci", "Suspend", {}, { name: "a-hold" });
-    await world.create("ci", "Resume", {}, { name: "b-on" });
-    await world.create("ci", "Resume", {}, { name: "c-nothing" });
-    await world.plane.elapse(20_000);
+    await fixture.create("ci", "Suspend", {}, { name: "a-hold" });
+    await fixture.create("ci", "Resume", {}, { name: "b-on" });
+    await fixture.create("ci", "Resume", {}, { name: "c-nothing" });
+    await fixture.plane.elapse(20_000);
     expect(left).toBeLessThan(0);
     expect(await statusOf("a-hold")).toMatchObject({ phase: "Succeeded" });
     expect(await statusOf("b-on")).toMatchObject({ phase: "Succeeded" });
     expect(await statusOf("c-nothing")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-    const status = await world.status("ci");
+    const status = await fixture.status("ci");
     expect(status.phase).toBe("Running");
     expect(status.appliedActions).toBeUndefined();
-    const applied = world.recordedEvents.filter(({ reason }) => reason === "WorkflowActionApplied");
+    const applied = fixture.recordedEvents.filter(({ reason }) => reason === "WorkflowActionApplied");
     expect(applied.length).toBeLessThanOrEqual(2);
   },
 );
 
 test("a concurrent write is not overwritten, and the pass is recomputed instead", async () => {
-  await world.run("ci", chain);
+  await fixture.run("ci", chain);
   let writes = 0;
-  world.plane.api.faults.onRequest = (request) => {
+  fixture.plane.api.faults.onRequest = (request) => {
     if (!isStatusWrite(request, "workflowruns") || writes++ > 0) return undefined;
-    void world.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, { metadata: { labels: { team: "x" } } });
+    void fixture.plane.client
+      .of(workflowRuns)
+      .patch({ name: "ci", namespace }, { metadata: { labels: { team: "x" } } });
     return { kind: "delay", ms: 10 };
   };
-  await world.create("ci", "Suspend", {}, { name: "hold" });
-  await world.plane.elapse(5000);
-  const run = await world.target("ci");
+  await fixture.create("ci", "Suspend", {}, { name: "hold" });
+  await fixture.plane.elapse(5000);
+  const run = await fixture.target("ci");
   expect(writes).toBeGreaterThan(1);
   expect(run.metadata.labels).toMatchObject({ team: "x" });
   expect(run.status).toMatchObject({ phase: "Suspended" });
@@ -165,54 +167,54 @@ test("a concurrent write is not overwritten, and the pass is recomputed instead"
 });
 
 test("while results cannot be written, at most 32 actions are recorded and the rest wait", async () => {
-  await world.run("ci", chain);
-  let most = 0;
-  world.plane.api.faults.onRequest = (request) => {
+  await fixture.run("ci", chain);
+  let maxRecords = 0;
+  fixture.plane.api.faults.onRequest = (request) => {
     if (isStatusWrite(request, "workflowruns")) {
-      most = Math.max(most, (request.body as WorkflowRun).status?.appliedActions?.length ?? 0);
+      maxRecords = Math.max(maxRecords, (request.body as WorkflowRun).status?.appliedActions?.length ?? 0);
     }
     return isStatusWrite(request, "workflowactions") ? { kind: "internal" } : undefined;
   };
   const names = Array.from({ length: 40 }, (_, index) => `n${String(index).padStart(2, "0")}`);
   for (const [index, name] of names.entries()) {
-    await world.create("ci", index % 2 === 0 ? "Suspend" : "Resume", {}, { name });
+    await fixture.create("ci", index % 2 === 0 ? "Suspend" : "Resume", {}, { name });
   }
-  await world.plane.elapse(20_000);
-  expect(most).toBe(maxAppliedActions);
-  expect((await world.status("ci")).appliedActions).toHaveLength(maxAppliedActions);
+  await fixture.plane.elapse(20_000);
+  expect(maxRecords).toBe(maxAppliedActions);
+  expect((await fixture.status("ci")).appliedActions).toHaveLength(maxAppliedActions);
   const records: number[] = [];
-  world.plane.api.faults.onRequest = (request) => {
+  fixture.plane.api.faults.onRequest = (request) => {
     if (isStatusWrite(request, "workflowruns"))
       records.push((request.body as WorkflowRun).status?.appliedActions?.length ?? 0);
     return undefined;
   };
   const phases = async () => Promise.all(names.map(async (name) => (await statusOf(name))?.phase));
-  await world.plane.until(async () => !(await phases()).includes("Pending"), 300_000);
+  await fixture.plane.until(async () => !(await phases()).includes("Pending"), 300_000);
   expect(new Set(await phases())).toEqual(new Set(["Succeeded"]));
   expect(records[0], "the write that drops the old records has the new ones").toBe(names.length - maxAppliedActions);
-  await world.plane.until(async () => (await world.status("ci")).appliedActions === undefined);
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
+  await fixture.plane.until(async () => (await fixture.status("ci")).appliedActions === undefined);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
 });
 
 test("an action with a result is never reapplied, even if its record was left behind", async () => {
-  await world.run("ci", chain);
-  let refuse = false;
-  world.plane.api.faults.onRequest = (request) => {
+  await fixture.run("ci", chain);
+  let shouldReject = false;
+  fixture.plane.api.faults.onRequest = (request) => {
     // The results are written, but the removal of the records is not.
     const { appliedActions } = (request.body as WorkflowRun | undefined)?.status ?? {};
-    return refuse && isStatusWrite(request, "workflowruns") && appliedActions === undefined
+    return shouldReject && isStatusWrite(request, "workflowruns") && appliedActions === undefined
       ? { kind: "internal" }
       : undefined;
   };
-  refuse = true;
-  expect(await world.ask("ci", "Suspend", {}, { name: "hold" })).toMatchObject({ phase: "Succeeded" });
-  await world.plane.elapse(5000);
-  expect((await world.status("ci")).appliedActions).toHaveLength(1);
-  await world.create("ci", "Resume", {}, { name: "on" });
-  await world.plane.elapse(60_000);
-  refuse = false;
-  await world.plane.until(async () => (await world.status("ci")).appliedActions === undefined, 120_000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
+  shouldReject = true;
+  expect(await fixture.ask("ci", "Suspend", {}, { name: "hold" })).toMatchObject({ phase: "Succeeded" });
+  await fixture.plane.elapse(5000);
+  expect((await fixture.status("ci")).appliedActions).toHaveLength(1);
+  await fixture.create("ci", "Resume", {}, { name: "on" });
+  await fixture.plane.elapse(60_000);
+  shouldReject = false;
+  await fixture.plane.until(async () => (await fixture.status("ci")).appliedActions === undefined, 120_000);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
   expect(await statusOf("on")).toMatchObject({ phase: "Succeeded" });
 });
 
@@ -220,32 +222,32 @@ test.each([
   ["Succeeded", "Succeeded"],
   ["Failed", "Failed"],
 ] as const)("an action that comes together with the end of a run that has %s is too late", async (end, phase) => {
-  await world.run("ci", { a: job(["one"]) });
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  await fixture.run("ci", { a: job(["one"]) });
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
-  await world.create("ci", "Suspend", {}, { name: "late" });
-  await world.finish("ci", "a", "one", end);
-  await world.plane.elapse(5000);
-  expect(await world.status("ci")).toMatchObject({ phase });
+  await fixture.create("ci", "Suspend", {}, { name: "late" });
+  await fixture.finish("ci", "a", "one", end);
+  await fixture.plane.elapse(5000);
+  expect(await fixture.status("ci")).toMatchObject({ phase });
   expect(await statusOf("late")).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
 });
 
 test("in a batch of actions, only those after the action that ended the run are too late", async () => {
-  await world.run("ci", { a: job(["one"]) }, { suspend: true });
-  world.plane.api.faults.onWatchEvent = ({ resource }) =>
+  await fixture.run("ci", { a: job(["one"]) }, { suspend: true });
+  fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { delayMs: 2000 } : undefined;
-  await world.create("ci", "Terminate", {}, { name: "a-end" });
-  await world.create("ci", "Resume", {}, { name: "b-late" });
-  await world.plane.elapse(5000);
+  await fixture.create("ci", "Terminate", {}, { name: "a-end" });
+  await fixture.create("ci", "Resume", {}, { name: "b-late" });
+  await fixture.plane.elapse(5000);
   expect(await statusOf("a-end")).toMatchObject({ phase: "Succeeded" });
   expect(await statusOf("b-late")).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
 });
 
 test("an action without labels is processed like any other", async () => {
-  await world.run("ci", chain);
-  await world.ask("ci", "Stop", {}, { name: "bare" });
-  expect((await world.action("bare")).metadata.labels).toBeUndefined();
+  await fixture.run("ci", chain);
+  await fixture.ask("ci", "Stop", {}, { name: "bare" });
+  expect((await fixture.action("bare")).metadata.labels).toBeUndefined();
   expect(await statusOf("bare")).toMatchObject({ phase: "Succeeded" });
 });
 
@@ -255,17 +257,17 @@ test.each([
 ])(
   "the result and the effect agree if the run appears during the %s that rejects its action",
   async (slow, ...phases) => {
-    const { faults } = world.plane.api;
+    const { faults } = fixture.plane.api;
     let calls = 0;
     faults.onRequest = (request) => {
       if (isStatusWrite(request, "workflowruns")) return { kind: "delay", ms: 2000 };
       const isSlow = request.verb === slow && request.resource.startsWith("workflowactions.") && calls++ === 0;
       return isSlow ? { kind: "delay", ms: 1000 } : undefined;
     };
-    await world.create("ci", "Suspend", {}, { name: "hold" });
-    await world.plane.settle();
-    await world.run("ci", chain);
-    await world.plane.elapse(60_000);
-    expect([(await statusOf("hold"))?.phase, (await world.status("ci")).phase]).toEqual(phases);
+    await fixture.create("ci", "Suspend", {}, { name: "hold" });
+    await fixture.plane.settle();
+    await fixture.run("ci", chain);
+    await fixture.plane.elapse(60_000);
+    expect([(await statusOf("hold"))?.phase, (await fixture.status("ci")).phase]).toEqual(phases);
   },
 );

@@ -3,7 +3,7 @@ import { type AppliedAction, maxAppliedActions, type WorkflowRun } from "#api/ki
 import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
-import { answersWithoutTarget, createAnswering, isTarget, stamp } from "#controllers/workflow-action/index.ts";
+import { createResultWriter, isTarget, resultsWithoutTarget, stamp } from "#controllers/workflow-action/index.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { Inbox } from "../run/context.ts";
 import { inOrder } from "./apply.ts";
@@ -29,8 +29,8 @@ export interface ActionInbox {
 
 export function createActionInbox(deps: ControllerDeps, informers: Informers): ActionInbox {
   const runs = deps.client.of(workflowRuns);
-  const answering = createAnswering(deps, informers);
-  const decided = answersWithoutTarget(informers);
+  const resultWriter = createResultWriter(deps, informers);
+  const decided = resultsWithoutTarget(informers);
   /** For each run UID, the UIDs of the actions that a live read showed to be processed or deleted. */
   const reported = new Map<string, Set<string>>();
   const reportedFor = (run: WorkflowRun) => reported.get(run.metadata.uid) ?? new Set<string>();
@@ -59,34 +59,34 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
     waiting: (run) => cached(run).map(({ metadata }) => metadata.uid),
     async read(run) {
       const recorded = run.status?.appliedActions ?? [];
-      const done = reportedFor(run);
-      for (const uid of done) if (!recorded.some((each) => each.uid === uid)) done.delete(uid);
-      const freeSlots = maxAppliedActions - recorded.filter(({ uid }) => !done.has(uid)).length;
+      const reportedUids = reportedFor(run);
+      for (const uid of reportedUids) if (!recorded.some((each) => each.uid === uid)) reportedUids.delete(uid);
+      const freeSlots = maxAppliedActions - recorded.filter(({ uid }) => !reportedUids.has(uid)).length;
       const { namespace } = run.metadata;
       const pending: WorkflowAction[] = [];
       for (const { metadata } of inOrder(cached(run)).slice(0, freeSlots)) {
         // Applying an action is irreversible, so do not trust the cache that it is still pending.
-        const live = await answering.find({ uid: metadata.uid, name: metadata.name }, namespace);
+        const live = await resultWriter.find({ uid: metadata.uid, name: metadata.name }, namespace);
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") pending.push(live);
       }
-      return { pending, reported: recorded.map(({ uid }) => uid).filter((uid) => done.has(uid)) };
+      return { pending, reported: recorded.map(({ uid }) => uid).filter((uid) => reportedUids.has(uid)) };
     },
     async reportResults(run, results, { pending }) {
-      const done = reportedFor(run);
-      const fresh = new Map(pending.map((action) => [action.metadata.uid, action]));
+      const reportedUids = reportedFor(run);
+      const pendingByUid = new Map(pending.map((action) => [action.metadata.uid, action]));
       const open: { readonly result: AppliedAction; readonly live: WorkflowAction }[] = [];
       for (const result of results) {
-        if (done.has(result.uid)) continue;
-        const live = fresh.get(result.uid) ?? (await answering.find(result, run.metadata.namespace));
+        if (reportedUids.has(result.uid)) continue;
+        const live = pendingByUid.get(result.uid) ?? (await resultWriter.find(result, run.metadata.namespace));
         if (live !== undefined && (live.status?.phase ?? "Pending") === "Pending") open.push({ result, live });
-        else done.add(result.uid);
+        else reportedUids.add(result.uid);
       }
-      reported.set(run.metadata.uid, done);
+      reported.set(run.metadata.uid, reportedUids);
       const acted = open.findLast(({ result }) => result.outcome === "Succeeded");
       if (acted !== undefined) await actor(run, acted.live);
       for (const { result, live } of open) {
-        await answering.answer(live, result);
-        done.add(result.uid);
+        await resultWriter.writeResult(live, result);
+        reportedUids.add(result.uid);
       }
     },
     hasReportedResults: (run) => run.status?.appliedActions?.some(({ uid }) => reportedFor(run).has(uid)) ?? false,

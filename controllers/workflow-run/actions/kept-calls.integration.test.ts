@@ -5,15 +5,15 @@ import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { previewRetry } from "./preview-retry.ts";
 import { readRetryTarget } from "./read-retry-target.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
-const calledBy = async (run: string) => (await world.status(run)).jobs?.call?.workflowRunName ?? "";
+const calledBy = async (run: string) => (await fixture.status(run)).jobs?.call?.workflowRunName ?? "";
 const inner = async () => calledBy(await calledBy("ci"));
-const phaseOfGood = async () => (await world.status(await inner())).jobs?.good?.phase;
+const phaseOfGood = async () => (await fixture.status(await inner())).jobs?.good?.phase;
 
 /** Two levels below the run `ci`, the job `good` has succeeded and the job `bad` has failed. */
 async function failedRun(more: Partial<JobSpec> = {}): Promise<void> {
@@ -23,17 +23,17 @@ async function failedRun(more: Partial<JobSpec> = {}): Promise<void> {
     top: { call: { uses: "middle", with: { used: "${{ inputs.used }}" }, ...more } },
   };
   for (const [name, jobs] of Object.entries(templates))
-    await world.plane.create(workflows, {
+    await fixture.plane.create(workflows, {
       metadata: { name, namespace },
       spec: { inputs: { used: {}, other: {} }, jobs },
     });
-  await world.plane.create(workflowRuns, {
+  await fixture.plane.create(workflowRuns, {
     metadata: { name: "ci", namespace },
     spec: { workflowRef: { name: "top" } },
   });
-  await world.plane.settle();
-  await world.finish(await inner(), "good", "one");
-  await world.finish(await inner(), "bad", "one", "Failed");
+  await fixture.plane.settle();
+  await fixture.finish(await inner(), "good", "one");
+  await fixture.finish(await inner(), "bad", "one", "Failed");
 }
 
 test.each([
@@ -48,26 +48,26 @@ test.each([
   ],
 ])("a Retry %s, as its preview reports", async (_, retry, listed, phase) => {
   await failedRun();
-  const target = await readRetryTarget("ci", retry, { client: world.plane.client, namespace });
+  const target = await readRetryTarget("ci", retry, { client: fixture.plane.client, namespace });
   expect(previewRetry(target, retry, 0).message).toContain(`(${listed})`);
-  expect((await world.ask("ci", "Retry", { retry })).message).toContain(`(${listed})`);
+  expect((await fixture.ask("ci", "Retry", { retry })).message).toContain(`(${listed})`);
   expect(await phaseOfGood()).toBe(phase);
 });
 
 test("a call that is stopped before its turn can still continue later", async () => {
   await failedRun({ concurrency: "host" });
-  await world.run("other", { b: job(["hold"], { concurrency: "host" }) });
-  await world.ask("ci", "Retry");
-  await world.ask("ci", "Stop");
-  await world.finish("other", "b", "hold");
-  await world.ask("ci", "Retry");
-  await world.finish(await inner(), "bad", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
+  await fixture.run("other", { b: job(["hold"], { concurrency: "host" }) });
+  await fixture.ask("ci", "Retry");
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("other", "b", "hold");
+  await fixture.ask("ci", "Retry");
+  await fixture.finish(await inner(), "bad", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
 });
 
 test("a call whose child run was deleted starts again", async () => {
   await failedRun();
-  await world.plane.client.of(workflowRuns).delete({ name: await inner(), namespace });
-  await world.ask("ci", "Retry");
+  await fixture.plane.client.of(workflowRuns).delete({ name: await inner(), namespace });
+  await fixture.ask("ci", "Retry");
   expect(await phaseOfGood()).toBe("Running");
 });

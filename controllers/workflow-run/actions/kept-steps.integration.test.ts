@@ -5,41 +5,41 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const runbook = job(["reboot", "check"]);
-const api = () => world.plane.client.of(persistentWorkspaces);
+const api = () => fixture.plane.client.of(persistentWorkspaces);
 const workspaces = async () => (await api().list({ namespace, labelSelector: `${labels.job}=a` })).items;
-const jobStatus = async () => (await world.status("ci")).jobs?.a;
+const jobStatus = async () => (await fixture.status("ci")).jobs?.a;
 const retry = (more: WorkflowActionSpec["retry"] = {}) =>
-  world.ask("ci", "Retry", { retry: { fromFailedStep: true, ...more } });
+  fixture.ask("ci", "Retry", { retry: { fromFailedStep: true, ...more } });
 
 async function setWorkspace(phase: "Bound" | "Lost"): Promise<void> {
   const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
   for (const workspace of await workspaces()) await api().update({ ...workspace, status }, "status");
-  await world.plane.settle();
+  await fixture.plane.settle();
 }
 
 async function failCheck(): Promise<void> {
   await setWorkspace("Bound");
-  await world.finish("ci", "a", "reboot");
-  await world.finish("ci", "a", "check", "Failed");
+  await fixture.finish("ci", "a", "reboot");
+  await fixture.finish("ci", "a", "check", "Failed");
 }
 
 async function expectRejection(why: string, more?: WorkflowActionSpec["retry"]): Promise<void> {
   expect(await retry(more)).toMatchObject({ reason: "CannotContinueJob", message: expect.stringContaining(why) });
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
 }
 
 /** Leaves the continued job waiting for its concurrency group, which the run `other` holds. */
 async function retryBehindOtherRun(): Promise<void> {
-  await world.run("ci", { a: { ...runbook, concurrency: "host" } });
+  await fixture.run("ci", { a: { ...runbook, concurrency: "host" } });
   await failCheck();
-  await world.run("other", { b: job(["hold"], { concurrency: "host" }) });
+  await fixture.run("other", { b: job(["hold"], { concurrency: "host" }) });
   await retry();
   expect(await jobStatus()).toMatchObject({ phase: "Waiting", attempt: 2 });
 }
@@ -51,11 +51,11 @@ test("the workspace has no TTL from the Retry until the job ends again", async (
     undefined,
     "2",
   ]);
-  await world.finish("other", "b", "hold");
-  expect((await world.child("ci", "a", "check"))?.spec.workspace?.name).toBe(workspace?.metadata.name);
-  await world.finish("ci", "a", "check");
+  await fixture.finish("other", "b", "hold");
+  expect((await fixture.child("ci", "a", "check"))?.spec.workspace?.name).toBe(workspace?.metadata.name);
+  await fixture.finish("ci", "a", "check");
   expect(await workspaces()).toMatchObject([{ spec: { ttlSecondsAfterUnused: 60 } }]);
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", actionHistory: [{ fromFailedStep: true }] });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", actionHistory: [{ fromFailedStep: true }] });
 });
 
 test("a job whose workspace is deleted after the Retry does not continue in an empty workspace", async () => {
@@ -64,31 +64,31 @@ test("a job whose workspace is deleted after the Retry does not continue in an e
     await api().patch(metadata, { metadata: { finalizers: null } });
     await api().delete(metadata);
   }
-  await world.finish("other", "b", "hold");
+  await fixture.finish("other", "b", "hold");
   expect(await jobStatus()).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
   expect(await workspaces()).toEqual([]);
 });
 
 test("a job that is stopped before it continues can still continue later", async () => {
   await retryBehindOtherRun();
-  await world.ask("ci", "Stop");
-  await world.finish("other", "b", "hold");
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("other", "b", "hold");
   await retry();
   expect(await jobStatus()).toMatchObject({ attempt: 3, steps: [{ phase: "Succeeded" }, { phase: "Running" }] });
 });
 
 test("a job without finished steps starts in a new workspace if its Pod was lost", async () => {
-  await world.run("ci", { a: runbook });
+  await fixture.run("ci", { a: runbook });
   await setWorkspace("Bound");
-  await world.finish("ci", "a", "reboot", "Failed");
+  await fixture.finish("ci", "a", "reboot", "Failed");
   await setWorkspace("Lost");
   expect((await retry()).message).toContain("every job starts from its first step");
   expect(await workspaces()).toHaveLength(2);
 });
 
 test("the Retry is rejected if a dependency runs again, or the Pod was lost", async () => {
-  await world.run("ci", { build: job(["make"]), a: { ...runbook, needs: "build" } });
-  await world.finish("ci", "build", "make");
+  await fixture.run("ci", { build: job(["make"]), a: { ...runbook, needs: "build" } });
+  await fixture.finish("ci", "build", "make");
   await failCheck();
   await expectRejection('it needs job "build"', { nodeFieldSelector: "job=build", restartSuccessful: true });
   await setWorkspace("Lost");
@@ -99,17 +99,17 @@ const withStep = (name: string, condition: string): JobSpec =>
   job([], { steps: [step("reboot"), step("check"), { ...step(name), if: condition }] });
 
 test("the Retry is rejected after a cleanup step", async () => {
-  await world.run("ci", { a: withStep("undo", "failure()") });
+  await fixture.run("ci", { a: withStep("undo", "failure()") });
   await failCheck();
-  await world.finish("ci", "a", "undo");
+  await fixture.finish("ci", "a", "undo");
   await expectRejection('the later step "undo" has run');
   expect((await retry({ ignoreCleanup: true })).message).toContain("continues from a/check");
 });
 
 test("a rejection does not advise ignoreCleanup if the job could not continue with it either", async () => {
-  await world.run("ci", { a: withStep("undo", "failure()") });
+  await fixture.run("ci", { a: withStep("undo", "failure()") });
   await failCheck();
-  await world.finish("ci", "a", "undo");
+  await fixture.finish("ci", "a", "undo");
   await expectRejection("set ignoreCleanup");
   await setWorkspace("Lost");
   await expectRejection("its Pod was lost");
@@ -117,40 +117,40 @@ test("a rejection does not advise ignoreCleanup if the job could not continue wi
 
 test("ignoreCleanup applies to the cleanup steps and jobs of a called Workflow", async () => {
   const jobs = { a: withStep("report", "failure()"), b: job(["notify"], { needs: "a", if: "failure()" }) };
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
-  await world.run("ci", { call: { uses: "inner" } });
-  const child = (await world.status("ci")).jobs?.call?.workflowRunName ?? "";
+  await fixture.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
+  await fixture.run("ci", { call: { uses: "inner" } });
+  const child = (await fixture.status("ci")).jobs?.call?.workflowRunName ?? "";
   await setWorkspace("Bound");
-  await world.finish(child, "a", "reboot");
-  await world.finish(child, "a", "check", "Failed");
-  await world.finish(child, "a", "report");
-  await world.finish(child, "b", "notify");
+  await fixture.finish(child, "a", "reboot");
+  await fixture.finish(child, "a", "check", "Failed");
+  await fixture.finish(child, "a", "report");
+  await fixture.finish(child, "b", "notify");
   await expectRejection('the later step "report" has run');
   expect((await retry({ ignoreCleanup: true })).message).toContain("continues from call/a/check");
-  const { steps = [] } = (await world.status(child)).jobs?.a ?? {};
+  const { steps = [] } = (await fixture.status(child)).jobs?.a ?? {};
   expect(steps.map(({ phase }) => phase)).toEqual(["Succeeded", "Running", "Waiting"]);
   expect(await workspaces()).toHaveLength(1);
 });
 
 test("a step that a Stop has excluded does not count as done", async () => {
-  await world.run("ci", { a: withStep("publish", "!cancelled()") });
+  await fixture.run("ci", { a: withStep("publish", "!cancelled()") });
   await setWorkspace("Bound");
-  await world.finish("ci", "a", "reboot");
-  await world.ask("ci", "Stop");
-  await world.finish("ci", "a", "check");
+  await fixture.finish("ci", "a", "reboot");
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("ci", "a", "check");
   await expectRejection('the condition of step "publish"');
 });
 
 test("a job in a called Workflow continues from its failed step, until its files are lost", async () => {
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { a: runbook } } });
-  await world.run("ci", { call: { uses: "inner" } });
-  const child = (await world.status("ci")).jobs?.call?.workflowRunName ?? "";
+  await fixture.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { a: runbook } } });
+  await fixture.run("ci", { call: { uses: "inner" } });
+  const child = (await fixture.status("ci")).jobs?.call?.workflowRunName ?? "";
   await setWorkspace("Bound");
-  await world.finish(child, "a", "reboot");
-  await world.finish(child, "a", "check", "Failed");
+  await fixture.finish(child, "a", "reboot");
+  await fixture.finish(child, "a", "check", "Failed");
   expect((await retry()).message).toContain("the run continues from call/a/check");
-  expect((await world.status(child)).jobs?.a?.steps).toMatchObject([{ phase: "Succeeded" }, { phase: "Running" }]);
-  await world.finish(child, "a", "check", "Failed");
+  expect((await fixture.status(child)).jobs?.a?.steps).toMatchObject([{ phase: "Succeeded" }, { phase: "Running" }]);
+  await fixture.finish(child, "a", "check", "Failed");
   await setWorkspace("Lost");
   expect(await retry()).toMatchObject({
     reason: "CannotContinueJob",

@@ -5,11 +5,11 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { ActionWorld, job } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 type Parameters = Partial<Pick<WorkflowActionSpec, "resume" | "stop">>;
 
@@ -23,20 +23,22 @@ const shapes: Record<string, { jobs: Record<string, JobSpec>; spec?: Partial<Wor
   "failure allowed": { jobs: { a: job(["one"], { "continue-on-error": true }) } },
 };
 
-async function shown(): Promise<string> {
-  const { phase, reason, shutdown, suspended, jobs = {} } = await world.status("ci");
+async function summarize(): Promise<string> {
+  const { phase, reason, shutdown, suspended, jobs = {} } = await fixture.status("ci");
   const marks = [shutdown && `shutdown ${shutdown}`, suspended && "suspended"].filter(Boolean).join(", ");
-  const parts = Object.entries(jobs).map(([id, each]) => [id, each.phase, each.reason].filter(Boolean).join(" "));
+  const parts = Object.entries(jobs).map(([id, jobStatus]) =>
+    [id, jobStatus.phase, jobStatus.reason].filter(Boolean).join(" "),
+  );
   return `${[phase, reason].filter(Boolean).join(" ")}${marks === "" ? "" : ` (${marks})`}: ${parts.join(", ")}`;
 }
 
 /** Ends all running Runs. Runs that were asked to terminate are cancelled, and the others succeed. */
 async function endAll(): Promise<void> {
   for (let round = 0; round < 8; round++) {
-    for (const [id, each] of Object.entries((await world.status("ci")).jobs ?? {})) {
-      for (const { name, phase, runName } of each.steps ?? []) {
+    for (const [id, jobStatus] of Object.entries((await fixture.status("ci")).jobs ?? {})) {
+      for (const { name, phase, runName } of jobStatus.steps ?? []) {
         if (runName === undefined || (phase !== "Running" && phase !== "Stopping")) continue;
-        await world.finish("ci", id, name, phase === "Stopping" ? "Cancelled" : "Succeeded");
+        await fixture.finish("ci", id, name, phase === "Stopping" ? "Cancelled" : "Succeeded");
       }
     }
   }
@@ -50,7 +52,7 @@ const selected = { nodeFieldSelector: "type=Gate" };
 const table: readonly (readonly [
   shape: string,
   action: string,
-  answer: string,
+  result: string,
   then: string,
   end: string,
   parameters?: Parameters,
@@ -197,40 +199,40 @@ const table: readonly (readonly [
   ],
 ];
 
-const rows = table.map(([shape, action, answer, then, end, parameters]) => ({
-  what: `${shape}: ${action}${parameters === undefined ? "" : " of gates"} is ${answer}`,
-  ...{ shape, action, answer, then, end, parameters },
+const rows = table.map(([shape, action, result, then, end, parameters]) => ({
+  what: `${shape}: ${action}${parameters === undefined ? "" : " of gates"} is ${result}`,
+  ...{ shape, action, result, then, end, parameters },
 }));
 
-test.each(rows)("matches the table: $what", async ({ shape, action, answer, then, end, parameters = {} }) => {
+test.each(rows)("matches the table: $what", async ({ shape, action, result, then, end, parameters = {} }) => {
   const { jobs = {}, spec = {} } = shapes[shape] ?? {};
-  await world.run("ci", jobs, spec);
-  expect((await world.ask("ci", action, parameters)).reason).toBe(answer);
-  expect(await shown()).toBe(then);
+  await fixture.run("ci", jobs, spec);
+  expect((await fixture.ask("ci", action, parameters)).reason).toBe(result);
+  expect(await summarize()).toBe(then);
   await endAll();
-  expect(await shown()).toBe(end);
+  expect(await summarize()).toBe(end);
 });
 
-const ways: Record<string, () => Promise<void>> = {
+const endings: Record<string, () => Promise<void>> = {
   "has succeeded": async () => {
-    await world.run("ci", { a: job(["one"]) });
-    await world.finish("ci", "a", "one");
+    await fixture.run("ci", { a: job(["one"]) });
+    await fixture.finish("ci", "a", "one");
   },
   "has failed by a job": async () => {
-    await world.run("ci", { a: job(["one"]) });
-    await world.finish("ci", "a", "one", "Failed");
+    await fixture.run("ci", { a: job(["one"]) });
+    await fixture.finish("ci", "a", "one", "Failed");
   },
   "was stopped": async () => {
-    await world.run("ci", { a: job(["one"]) });
-    await world.ask("ci", "Stop");
-    await world.finish("ci", "a", "one", "Cancelled");
+    await fixture.run("ci", { a: job(["one"]) });
+    await fixture.ask("ci", "Stop");
+    await fixture.finish("ci", "a", "one", "Cancelled");
   },
   "was out of time": async () => {
-    await world.run("ci", { a: gate }, { timeout: "10s" });
-    await world.plane.elapse(10_000);
+    await fixture.run("ci", { a: gate }, { timeout: "10s" });
+    await fixture.plane.elapse(10_000);
   },
 };
-const asked: readonly (readonly [string, Parameters])[] = [
+const requests: readonly (readonly [string, Parameters])[] = [
   ["Suspend", {}],
   ["Resume", {}],
   ["Resume", { resume: selected }],
@@ -239,30 +241,30 @@ const asked: readonly (readonly [string, Parameters])[] = [
   ["Terminate", {}],
 ];
 
-test.each(Object.entries(ways))("no action but Retry touches a run that %s", async (_, end) => {
+test.each(Object.entries(endings))("no action but Retry touches a run that %s", async (_, end) => {
   await end();
-  const before = JSON.stringify(await world.target("ci"));
-  for (const [action, parameters] of asked) {
-    expect(await world.ask("ci", action, parameters)).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
-    expect(JSON.stringify(await world.target("ci")), action).toBe(before);
+  const before = JSON.stringify(await fixture.target("ci"));
+  for (const [action, parameters] of requests) {
+    expect(await fixture.ask("ci", action, parameters)).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
+    expect(JSON.stringify(await fixture.target("ci")), action).toBe(before);
   }
 });
 
 test("stop, timeout and job failure have distinct reasons, and no Event reports them as a success", async () => {
-  const reasonOf = async (name: string) => (await world.status(name)).reason;
-  await world.run("stopped", { a: gate });
-  await world.ask("stopped", "Stop");
-  await world.run("late", { a: gate }, { timeout: "10s" });
-  await world.plane.elapse(10_000);
-  await world.run("failed", { a: job(["one"]) });
-  await world.finish("failed", "a", "one", "Failed");
+  const reasonOf = async (name: string) => (await fixture.status(name)).reason;
+  await fixture.run("stopped", { a: gate });
+  await fixture.ask("stopped", "Stop");
+  await fixture.run("late", { a: gate }, { timeout: "10s" });
+  await fixture.plane.elapse(10_000);
+  await fixture.run("failed", { a: job(["one"]) });
+  await fixture.finish("failed", "a", "one", "Failed");
   expect([await reasonOf("stopped"), await reasonOf("late"), await reasonOf("failed")]).toEqual([
     "Stopped",
     "TimedOut",
     "JobFailed",
   ]);
   const before = new Set(["WorkflowActionApplied", "WaitsForResume"]);
-  const ends = world.recordedEvents.filter(({ kind, reason }) => kind === "WorkflowRun" && !before.has(reason));
+  const ends = fixture.recordedEvents.filter(({ kind, reason }) => kind === "WorkflowRun" && !before.has(reason));
   expect(ends.map(({ type, reason }) => `${type} ${reason}`)).toEqual([
     "Normal Stopped",
     "Warning TimedOut",

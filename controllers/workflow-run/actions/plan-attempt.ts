@@ -50,10 +50,10 @@ export function planAttempt(context: AttemptContext): AttemptPlan {
   const started = fromFailedStep ? [...startedJobs(context)] : [];
   const calls = failedItems || fromFailedStep || !restartSuccessful ? [...startedCalls(context)] : [];
   // Finished steps are never repeated. The statechart rejects the Retry instead, and a job that loses its files after that fails.
-  const keeping = started.filter(({ hasFinishedWork, facts }) => hasFinishedWork || canKeepWork(facts));
+  const jobsWithKeptWork = started.filter(({ hasFinishedWork, facts }) => hasFinishedWork || canKeepWork(facts));
   const keptWork: KeptWork = {
     keptBatches: failedItems ? keptBatchesOf(context) : new Map(),
-    keptSteps: new Map(keeping.map(({ facts, kept }) => [facts.id, kept])),
+    keptSteps: new Map(jobsWithKeptWork.map(({ facts, kept }) => [facts.id, kept])),
     keptCalls: planCalls(calls, context),
   };
   const ownFacts = [...started.filter(({ hasFinishedWork }) => hasFinishedWork), ...calls].map(({ facts }) => facts);

@@ -31,7 +31,7 @@ const round = fc.record({
 });
 
 /** The history of each value, as an ordered list of `number phase`. */
-type Past = Map<unknown, string[]>;
+type History = Map<unknown, string[]>;
 
 test("instances are identified by their values across any sequence of Retries", () => {
   if (!compiled.ok) throw new Error("it does not compile");
@@ -39,10 +39,10 @@ test("instances are identified by their values across any sequence of Retries", 
     fc.property(fc.array(round, { minLength: 2, maxLength: 6 }), ([first, ...rounds]) => {
       if (first === undefined) return;
       const used = new Set<string>();
-      const past: Past = new Map();
+      const history: History = new Map();
       let jobs: Record<string, JobStatus> = { m: { phase: "Running", instances: first.list.length } };
       for (const [index, n] of first.list.entries()) jobs[`m.${index}`] = { phase: "Waiting", matrix: { n } };
-      run(jobs, first.ends, first.repeats, used, past);
+      run(jobs, first.ends, first.repeats, used, history);
       for (const [index, { list, ends, repeats }] of rounds.entries()) {
         const values = { inputs: { list: JSON.stringify(list) }, run: {} };
         const choice = { restartSuccessful: false, changed: new Set(["list"]), values };
@@ -59,8 +59,8 @@ test("instances are identified by their values across any sequence of Retries", 
           if (old?.phase === "Succeeded") expect(JSON.stringify(status)).toBe(JSON.stringify(old));
           else expect(status).toMatchObject({ phase: "Waiting", opened: { runAttempt: index + 2 } });
         }
-        run(jobs, ends, repeats, used, past);
-        expect(remembered(jobs)).toEqual(new Map([...past].filter(([, reported]) => reported.length > 0)));
+        run(jobs, ends, repeats, used, history);
+        expect(recordedHistory(jobs)).toEqual(new Map([...history].filter(([, reported]) => reported.length > 0)));
       }
     }),
   );
@@ -74,12 +74,12 @@ function run(
   ends: readonly ("Succeeded" | "Failed" | "Skipped")[],
   repeats: number,
   used: Set<string>,
-  past: Past,
+  history: History,
 ): void {
   for (const [index, [id, job]] of Object.entries(jobs).entries()) {
     if (job.phase !== "Waiting") continue;
-    const reported = past.get(job.matrix?.n) ?? [];
-    past.set(job.matrix?.n, reported);
+    const reported = history.get(job.matrix?.n) ?? [];
+    history.set(job.matrix?.n, reported);
     const phase = ends[index % ends.length] ?? "Failed";
     if (phase === "Skipped") {
       jobs[id] = { ...job, phase, reason: "InstanceFailed" };
@@ -97,24 +97,24 @@ function run(
       attempt++;
     }
     jobs[id] = { ...job, phase, attempt, ...(attempts.length > 0 && { attempts }) };
-    past.set(job.matrix?.n, reported.slice(-maxJobAttempts));
+    history.set(job.matrix?.n, reported.slice(-maxJobAttempts));
   }
-  const all = instancesOf(jobs);
+  const allInstances = instancesOf(jobs);
   jobs.m = {
     ...(jobs.m ?? { phase: "Waiting" }),
-    phase: all.every((job) => job.phase === "Succeeded") ? "Succeeded" : "Failed",
+    phase: allInstances.every((job) => job.phase === "Succeeded") ? "Succeeded" : "Failed",
   };
 }
 
 /** Returns the histories in a status, for both current and former instances. */
-function remembered({ m, ...instances }: Record<string, JobStatus>): Past {
+function recordedHistory({ m, ...instances }: Record<string, JobStatus>): History {
   const summarize = (attempts: JobStatus["attempts"] = []) => attempts.map(({ number, phase }) => `${number} ${phase}`);
-  const pasts = [
+  const histories = [
     ...Object.values(instances).map(({ matrix, attempts, attempt, phase }) => {
       const last = attempt === undefined ? [] : [`${attempt} ${phase}`];
       return [matrix?.n, [...summarize(attempts), ...last].slice(-maxJobAttempts)] as const;
     }),
     ...(m?.former ?? []).map(({ matrix, attempts }) => [matrix.n, summarize(attempts)] as const),
   ];
-  return new Map(pasts.filter(([, reported]) => reported.length > 0));
+  return new Map(histories.filter(([, reported]) => reported.length > 0));
 }

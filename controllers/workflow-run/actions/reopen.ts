@@ -9,7 +9,7 @@ import { instanceKey } from "#workflows/matrix.ts";
 import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
 import { instanceKeys, type Placed, type Rerun, type RetrySet } from "#workflows/retry-set.ts";
 import { memberOf } from "#workflows/values.ts";
-import { newInstance, stillFormer } from "../job/instances.ts";
+import { newInstance, remainingFormerInstances } from "../job/instances.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
@@ -71,8 +71,8 @@ function reopenMatrix(
   });
   // Never reuse an attempt number. The names of children contain it, and an instance may get the former ID of another instance.
   const highest = Math.max(old.attempt ?? 1, ...instances.map(([, { attempt = 0 }]) => attempt));
-  const stay = rerun === "all" ? new Set() : new Set(rerun.map(({ from }) => from));
-  const left = instances.filter(([key]) => !stay.has(key));
+  const retained = rerun === "all" ? new Set() : new Set(rerun.map(({ from }) => from));
+  const left = instances.filter(([key]) => !retained.has(key));
   const { former: _, ...rest } = reopenGroup({ ...old, attempt: highest }, runAttempt);
   const group: JobStatus = { ...rest, ...formerInstances(old.former, left) };
   if (rerun === "all") return { [id]: group };
@@ -84,14 +84,14 @@ function reopenMatrix(
       : instance;
   };
   const placed = rerun.map((each, index) => [instanceKey(id, index), reopenInstance(each)] as const);
-  const former = stillFormer(group.former ?? [], rerun);
-  const begun = step(jobMatrixMachine, restoreJobMatrix(group), {
+  const former = remainingFormerInstances(group.former ?? [], rerun);
+  const started = step(jobMatrixMachine, restoreJobMatrix(group), {
     type: "MATRIX_RESOLVED",
     instances: rerun.length,
     former,
     now,
   });
-  return { [id]: jobMatrixStatus(begun.snapshot), ...Object.fromEntries(placed) };
+  return { [id]: jobMatrixStatus(started.snapshot), ...Object.fromEntries(placed) };
 }
 
 function reopenGroup(old: JobStatus, runAttempt: number): JobStatus {

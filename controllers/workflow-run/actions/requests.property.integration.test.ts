@@ -11,8 +11,8 @@ import { type ActionWorld, job, namespace } from "#test/support/action-world.ts"
 import { forAllInWorld, intercept, stallWatches } from "#test/support/world-property.ts";
 
 /** Submits the run `ci` as the user ann. The job `gN` waits at gate N. */
-async function submit(world: ActionWorld, gates: readonly NonNullable<StepSpec["suspend"]>[]): Promise<void> {
-  const { plane } = await world.start();
+async function submit(fixture: ActionWorld, gates: readonly NonNullable<StepSpec["suspend"]>[]): Promise<void> {
+  const { plane } = await fixture.start();
   const jobs = Object.fromEntries(
     gates.map((suspend, n) => [`g${n}`, job([], { steps: [{ name: "approve", suspend }] })]),
   );
@@ -23,8 +23,8 @@ async function submit(world: ActionWorld, gates: readonly NonNullable<StepSpec["
 }
 
 const selector = { nodeFieldSelector: "step=approve" };
-const gatePhases = async (world: ActionWorld) =>
-  Object.values((await world.status("ci")).jobs ?? {}).map(({ steps }) => steps?.[0]?.phase);
+const gatePhases = async (fixture: ActionWorld) =>
+  Object.values((await fixture.status("ci")).jobs ?? {}).map(({ steps }) => steps?.[0]?.phase);
 
 /** The users ann and cy are in the group `release`. */
 const rules = [
@@ -41,21 +41,23 @@ const approvals = fc.tuple(
 );
 
 test("a Resume opens the gates that accept its user and names a gate that does not, but a selector opens all gates or none", () =>
-  forAllInWorld(approvals, 14, async ([gates, username, selects], world) => {
+  forAllInWorld(approvals, 14, async ([gates, username, selects], fixture) => {
     await submit(
-      world,
+      fixture,
       gates.map(({ gate }) => gate),
     );
-    const { reason, message = "" } = await world.ask("ci", "Resume", {
+    const { reason, message = "" } = await fixture.ask("ci", "Resume", {
       ...(username && { requester: { username, groups: username === "bo" ? [] : ["release"] } }),
       ...(selects && { resume: selector }),
     });
     const accepted = gates.map(({ accepts }) => accepts.some((user) => user === username));
     const isApplied = selects ? !accepted.includes(false) : accepted.includes(true);
     expect(reason === "ApprovalDenied").toBe(!isApplied);
-    expect(await gatePhases(world)).toEqual(accepted.map((opens) => (opens && isApplied ? "Succeeded" : "Suspended")));
+    expect(await gatePhases(fixture)).toEqual(
+      accepted.map((opens) => (opens && isApplied ? "Succeeded" : "Suspended")),
+    );
     expect(Number(/g(\d)\/approve was not approved/.exec(message)?.[1] ?? -1)).toBe(accepted.indexOf(false));
-    expect((await world.status("ci")).actionHistory?.map(({ user }) => user)).toEqual(
+    expect((await fixture.status("ci")).actionHistory?.map(({ user }) => user)).toEqual(
       isApplied ? [username] : undefined,
     );
   }));
@@ -71,19 +73,19 @@ const requests = [
 test.each(requests)(
   "while the Workflow is unreadable, only an action on gates waits ($verb, waits: $waits)",
   ({ verb, options, waits }) =>
-    forAllInWorld(fc.nat(3000), 1, async (outageMs, world) => {
-      const { plane } = world;
-      await submit(world, [{}]);
+    forAllInWorld(fc.nat(3000), 1, async (outageMs, fixture) => {
+      const { plane } = fixture;
+      await submit(fixture, [{}]);
       plane.stopControllers();
       let isDown = true;
       intercept(plane, (request) =>
         isDown && request.path.includes("/controllerrevisions/") ? Promise.reject(new Error("etcd is down")) : request,
       );
-      await world.start();
-      await world.create("ci", verb, options, { name: "request" });
+      await fixture.start();
+      await fixture.create("ci", verb, options, { name: "request" });
       const phaseAfter = async (ms: number) => {
         await plane.elapse(ms);
-        return (await world.action("request")).status?.phase ?? "Pending";
+        return (await fixture.action("request")).status?.phase ?? "Pending";
       };
       expect(await phaseAfter(outageMs)).toBe(waits ? "Pending" : "Succeeded");
       isDown = false;
@@ -91,44 +93,46 @@ test.each(requests)(
     }),
 );
 
-const fates = fc.shuffledSubarray(["kept", "kept", "being deleted", "deleted", "replaced"], { minLength: 4 });
+const actionStates = fc.shuffledSubarray(["kept", "kept", "being deleted", "deleted", "replaced"], { minLength: 4 });
 
 test("a deleted WorkflowAction is not applied and does not block later actions, even if it is still in the cache", () =>
-  forAllInWorld(fates, 3, async (actions, world) => {
-    const { plane } = world;
+  forAllInWorld(actionStates, 3, async (actions, fixture) => {
+    const { plane } = fixture;
     const client = plane.client.of(workflowActions);
     await submit(
-      world,
+      fixture,
       actions.map(() => ({})),
     );
     plane.stopControllers();
-    for (const [n, fate] of actions.entries()) {
+    for (const [n, actionState] of actions.entries()) {
       const name = `resume-${n}`;
-      const finalizers = fate === "being deleted" ? ["example.com/hold"] : [];
-      await world.create("ci", "Resume", { resume: { nodeFieldSelector: `job=g${n}` } }, { name, finalizers });
-      if (fate === "being deleted") await client.delete({ name, namespace });
-      let isDue = fate === "deleted" || fate === "replaced";
+      const finalizers = actionState === "being deleted" ? ["example.com/hold"] : [];
+      await fixture.create("ci", "Resume", { resume: { nodeFieldSelector: `job=g${n}` } }, { name, finalizers });
+      if (actionState === "being deleted") await client.delete({ name, namespace });
+      let isDue = actionState === "deleted" || actionState === "replaced";
       intercept(plane, async (request) => {
         if (!isDue || !request.path.endsWith(`/${name}`)) return request;
         isDue = false;
         await client.delete({ name, namespace });
-        if (fate === "replaced") await world.create("another-run", "Resume", {}, { name });
+        if (actionState === "replaced") await fixture.create("another-run", "Resume", {}, { name });
         return request;
       });
     }
     stallWatches(plane, workflowActions);
-    await world.start();
+    await fixture.start();
     await plane.elapse(1000);
-    expect(await gatePhases(world)).toEqual(actions.map((fate) => (fate === "kept" ? "Succeeded" : "Suspended")));
+    expect(await gatePhases(fixture)).toEqual(
+      actions.map((actionState) => (actionState === "kept" ? "Succeeded" : "Suspended")),
+    );
   }));
 
 test("a finished run keeps the condition that shows its last Resume", () =>
-  forAllInWorld(fc.tuple(fc.nat(2), fc.constantFrom("Succeeded", "Failed")), 4, async ([pauses, end], world) => {
-    await world.start();
-    await world.run("ci", { a: job(["one"]) });
-    for (let n = 0; n < pauses; n++) for (const verb of ["Suspend", "Resume"]) await world.ask("ci", verb);
-    await world.finish("ci", "a", "one", end);
-    const { phase, conditions } = await world.status("ci");
+  forAllInWorld(fc.tuple(fc.nat(2), fc.constantFrom("Succeeded", "Failed")), 4, async ([pauses, end], fixture) => {
+    await fixture.start();
+    await fixture.run("ci", { a: job(["one"]) });
+    for (let n = 0; n < pauses; n++) for (const verb of ["Suspend", "Resume"]) await fixture.ask("ci", verb);
+    await fixture.finish("ci", "a", "one", end);
+    const { phase, conditions } = await fixture.status("ci");
     expect([phase, conditions?.find(({ type }) => type === "Suspended")?.reason]).toEqual([
       end,
       pauses > 0 ? "Resumed" : undefined,

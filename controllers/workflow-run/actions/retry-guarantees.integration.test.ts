@@ -6,34 +6,34 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const work = (more: Partial<JobSpec> = {}): JobSpec => job(["s"], more);
 const gate = (more: Partial<JobSpec> = {}): JobSpec => work({ steps: [{ name: "gate", suspend: {} }], ...more });
 const usesVersion = { env: { VERSION: "${{ inputs.version }}" } };
 const regions = { strategy: { matrix: { region: "${{ fromJSON(inputs.regions) }}" } } };
 const define = (name: string, spec: WorkflowSpec) =>
-  world.plane.create(workflows, { metadata: { name, namespace }, spec });
+  fixture.plane.create(workflows, { metadata: { name, namespace }, spec });
 
 async function start(jobs: Record<string, JobSpec>, more: Partial<WorkflowSpec> = {}): Promise<void> {
   await define("ci", { inputs: { version: { default: "1" }, regions: { default: '["a"]' } }, jobs, ...more });
   const spec = { workflowRef: { name: "ci" } };
-  await world.plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec });
-  await world.plane.elapse(100);
+  await fixture.plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec });
+  await fixture.plane.elapse(100);
 }
 
 async function succeed(...ids: string[]): Promise<void> {
-  for (const id of ids) await world.finish("ci", id, "s");
+  for (const id of ids) await fixture.finish("ci", id, "s");
 }
-const fail = (id: string) => world.finish("ci", id, "s", "Failed");
+const fail = (id: string) => fixture.finish("ci", id, "s", "Failed");
 
 /** Returns the jobs that the result of a Retry names. */
 async function retried(retry?: WorkflowActionSpec["retry"]): Promise<string | undefined> {
-  const { message = "" } = await world.ask("ci", "Retry", retry && { retry });
+  const { message = "" } = await fixture.ask("ci", "Retry", retry && { retry });
   return /again \((.*?)\)/.exec(message)?.[1] ?? message;
 }
 
@@ -65,12 +65,12 @@ test.each(["inputs.version == '2'", "failure()"])(
 
 test.each([{}, { if: "success()" }])("a job with %o that a Stop skipped is still required", async (more) => {
   await start({ build: work(), deploy: work({ needs: ["build"], ...more }), docs: work() });
-  await world.ask("ci", "Suspend");
+  await fixture.ask("ci", "Suspend");
   await succeed("build", "docs");
-  await world.ask("ci", "Stop");
+  await fixture.ask("ci", "Stop");
   expect(await retried({ nodeFieldSelector: "job=docs", restartSuccessful: true })).toBe("docs");
   await succeed("docs");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", message: expect.stringContaining("job deploy") });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", message: expect.stringContaining("job deploy") });
   expect(await retried()).toBe("deploy");
 });
 
@@ -78,11 +78,11 @@ test.each([1, 2])("a matrix with max-parallel %i fails until the instances that 
   const strategy = { "max-parallel": max, matrix: { n: [0, 1] } };
   await start({ test: work({ strategy }), deploy: work({ needs: ["test"] }) });
   await fail("test.0");
-  if (max === 2) await world.finish("ci", "test.1", "s", "Cancelled");
-  const { message } = await world.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=test.0" } });
+  if (max === 2) await fixture.finish("ci", "test.1", "s", "Cancelled");
+  const { message } = await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=test.0" } });
   expect(message).toMatch(/will fail again.*also retry test\.1$/);
   await succeed("test.0");
-  expect(await world.status("ci")).toMatchObject({
+  expect(await fixture.status("ci")).toMatchObject({
     phase: "Failed",
     jobs: { test: { phase: "Failed", message: expect.stringContaining("test.1") }, deploy: { phase: "Skipped" } },
   });
@@ -93,7 +93,7 @@ test("a failed matrix whose condition has become false is skipped, and does not 
   await start({ test: work({ ...regions, if: "run.attempt == 1" }), deploy: work({ needs: ["test"] }) });
   await fail("test.0");
   await retried();
-  expect((await world.status("ci")).jobs).toMatchObject({ test: { phase: "Skipped" }, deploy: { phase: "Skipped" } });
+  expect((await fixture.status("ci")).jobs).toMatchObject({ test: { phase: "Skipped" }, deploy: { phase: "Skipped" } });
 });
 
 test("other inputs reopen the gates before every affected job, and no other gates", async () => {
@@ -103,7 +103,7 @@ test("other inputs reopen the gates before every affected job, and no other gate
     deploy: work({ needs: ["approve", "build"] }),
     other: gate(),
   });
-  await world.ask("ci", "Resume");
+  await fixture.ask("ci", "Resume");
   await succeed("build");
   await fail("deploy");
   expect(await retried({ inputs: { version: "1" } })).toBe("deploy");
@@ -114,7 +114,7 @@ test("other inputs reopen the gates before every affected job, and no other gate
 test("other inputs reopen a gate in a called Workflow", async () => {
   await define("inner", { jobs: { approve: gate() } });
   await start({ approve: { uses: "inner" }, deploy: work({ needs: ["approve"], ...usesVersion }) });
-  await world.ask((await world.status("ci")).jobs?.approve?.workflowRunName ?? "", "Resume");
+  await fixture.ask((await fixture.status("ci")).jobs?.approve?.workflowRunName ?? "", "Resume");
   await fail("deploy");
   expect(await retried({ inputs: { version: "2" } })).toBe("approve and deploy");
 });
@@ -124,7 +124,7 @@ test.each([
   [{ regions: '["a","b"]', version: "2" }, "approve and deploy"],
 ])("with the inputs %o, a matrix of gates leads to a Retry of %s", async (inputs, jobs) => {
   await start({ approve: gate(regions), deploy: work({ needs: ["approve"], ...usesVersion }) });
-  await world.ask("ci", "Resume");
+  await fixture.ask("ci", "Resume");
   await fail("deploy");
   expect(await retried({ inputs })).toBe(jobs);
 });
@@ -152,5 +152,5 @@ test("the display name shows the new inputs", async () => {
   await start({ deploy: work() }, { "run-name": "Release ${{ inputs.version }}" });
   await fail("deploy");
   await retried({ inputs: { version: "2" } });
-  expect((await world.status("ci")).displayName).toBe("Release 2");
+  expect((await fixture.status("ci")).displayName).toBe("Release 2");
 });

@@ -3,27 +3,27 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 /** Runs a Workflow with inputs. */
 async function run(spec: WorkflowSpec, inputs: Record<string, unknown>): Promise<void> {
-  await world.plane.create(workflows, { metadata: { name: "wf", namespace }, spec });
-  await world.plane.create(workflowRuns, {
+  await fixture.plane.create(workflows, { metadata: { name: "wf", namespace }, spec });
+  await fixture.plane.create(workflowRuns, {
     metadata: { name: "ci", namespace },
     spec: { workflowRef: { name: "wf" }, inputs },
   });
-  await world.plane.settle();
+  await fixture.plane.settle();
 }
 
 const retry = (inputs: Record<string, unknown>, more: object = {}) =>
-  world.ask("ci", "Retry", { retry: { inputs, ...more } });
-const jobs = async () => (await world.status("ci")).jobs ?? {};
+  fixture.ask("ci", "Retry", { retry: { inputs, ...more } });
+const jobs = async () => (await fixture.status("ci")).jobs ?? {};
 const phases = async () => Object.entries(await jobs()).map(([id, { phase }]) => `${id} ${phase}`);
-const source = async (id: string) => (await world.child("ci", id, "one"))?.spec.source?.inline;
+const source = async (id: string) => (await fixture.child("ci", id, "one"))?.spec.source?.inline;
 
 const echoJob = (text: string, more = {}) => ({ ...job([], more), steps: [{ name: "one", run: text }] });
 const typed: WorkflowSpec = {
@@ -42,8 +42,8 @@ const typed: WorkflowSpec = {
 /** `build` succeeded, `deploy` failed. */
 async function failed(): Promise<void> {
   await run(typed, { count: 2, note: "first" });
-  await world.finish("ci", "build", "one");
-  await world.finish("ci", "deploy", "one", "Failed");
+  await fixture.finish("ci", "build", "one");
+  await fixture.finish("ci", "deploy", "one", "Failed");
 }
 
 test("the new attempt gets the Retry's inputs with their declared types, and keeps the others", async () => {
@@ -52,16 +52,16 @@ test("the new attempt gets the Retry's inputs with their declared types, and kee
     phase: "Succeeded",
     message: "WorkflowRun ci was restarted: 2 jobs will run again (deploy and report)",
   });
-  const { inputs, attempt } = await world.status("ci");
+  const { inputs, attempt } = await fixture.status("ci");
   expect({ inputs, attempt }).toEqual({ inputs: { region: "south", count: 7, note: "first" }, attempt: 2 });
-  const env = (await world.child("ci", "deploy", "one"))?.spec.env?.map(({ value }) => value);
+  const env = (await fixture.child("ci", "deploy", "one"))?.spec.env?.map(({ value }) => value);
   expect(env).toEqual(expect.arrayContaining(["south", "7"]));
-  await world.finish("ci", "deploy", "one");
-  await world.finish("ci", "report", "one", "Failed");
+  await fixture.finish("ci", "deploy", "one");
+  await fixture.finish("ci", "report", "one", "Failed");
   // The inputs persist until another Retry changes them.
   await retry({ note: "second" });
-  expect((await world.status("ci")).inputs).toEqual({ region: "south", count: 7, note: "second" });
-  expect((await world.target("ci")).spec.inputs).toEqual({ count: 2, note: "first" });
+  expect((await fixture.status("ci")).inputs).toEqual({ region: "south", count: 7, note: "second" });
+  expect((await fixture.target("ci")).spec.inputs).toEqual({ count: 2, note: "first" });
 });
 
 test.each([
@@ -71,20 +71,24 @@ test.each([
     'spec.retry.inputs.regoin: Workflow "wf" has no input "regoin". Available inputs: region, count and note.',
   ],
   ["a value of another type", { count: "many" }, 'spec.retry.inputs.count: "many" is not a number. Use a number'],
-  ["a value that is no option", { region: "east" }, '"east" is not one of the options. Choose one of north and south.'],
+  [
+    "a value that is not an option",
+    { region: "east" },
+    '"east" is not one of the options. Choose one of north and south.',
+  ],
   ["a list", { note: ["a"] }, "spec.retry.inputs.note: "],
 ])("%s rejects the Retry with advice, and nothing changes", async (_, inputs, message) => {
   await failed();
-  const before = JSON.stringify(await world.target("ci"));
-  const answer = await retry(inputs);
-  expect(answer).toMatchObject({ phase: "Failed", reason: "InvalidInputs" });
-  expect(answer.message).toContain(message);
-  expect(JSON.stringify(await world.target("ci"))).toBe(before);
+  const before = JSON.stringify(await fixture.target("ci"));
+  const result = await retry(inputs);
+  expect(result).toMatchObject({ phase: "Failed", reason: "InvalidInputs" });
+  expect(result.message).toContain(message);
+  expect(JSON.stringify(await fixture.target("ci"))).toBe(before);
 });
 
 test("a WorkflowRun with inline jobs accepts no inputs", async () => {
-  await world.run("ci", { a: job(["one"]) });
-  await world.finish("ci", "a", "one", "Failed");
+  await fixture.run("ci", { a: job(["one"]) });
+  await fixture.finish("ci", "a", "one", "Failed");
   expect(await retry({ x: "1" })).toMatchObject({
     reason: "InvalidInputs",
     message: expect.stringContaining("defines its jobs inline, so it has no inputs"),
@@ -102,8 +106,8 @@ test("a job that used a changed input reruns with its dependents, even if it had
     },
   };
   await run(spec, { x: "1", y: "1" });
-  for (const id of ["uses", "after", "other"]) await world.finish("ci", id, "one");
-  await world.finish("ci", "bad", "one", "Failed");
+  for (const id of ["uses", "after", "other"]) await fixture.finish("ci", id, "one");
+  await fixture.finish("ci", "bad", "one", "Failed");
   const kept = JSON.stringify((await jobs()).other);
   await retry({ x: "2", y: "1" });
   expect(await phases()).toEqual(["uses Running", "after Waiting", "other Succeeded", "bad Running"]);
@@ -113,23 +117,23 @@ test("a job that used a changed input reruns with its dependents, even if it had
 test("inputs that change no value do not affect the rest of the Retry", async () => {
   await failed();
   expect(await retry({ count: "2", region: "north" })).toMatchObject({ phase: "Succeeded" });
-  expect((await world.status("ci")).inputs).toBeUndefined();
+  expect((await fixture.status("ci")).inputs).toBeUndefined();
   expect(await phases()).toEqual(["build Succeeded", "deploy Running", "report Waiting"]);
 });
 
 test("inputs do not reopen a successful run, and a selector does not keep jobs that used the old value", async () => {
   await failed();
-  const answer = await retry({ note: "second" }, { nodeFieldSelector: "job=deploy" });
-  expect(answer).toMatchObject({ phase: "Succeeded" });
-  await world.finish("ci", "deploy", "one");
-  await world.finish("ci", "report", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
+  const result = await retry({ note: "second" }, { nodeFieldSelector: "job=deploy" });
+  expect(result).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish("ci", "deploy", "one");
+  await fixture.finish("ci", "report", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
   expect(await retry({ note: "third" })).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
 });
 
 /** Everything that can read an input: an `if`, a matrix, a job that calls a Workflow, and an output. */
 test("conditions, child WorkflowRuns and outputs see the new value", async () => {
-  await world.plane.create(workflows, {
+  await fixture.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: { inputs: { who: {} }, jobs: { a: echoJob("echo ${{ inputs.who }}") } },
   });
@@ -144,18 +148,18 @@ test("conditions, child WorkflowRuns and outputs see the new value", async () =>
   await run(spec, { who: "anna", deploy: false });
   const inner = async () => (await jobs()).call?.workflowRunName ?? "";
   const first = await inner();
-  await world.finish(first, "a", "one", "Failed");
-  await world.plane.settle();
+  await fixture.finish(first, "a", "one", "Failed");
+  await fixture.plane.settle();
   expect(await phases()).toEqual(["maybe Skipped", "call Failed"]);
   await retry({ who: "berta", deploy: "true" });
-  await world.plane.settle();
+  await fixture.plane.settle();
   const second = await inner();
   expect(second).not.toBe(first);
-  expect((await world.target(second)).spec.inputs).toEqual({ who: "berta" });
+  expect((await fixture.target(second)).spec.inputs).toEqual({ who: "berta" });
   expect(await phases()).toEqual(["maybe Running", "call Running"]);
-  await world.finish("ci", "maybe", "one");
-  await world.finish(second, "a", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { greeted: "berta" } });
+  await fixture.finish("ci", "maybe", "one");
+  await fixture.finish(second, "a", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { greeted: "berta" } });
 });
 
 test("run outputs that had no value with the old input are recomputed, although no job runs", async () => {
@@ -165,14 +169,14 @@ test("run outputs that had no value with the old input are recomputed, although 
     jobs: { a: echoJob("true") },
   };
   await run(spec, { list: "no JSON" });
-  await world.finish("ci", "a", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
-  expect(await world.ask("ci", "Retry")).toMatchObject({ reason: "NothingToRetry" });
+  await fixture.finish("ci", "a", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({ reason: "NothingToRetry" });
   const kept = JSON.stringify(await jobs());
   expect(await retry({ list: '["x"]' })).toMatchObject({
     message: "WorkflowRun ci was restarted: no jobs will run again",
   });
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { first: "x" } });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { first: "x" } });
   expect(JSON.stringify(await jobs())).toBe(kept);
 });
 
@@ -193,10 +197,10 @@ const done = (n: string) => ["Succeeded", { outputs: { n } }] as const;
 /** Instances a and c succeeded, and instance b failed. */
 async function fanned(): Promise<void> {
   await run(fan, {});
-  await world.finish("ci", "first", "one");
-  await world.finish("ci", "m.0", "one", ...done("a"));
-  await world.finish("ci", "m.1", "one", "Failed");
-  await world.finish("ci", "m.2", "one", ...done("c"));
+  await fixture.finish("ci", "first", "one");
+  await fixture.finish("ci", "m.0", "one", ...done("a"));
+  await fixture.finish("ci", "m.1", "one", "Failed");
+  await fixture.finish("ci", "m.2", "one", ...done("c"));
 }
 const matrix = async () =>
   Object.entries(await jobs())
@@ -206,7 +210,7 @@ const matrix = async () =>
 test("instances with unchanged values are kept, new ones run, and removed ones keep their history", async () => {
   await fanned();
   const before = await jobs();
-  const runsBefore = (await world.plane.client.of(runs).list({ namespace })).items.length;
+  const runsBefore = (await fixture.plane.client.of(runs).list({ namespace })).items.length;
   expect(await retry({ list: '["c","d"]' })).toMatchObject({
     message: "WorkflowRun ci was restarted: 2 jobs will run again (m.1 and z); no longer in the matrix: m.0 and m.1",
   });
@@ -222,18 +226,18 @@ test("instances with unchanged values are kept, new ones run, and removed ones k
     ],
   });
   // Their Runs are kept for inspection.
-  expect((await world.plane.client.of(runs).list({ namespace })).items).toHaveLength(runsBefore + 1);
-  await world.finish("ci", "m.1", "one", ...done("d"));
+  expect((await fixture.plane.client.of(runs).list({ namespace })).items).toHaveLength(runsBefore + 1);
+  await fixture.finish("ci", "m.1", "one", ...done("d"));
   expect((await jobs()).m).toMatchObject({ phase: "Succeeded", outputs: { last: "d" } });
   expect(await source("z")).toBeDefined();
-  await world.finish("ci", "z", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", progress: "4/4" });
+  await fixture.finish("ci", "z", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", progress: "4/4" });
 });
 
 test("returning values get their history back, and no ID reuses an attempt number", async () => {
   await fanned();
   await retry({ list: '["c","d"]' });
-  await world.finish("ci", "m.1", "one", "Failed");
+  await fixture.finish("ci", "m.1", "one", "Failed");
   await retry({ list: '["a","b","c","d"]' });
   expect(await matrix()).toEqual(["m.0 a Running 3", "m.1 b Running 3", "m.2 c Succeeded 1", "m.3 d Running 3"]);
   const after = await jobs();
@@ -248,8 +252,8 @@ test("if instances are only removed, the matrix does not run but its dependents 
     message: "WorkflowRun ci was restarted: 1 job will run again (z); no longer in the matrix: m.1",
   });
   expect(await phases()).toEqual(["first Succeeded", "m Succeeded", "z Running", "m.0 Succeeded", "m.1 Succeeded"]);
-  await world.finish("ci", "z", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish("ci", "z", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a Retry is rejected if its inputs give a matrix no values or too many", async () => {
@@ -259,7 +263,7 @@ test("a Retry is rejected if its inputs give a matrix no values or too many", as
   expect(none.message).toContain('strategy.matrix.n of job "m": "n" has no values; To accept an empty matrix');
   const many = JSON.stringify(Array.from({ length: 257 }, (_, n) => n));
   expect((await retry({ list: many })).message).toContain("there are 257 combinations, but the limit is 256");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 
 test("a matrix whose job also uses the value elsewhere reruns fully, and keeps instance history", async () => {
@@ -272,8 +276,8 @@ test("a matrix whose job also uses the value elsewhere reruns fully, and keeps i
     },
   };
   await run(spec, { list: "[1,2]", flag: "x" });
-  await world.finish("ci", "m.0", "one");
-  await world.finish("ci", "m.1", "one", "Failed");
+  await fixture.finish("ci", "m.0", "one");
+  await fixture.finish("ci", "m.1", "one", "Failed");
   await retry({ flag: "y" });
   expect(await matrix()).toEqual(["m.0 1 Running 2", "m.1 2 Running 2"]);
   expect((await jobs())["m.0"]?.attempts).toMatchObject([{ number: 1, phase: "Succeeded" }]);

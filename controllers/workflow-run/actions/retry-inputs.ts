@@ -11,10 +11,10 @@ export interface InputFields {
 
 export function inputFields(
   { runName }: WorkflowPlan,
-  given: Readonly<Record<string, unknown>>,
+  overrides: Readonly<Record<string, unknown>>,
   values: RunValues,
 ): InputFields {
   const trigger = values.dialect?.trigger();
   const name = runName && evaluateTemplate(runName, { ...values });
-  return { inputs: { ...given }, ...(trigger && { trigger }), ...(name?.ok && { displayName: name.value }) };
+  return { inputs: { ...overrides }, ...(trigger && { trigger }), ...(name?.ok && { displayName: name.value }) };
 }

@@ -7,13 +7,13 @@ import type { FaultRequest } from "#apiserver/index.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
-const jobs = async (name = "ci") => (await world.status(name)).jobs ?? {};
+const jobs = async (name = "ci") => (await fixture.status(name)).jobs ?? {};
 const phases = async (name = "ci") =>
   Object.entries(await jobs(name)).map(([id, { phase, attempt }]) => `${id} ${phase} ${attempt ?? 0}`);
 const fan = (n: readonly unknown[], more: object = {}) => ({ strategy: { matrix: { n }, ...more } });
@@ -26,37 +26,37 @@ const diamond: Record<string, JobSpec> = {
 };
 
 test("after a stop during one branch, the other branch is kept and the job that needs both runs", async () => {
-  await world.run("ci", diamond);
-  await world.finish("ci", "a", "one");
-  await world.finish("ci", "b", "one");
-  await world.ask("ci", "Stop");
-  await world.finish("ci", "c", "one", "Cancelled");
+  await fixture.run("ci", diamond);
+  await fixture.finish("ci", "a", "one");
+  await fixture.finish("ci", "b", "one");
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("ci", "c", "one", "Cancelled");
   const before = await jobs();
-  expect(await world.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 2 jobs will run again (c and d)",
   });
   const after = await jobs();
   expect(JSON.stringify([after.a, after.b])).toBe(JSON.stringify([before.a, before.b]));
   expect(await phases()).toEqual(["a Succeeded 1", "b Succeeded 1", "c Running 2", "d Waiting 0"]);
-  await world.finish("ci", "c", "one");
-  await world.finish("ci", "d", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish("ci", "c", "one");
+  await fixture.finish("ci", "d", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("after repeated stops and retries the graph is intact, and the run succeeds when its jobs do", async () => {
-  await world.run("ci", diamond);
-  await world.finish("ci", "a", "one");
+  await fixture.run("ci", diamond);
+  await fixture.finish("ci", "a", "one");
   for (let round = 1; round < 4; round++) {
-    await world.ask("ci", "Stop");
-    await world.finish("ci", "b", "one", "Cancelled");
-    await world.finish("ci", "c", "one", "Cancelled");
-    expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped", attempt: round });
-    await world.ask("ci", "Retry");
+    await fixture.ask("ci", "Stop");
+    await fixture.finish("ci", "b", "one", "Cancelled");
+    await fixture.finish("ci", "c", "one", "Cancelled");
+    expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped", attempt: round });
+    await fixture.ask("ci", "Retry");
     expect(Object.keys(await jobs())).toEqual(["a", "b", "c", "d"]);
   }
-  for (const id of ["b", "c", "d"]) await world.finish("ci", id, "one");
+  for (const id of ["b", "c", "d"]) await fixture.finish("ci", id, "one");
   expect(await phases()).toEqual(["a Succeeded 1", "b Succeeded 4", "c Succeeded 4", "d Succeeded 1"]);
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 4 });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 4 });
 });
 
 test("when a job after a matrix fails, twenty copies reset the same jobs and all succeed", async () => {
@@ -70,37 +70,37 @@ test("when a job after a matrix fails, twenty copies reset the same jobs and all
   for (let n = 0; n < 20; n++) {
     // The order in which a map is written must not matter.
     const entries = Object.entries(spec);
-    const turned = Object.fromEntries([...entries.slice(n % 4), ...entries.slice(0, n % 4)]);
+    const rotated = Object.fromEntries([...entries.slice(n % 4), ...entries.slice(0, n % 4)]);
     const name = `ci-${n}`;
-    await world.run(name, turned);
-    await world.finish(name, "a", "one");
-    for (const id of ["b", "m.0", "m.1"]) await world.finish(name, id, "one");
-    await world.finish(name, "d", "one", "Failed");
-    await world.ask(name, "Retry");
+    await fixture.run(name, rotated);
+    await fixture.finish(name, "a", "one");
+    for (const id of ["b", "m.0", "m.1"]) await fixture.finish(name, id, "one");
+    await fixture.finish(name, "d", "one", "Failed");
+    await fixture.ask(name, "Retry");
     sets.add((await phases(name)).sort().join());
-    await world.finish(name, "d", "one");
-    expect(await world.status(name)).toMatchObject({ phase: "Succeeded" });
+    await fixture.finish(name, "d", "one");
+    expect(await fixture.status(name)).toMatchObject({ phase: "Succeeded" });
   }
   expect([...sets]).toEqual(["a Succeeded 1,b Succeeded 1,d Running 2,m Succeeded 0,m.0 Succeeded 1,m.1 Succeeded 1"]);
 });
 
 test("a second Retry of a matrix with job retries leaves no stuck group, and resets the retry counts", async () => {
-  await world.run("ci", { m: job(["one"], { ...fan([1, 2], { "fail-fast": false }), retry: { attempts: 2 } }) });
+  await fixture.run("ci", { m: job(["one"], { ...fan([1, 2], { "fail-fast": false }), retry: { attempts: 2 } }) });
   const failTwice = async () => {
-    await world.finish("ci", "m.1", "one", "Failed");
-    await world.plane.elapse(60_000);
-    await world.finish("ci", "m.1", "one", "Failed");
+    await fixture.finish("ci", "m.1", "one", "Failed");
+    await fixture.plane.elapse(60_000);
+    await fixture.finish("ci", "m.1", "one", "Failed");
   };
-  await world.finish("ci", "m.0", "one");
+  await fixture.finish("ci", "m.0", "one");
   await failTwice();
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed" });
-  await world.ask("ci", "Retry");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed" });
+  await fixture.ask("ci", "Retry");
   await failTwice();
   expect(await phases()).toEqual(["m Failed 3", "m.0 Succeeded 1", "m.1 Failed 4"]);
-  await world.ask("ci", "Retry");
-  await world.finish("ci", "m.1", "one");
+  await fixture.ask("ci", "Retry");
+  await fixture.finish("ci", "m.1", "one");
   expect(await phases()).toEqual(["m Succeeded 5", "m.0 Succeeded 1", "m.1 Succeeded 5"]);
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", progress: "2/2" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", progress: "2/2" });
 });
 
 const exit: Record<string, JobSpec> = {
@@ -109,95 +109,99 @@ const exit: Record<string, JobSpec> = {
 };
 
 test("if only the cleanup job failed, it reruns and the jobs before it are untouched", async () => {
-  await world.run("ci", exit);
-  await world.finish("ci", "a", "one");
-  await world.finish("ci", "x", "one", "Failed");
+  await fixture.run("ci", exit);
+  await fixture.finish("ci", "a", "one");
+  await fixture.finish("ci", "x", "one", "Failed");
   const kept = JSON.stringify((await jobs()).a);
-  await world.ask("ci", "Retry");
+  await fixture.ask("ci", "Retry");
   expect(JSON.stringify((await jobs()).a)).toBe(kept);
-  await world.finish("ci", "x", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish("ci", "x", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a cleanup job reruns on every attempt even if it succeeded, and a selector may name it", async () => {
-  await world.run("ci", exit);
-  await world.finish("ci", "a", "one", "Failed");
-  await world.finish("ci", "x", "one");
-  await world.ask("ci", "Retry");
-  await world.finish("ci", "a", "one");
+  await fixture.run("ci", exit);
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.finish("ci", "x", "one");
+  await fixture.ask("ci", "Retry");
+  await fixture.finish("ci", "a", "one");
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 2"]);
-  await world.finish("ci", "x", "one", "Failed");
-  await world.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=x/one" } });
+  await fixture.finish("ci", "x", "one", "Failed");
+  await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=x/one" } });
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 3"]);
-  await world.finish("ci", "x", "one");
-  const again = { nodeFieldSelector: "job=x", restartSuccessful: true };
-  await world.ask("ci", "Retry", { retry: again });
+  await fixture.finish("ci", "x", "one");
+  const restartOptions = { nodeFieldSelector: "job=x", restartSuccessful: true };
+  await fixture.ask("ci", "Retry", { retry: restartOptions });
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 4"]);
 });
 
 test("a timed-out run gets its full timeout again, and the TTL counts from its new end", async () => {
-  await world.run("ci", { a: job(["one"]) }, { timeout: "5s", ttlSecondsAfterFinished: 60 });
-  await world.plane.elapse(5000);
-  await world.finish("ci", "a", "one", "Cancelled");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
-  await world.plane.elapse(50_000);
-  await world.ask("ci", "Retry");
-  await world.plane.elapse(4000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
-  await world.finish("ci", "a", "one", "Failed");
-  await world.plane.elapse(59_000);
+  await fixture.run("ci", { a: job(["one"]) }, { timeout: "5s", ttlSecondsAfterFinished: 60 });
+  await fixture.plane.elapse(5000);
+  await fixture.finish("ci", "a", "one", "Cancelled");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
+  await fixture.plane.elapse(50_000);
+  await fixture.ask("ci", "Retry");
+  await fixture.plane.elapse(4000);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.plane.elapse(59_000);
   // The TTL of the first end expired long ago.
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed", attempt: 2 });
-  await world.plane.elapse(2000);
-  expect(await world.plane.find(workflowRuns, "ci")).toBeUndefined();
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed", attempt: 2 });
+  await fixture.plane.elapse(2000);
+  expect(await fixture.plane.find(workflowRuns, "ci")).toBeUndefined();
 });
 
 test("a retried run is not deleted when the TTL of its first end expires", async () => {
-  await world.run("ci", { a: job(["one"]) }, { ttlSecondsAfterFinished: 60 });
-  await world.finish("ci", "a", "one", "Failed");
-  await world.plane.elapse(59_000);
-  await world.ask("ci", "Retry");
-  await world.plane.elapse(600_000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Running" });
+  await fixture.run("ci", { a: job(["one"]) }, { ttlSecondsAfterFinished: 60 });
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.plane.elapse(59_000);
+  await fixture.ask("ci", "Retry");
+  await fixture.plane.elapse(600_000);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
 });
 
 test("nothing from the previous end carries over to the new attempt", async () => {
-  await world.run("ci", { a: job(["one"], { timeout: "20s" }), b: job(["one"], { needs: ["a"] }) }, { suspend: true });
-  await world.ask("ci", "Resume");
-  await world.plane.elapse(15_000);
-  await world.ask("ci", "Suspend");
-  await world.ask("ci", "Terminate");
-  await world.finish("ci", "a", "one", "Cancelled");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", suspended: true });
-  await world.ask("ci", "Retry");
-  await world.plane.elapse(15_000);
-  const status = await world.status("ci");
+  await fixture.run(
+    "ci",
+    { a: job(["one"], { timeout: "20s" }), b: job(["one"], { needs: ["a"] }) },
+    { suspend: true },
+  );
+  await fixture.ask("ci", "Resume");
+  await fixture.plane.elapse(15_000);
+  await fixture.ask("ci", "Suspend");
+  await fixture.ask("ci", "Terminate");
+  await fixture.finish("ci", "a", "one", "Cancelled");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", suspended: true });
+  await fixture.ask("ci", "Retry");
+  await fixture.plane.elapse(15_000);
+  const status = await fixture.status("ci");
   for (const field of ["shutdown", "suspended", "reason", "message", "completionTime", "outputs"])
     expect(status).not.toHaveProperty(field);
-  expect((await world.child("ci", "a", "one"))?.spec.termination).toBeUndefined();
+  expect((await fixture.child("ci", "a", "one"))?.spec.termination).toBeUndefined();
   expect(await phases()).toEqual(["a Running 2", "b Waiting 0"]);
   // Its own timeout also counts from the new start.
-  await world.plane.elapse(4000);
+  await fixture.plane.elapse(4000);
   expect(await phases()).toEqual(["a Running 2", "b Waiting 0"]);
-  await world.plane.elapse(2000);
+  await fixture.plane.elapse(2000);
   expect((await jobs()).a).toMatchObject({ phase: "Stopping", reason: "Timeout" });
 });
 
 test("the write that opens the attempts also clears the end and records the action", async () => {
-  await world.run("ci", diamond);
-  await world.ask("ci", "Terminate");
-  await world.finish("ci", "a", "one", "Cancelled");
-  const story: WorkflowRunStatus[] = [];
+  await fixture.run("ci", diamond);
+  await fixture.ask("ci", "Terminate");
+  await fixture.finish("ci", "a", "one", "Cancelled");
+  const history: WorkflowRunStatus[] = [];
   const limit = new AbortController();
-  const events = await world.plane.client.of(workflowRuns).watch({ namespace, signal: limit.signal });
+  const events = await fixture.plane.client.of(workflowRuns).watch({ namespace, signal: limit.signal });
   const watching = (async () => {
     for await (const event of events)
-      if (event.type === "MODIFIED" && event.object.status !== undefined) story.push(event.object.status);
+      if (event.type === "MODIFIED" && event.object.status !== undefined) history.push(event.object.status);
   })().catch(() => {});
-  await world.ask("ci", "Retry");
+  await fixture.ask("ci", "Retry");
   limit.abort();
   await watching;
-  const first = story.find(({ attempt }) => attempt === 2);
+  const first = history.find(({ attempt }) => attempt === 2);
   expect(first).toMatchObject({
     phase: "Running",
     appliedActions: [{ action: "Retry", outcome: "Succeeded" }],
@@ -208,85 +212,88 @@ test("the write that opens the attempts also clears the end and records the acti
 });
 
 test("a retried job reruns all of its steps, and their earlier results become history", async () => {
-  await world.run("ci", { a: job(["one", "two"]) });
-  await world.finish("ci", "a", "one", "Succeeded", { outputs: { x: "old" } });
-  await world.finish("ci", "a", "two", "Failed");
+  await fixture.run("ci", { a: job(["one", "two"]) });
+  await fixture.finish("ci", "a", "one", "Succeeded", { outputs: { x: "old" } });
+  await fixture.finish("ci", "a", "two", "Failed");
   const old = (await jobs()).a?.steps?.map(({ runName }) => runName) ?? [];
-  await world.ask("ci", "Retry");
+  await fixture.ask("ci", "Retry");
   expect((await jobs()).a?.steps).toMatchObject([{ phase: "Running" }, { phase: "Waiting" }]);
   expect((await jobs()).a?.steps?.[0]).not.toHaveProperty("outputs");
   for (const name of old)
-    expect((await world.plane.find(runs, name ?? ""))?.metadata.labels).toMatchObject({
+    expect((await fixture.plane.find(runs, name ?? ""))?.metadata.labels).toMatchObject({
       "workflows.kruntimes.io/job": "a",
       "workflows.kruntimes.io/attempt": "1",
     });
 });
 
 test("a stopped run whose jobs all succeeded has nothing to rerun", async () => {
-  await world.run("ci", exit);
-  await world.finish("ci", "a", "one");
-  await world.ask("ci", "Stop");
-  await world.finish("ci", "x", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
+  await fixture.run("ci", exit);
+  await fixture.finish("ci", "a", "one");
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("ci", "x", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
   // A cleanup job alone is not a reason for a Retry.
-  expect(await world.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: expect.stringContaining("to rerun some of them, set restartSuccessful and nodeFieldSelector"),
   });
 });
 
 test("a job that was kept by one Retry is kept by the next", async () => {
-  await world.run("ci", diamond);
-  await world.finish("ci", "a", "one");
-  await world.finish("ci", "b", "one");
-  await world.finish("ci", "c", "one", "Failed");
+  await fixture.run("ci", diamond);
+  await fixture.finish("ci", "a", "one");
+  await fixture.finish("ci", "b", "one");
+  await fixture.finish("ci", "c", "one", "Failed");
   const first = JSON.stringify((await jobs()).a);
-  await world.ask("ci", "Retry");
-  await world.finish("ci", "c", "one");
-  await world.finish("ci", "d", "one", "Failed");
+  await fixture.ask("ci", "Retry");
+  await fixture.finish("ci", "c", "one");
+  await fixture.finish("ci", "d", "one", "Failed");
   const second = JSON.stringify((await jobs()).c);
-  await world.ask("ci", "Retry");
-  await world.finish("ci", "d", "one");
+  await fixture.ask("ci", "Retry");
+  await fixture.finish("ci", "d", "one");
   expect(JSON.stringify((await jobs()).a)).toBe(first);
   expect(JSON.stringify((await jobs()).c)).toBe(second);
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
 });
 
 test("a selected failed instance runs, although fail-fast would cancel it for the other failures", async () => {
-  await world.run("ci", { m: job(["one"], fan([1, 2, 3], { "max-parallel": 1 })), z: job(["one"], { needs: ["m"] }) });
-  await world.finish("ci", "m.0", "one", "Failed");
+  await fixture.run("ci", {
+    m: job(["one"], fan([1, 2, 3], { "max-parallel": 1 })),
+    z: job(["one"], { needs: ["m"] }),
+  });
+  await fixture.finish("ci", "m.0", "one", "Failed");
   expect(await phases()).toEqual(["m Failed 0", "z Skipped 0", "m.0 Failed 1", "m.1 Skipped 1", "m.2 Skipped 1"]);
-  await world.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=m.1" } });
+  await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=m.1" } });
   expect((await jobs())["m.1"]).toMatchObject({ phase: "Running" });
-  await world.finish("ci", "m.1", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed" });
-  await world.ask("ci", "Retry");
+  await fixture.finish("ci", "m.1", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed" });
+  await fixture.ask("ci", "Retry");
   // A failure in this attempt cancels the other instances as usual.
-  await world.finish("ci", "m.0", "one", "Failed");
+  await fixture.finish("ci", "m.0", "one", "Failed");
   expect(await phases()).toMatchObject(expect.arrayContaining(["m.1 Succeeded 2", "m.2 Skipped 3"]));
 });
 
 test("an immediate Retry does not wait for the housekeeping after the end", async () => {
-  const { api, clock } = world.plane;
-  const isTidying = ({ verb, resource }: FaultRequest) =>
+  const { api, clock } = fixture.plane;
+  const isCleaningUp = ({ verb, resource }: FaultRequest) =>
     verb === "patch" && resource.startsWith("persistentworkspaces.");
-  let tidied = 0;
+  let cleanups = 0;
   api.faults.onRequest = (request) => {
-    if (!isTidying(request)) return undefined;
-    tidied++;
+    if (!isCleaningUp(request)) return undefined;
+    cleanups++;
     return { kind: "delay", ms: 1000 };
   };
   const n = Array.from({ length: 40 }, (_, index) => index);
-  await world.run("ci", { m: job(["one"], fan(n, { "fail-fast": false })) });
-  await world.ask("ci", "Terminate");
-  for (const index of n) await world.finish("ci", `m.${index}`, "one", "Cancelled");
-  await world.plane.until(async () => (await world.status("ci")).phase === "Failed");
-  const begun = clock.now();
-  const { name } = (await world.create("ci", "Retry")).metadata;
-  await world.plane.until(async () => (await world.action(name)).status?.phase === "Succeeded");
-  expect(clock.now() - begun).toBeLessThan(2000);
+  await fixture.run("ci", { m: job(["one"], fan(n, { "fail-fast": false })) });
+  await fixture.ask("ci", "Terminate");
+  for (const index of n) await fixture.finish("ci", `m.${index}`, "one", "Cancelled");
+  await fixture.plane.until(async () => (await fixture.status("ci")).phase === "Failed");
+  const startedAt = clock.now();
+  const { name } = (await fixture.create("ci", "Retry")).metadata;
+  await fixture.plane.until(async () => (await fixture.action(name)).status?.phase === "Succeeded");
+  expect(clock.now() - startedAt).toBeLessThan(2000);
   // The housekeeping is completed later.
-  await world.plane.until(() => tidied >= n.length);
+  await fixture.plane.until(() => cleanups >= n.length);
 });
 
 test("a run left by an earlier version continues", async () => {
@@ -323,87 +330,87 @@ test("a run left by an earlier version continues", async () => {
     },
   };
   const spec = { jobs: { a: job(["one"]), m: job(["one"], { needs: ["a"], ...fan([1, 2]) }) } };
-  const { phase: _phase, reason: _reason, message: _message, completionTime: _time, ...begun } = failed;
-  world.stop();
-  world = new ActionWorld();
-  await world.plane.create(
+  const { phase: _phase, reason: _reason, message: _message, completionTime: _time, ...startedAt } = failed;
+  fixture.stop();
+  fixture = new ActionWorld();
+  await fixture.plane.create(
     workflowRuns,
     { metadata: { name: "ci", namespace }, spec },
-    { ...begun, phase: "Running" },
+    { ...startedAt, phase: "Running" },
     failed,
   );
-  await world.start();
-  expect(await world.ask("ci", "Retry")).toMatchObject({
+  await fixture.start();
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 1 job will run again (m.1)",
   });
   expect(await phases()).toEqual(["a Succeeded 1", "m Running 3", "m.0 Succeeded 1", "m.1 Running 3"]);
-  await world.finish("ci", "m.1", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
+  await fixture.finish("ci", "m.1", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
 });
 
 test("an action with the UID of a deleted run does not match a new run with the same name", async () => {
-  const first = await world.run("ci", { a: job(["one"]) });
+  const first = await fixture.run("ci", { a: job(["one"]) });
   const workflowRef = { name: "ci", uid: first.metadata.uid };
-  await world.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
-  await world.plane.settle();
-  expect(await world.ask("ci", "Retry", { workflowRef })).toMatchObject({
+  await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
+  await fixture.plane.settle();
+  expect(await fixture.ask("ci", "Retry", { workflowRef })).toMatchObject({
     phase: "Failed",
     reason: "WorkflowNotFound",
     message: "there is no WorkflowRun ci in this namespace",
   });
-  await world.run("ci", { a: job(["one"]) });
-  const answer = await world.ask("ci", "Retry", { workflowRef });
-  expect(answer).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
-  expect(answer.message).toContain(workflowRef.uid);
+  await fixture.run("ci", { a: job(["one"]) });
+  const result = await fixture.ask("ci", "Retry", { workflowRef });
+  expect(result).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
+  expect(result.message).toContain(workflowRef.uid);
   expect(await phases()).toEqual(["a Running 1"]);
 });
 
 test("a run cannot be retried without the snapshot of its templates", async () => {
   const metadata = { name: "wf", namespace };
-  await world.plane.create(workflows, { metadata, spec: { jobs: { a: job(["one"]) } } });
-  await world.plane.create(workflowRuns, {
+  await fixture.plane.create(workflows, { metadata, spec: { jobs: { a: job(["one"]) } } });
+  await fixture.plane.create(workflowRuns, {
     metadata: { name: "ci", namespace },
     spec: { workflowRef: { name: "wf" } },
   });
-  await world.plane.settle();
-  await world.finish("ci", "a", "one", "Failed");
-  await world.plane.client.of(workflows).delete(metadata);
-  expect(await world.ask("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
-  await world.finish("ci", "a", "one", "Failed");
-  const [copy] = (await world.plane.client.of(controllerRevisions).list({ namespace })).items;
-  await world.plane.client.of(controllerRevisions).delete(copy?.metadata ?? { name: "", namespace });
-  expect(await world.ask("ci", "Retry")).toMatchObject({
+  await fixture.plane.settle();
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.plane.client.of(workflows).delete(metadata);
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish("ci", "a", "one", "Failed");
+  const [copy] = (await fixture.plane.client.of(controllerRevisions).list({ namespace })).items;
+  await fixture.plane.client.of(controllerRevisions).delete(copy?.metadata ?? { name: "", namespace });
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: "the saved copy of the Workflow for WorkflowRun ci no longer exists; create a new WorkflowRun",
   });
 });
 
 test("a job that calls a Workflow continues its WorkflowRun, which cannot be retried directly", async () => {
-  await world.plane.create(workflows, {
+  await fixture.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: { jobs: { good: job(["one"]), bad: job(["one"], { needs: ["good"] }) } },
   });
-  await world.run("ci", { kept: { uses: "inner" }, call: { uses: "inner" }, z: job(["one"], { needs: ["call"] }) });
+  await fixture.run("ci", { kept: { uses: "inner" }, call: { uses: "inner" }, z: job(["one"], { needs: ["call"] }) });
   const inner = async (id: string) => (await jobs())[id]?.workflowRunName ?? "";
-  for (const step of ["good", "bad"]) await world.finish(await inner("kept"), step, "one");
+  for (const step of ["good", "bad"]) await fixture.finish(await inner("kept"), step, "one");
   const kept = await inner("kept");
   const first = await inner("call");
-  await world.finish(first, "good", "one");
-  await world.finish(first, "bad", "one", "Failed");
-  await world.plane.settle();
+  await fixture.finish(first, "good", "one");
+  await fixture.finish(first, "bad", "one", "Failed");
+  await fixture.plane.settle();
   expect(await phases()).toEqual(["kept Succeeded 1", "call Failed 1", "z Skipped 0"]);
-  expect(await world.ask(first, "Retry")).toMatchObject({
+  expect(await fixture.ask(first, "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: `WorkflowRun ${first} was started by a job of WorkflowRun ci; retry the parent instead`,
   });
-  expect(await world.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 2 jobs will run again (call/bad and z)",
   });
   expect(await inner("call")).toBe(first);
   expect(await inner("kept")).toBe(kept);
   expect(await phases(first)).toEqual(["good Succeeded 1", "bad Running 2"]);
-  await world.finish(first, "bad", "one");
-  await world.plane.settle();
-  await world.finish("ci", "z", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
+  await fixture.finish(first, "bad", "one");
+  await fixture.plane.settle();
+  await fixture.finish("ci", "z", "one");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
 });

@@ -52,60 +52,60 @@ const graphs: fc.Arbitrary<Jobs> = fc
   );
 
 /** An event before the run ends. Either a child Run ends, or a user performs an action. */
-type Move =
-  | { readonly which: number; readonly as: "Succeeded" | "Failed" | "Cancelled" }
+type Operation =
+  | { readonly childIndex: number; readonly as: "Succeeded" | "Failed" | "Cancelled" }
   | { readonly act: "Stop" | "Terminate" | "Suspend" | "Resume" };
 const ending = fc.record({
-  which: fc.nat(9),
+  childIndex: fc.nat(9),
   as: fc.constantFrom("Succeeded" as const, "Succeeded" as const, "Failed" as const),
 });
 const acting = fc.record({ act: fc.constantFrom("Stop", "Terminate", "Suspend", "Resume") as fc.Arbitrary<"Stop"> });
-const movesOfAttempt: fc.Arbitrary<readonly Move[]> = fc.array(
+const operationsOfAttempt: fc.Arbitrary<readonly Operation[]> = fc.array(
   fc.oneof({ weight: 5, arbitrary: ending }, { weight: 1, arbitrary: acting }),
   { maxLength: 8 },
 );
 
 /** A run and its observed history. */
-class Story {
-  readonly world = new ActionWorld();
-  readonly seen: WorkflowRunStatus[] = [];
+class Scenario {
+  readonly fixture = new ActionWorld();
+  readonly history: WorkflowRunStatus[] = [];
   readonly #limit = new AbortController();
 
   async begin(jobs: Jobs): Promise<void> {
-    await this.world.start();
-    const events = await this.world.plane.client.of(workflowRuns).watch({ namespace, signal: this.#limit.signal });
+    await this.fixture.start();
+    const events = await this.fixture.plane.client.of(workflowRuns).watch({ namespace, signal: this.#limit.signal });
     void (async () => {
       for await (const event of events)
-        if (event.type === "MODIFIED" && event.object.status !== undefined) this.seen.push(event.object.status);
+        if (event.type === "MODIFIED" && event.object.status !== undefined) this.history.push(event.object.status);
     })().catch(() => {});
-    await this.world.run(name, jobs);
+    await this.fixture.run(name, jobs);
   }
 
   end(): void {
     this.#limit.abort();
-    this.world.stop();
+    this.fixture.stop();
   }
 
-  status = () => this.world.status(name);
+  status = () => this.fixture.status(name);
 
   async children(): Promise<Run[]> {
-    const { items } = await this.world.plane.client.of(runs).list({ namespace });
+    const { items } = await this.fixture.plane.client.of(runs).list({ namespace });
     const key = (run: Run) => keyOf(run);
     return items.sort((a, b) => (key(a) < key(b) ? -1 : 1));
   }
 
-  async move(move: Move): Promise<void> {
-    if ("act" in move) {
-      await this.world.ask(name, move.act);
+  async operation(operation: Operation): Promise<void> {
+    if ("act" in operation) {
+      await this.fixture.ask(name, operation.act);
       return;
     }
     const open = (await this.children()).filter(({ status }) => !isTerminal(status?.phase));
-    const child = open[move.which % Math.max(1, open.length)];
-    if (child !== undefined) await this.finish(child, move.as);
+    const child = open[operation.childIndex % Math.max(1, open.length)];
+    if (child !== undefined) await this.finish(child, operation.as);
   }
 
   async finish(child: Run, as: "Succeeded" | "Failed" | "Cancelled"): Promise<void> {
-    const now = timestamp(this.world.plane.clock.now());
+    const now = timestamp(this.fixture.plane.clock.now());
     const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
     const claimed = { ...placed, attempt: 1, startTime: now };
     const phase = child.spec.termination === undefined ? as : "Cancelled";
@@ -117,9 +117,9 @@ class Story {
       { phase: "Running", ...claimed },
       { phase, ...claimed, ...why, completionTime: now },
     ] as const)
-      object = await this.world.plane.client.of(runs).update({ ...object, status }, "status");
+      object = await this.fixture.plane.client.of(runs).update({ ...object, status }, "status");
     // A run with many jobs batches events for a moment.
-    await this.world.plane.elapse(100);
+    await this.fixture.plane.elapse(100);
   }
 
   /** Ends all running work until the run has ended. */
@@ -127,8 +127,8 @@ class Story {
     for (let round = 0; !hasEnded((await this.status()).phase); round++) {
       if (round > 60) throw new Error(`it does not end: ${JSON.stringify(await this.status())}`);
       if ((await this.status()).suspended && (await this.status()).phase === "Suspended")
-        await this.world.ask(name, "Resume");
-      await this.move({ which: 0, as });
+        await this.fixture.ask(name, "Resume");
+      await this.operation({ childIndex: 0, as });
     }
   }
 }
@@ -138,11 +138,11 @@ const keyOf = ({ metadata }: Run): string =>
   [labels.job, labels.step, labels.attempt].map((label) => metadata.labels?.[label]).join(" ");
 
 /** Checks that no child is duplicated, and that every running child belongs to the running step of its job's current attempt. */
-async function checkChildren(story: Story): Promise<void> {
-  const children = await story.children();
+async function checkChildren(scenario: Scenario): Promise<void> {
+  const children = await scenario.children();
   const keys = children.map(keyOf);
   expect(new Set(keys).size, keys.join()).toBe(keys.length);
-  const { jobs = {} } = await story.status();
+  const { jobs = {} } = await scenario.status();
   for (const child of children.filter(({ status }) => !isTerminal(status?.phase))) {
     const job = jobs[child.metadata.labels?.[labels.job] ?? ""];
     const current = job?.steps?.find(({ runName }) => runName === child.metadata.name);
@@ -158,9 +158,9 @@ const rank = ({ phase }: JobStatus): number => (hasEnded(phase) ? ranks.length :
  * Checks that, within an attempt of the run, no job moves backwards and finished jobs do not change. Attempt numbers never
  * decrease.
  */
-function checkStory(seen: readonly WorkflowRunStatus[]): void {
-  for (const [index, after] of seen.entries()) {
-    const before = seen[index - 1];
+function checkHistory(history: readonly WorkflowRunStatus[]): void {
+  for (const [index, after] of history.entries()) {
+    const before = history[index - 1];
     expect(JSON.stringify(after), "an empty field wastes the status budget").not.toMatch(/"\w+":(\[\]|\{\})/);
     if (before?.jobs === undefined) continue;
     expect(after.attempt).toBeGreaterThanOrEqual(before.attempt ?? 1);
@@ -177,38 +177,38 @@ function checkStory(seen: readonly WorkflowRunStatus[]): void {
 }
 
 /** Retries a finished run and checks the result against the expectation. Returns whether there was anything to retry. */
-async function retry(story: Story, spec: Jobs): Promise<boolean> {
+async function retry(scenario: Scenario, spec: Jobs): Promise<boolean> {
   const compiled = compileWorkflow({ jobs: spec }, { path: "spec" });
   if (!compiled.ok) throw new Error("the graph does not compile");
   const { plan } = compiled;
-  const before = await story.status();
+  const before = await scenario.status();
   const jobs = before.jobs ?? {};
   const choice = { restartSuccessful: false, changed: new Set<string>(), values: { inputs: {}, run: {} } };
   const chosen = retrySet(plan, jobs, choice);
   expect(retrySet(plan, structuredClone(jobs), choice)).toEqual(chosen);
   if (!chosen.ok) throw new Error(chosen.message);
-  const seen = story.seen.length;
-  const answer = await story.world.ask(name, "Retry");
+  const historyLength = scenario.history.length;
+  const result = await scenario.fixture.ask(name, "Retry");
   if (before.phase === "Succeeded" || chosen.set.size === 0) {
-    expect(answer).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
-    expect(JSON.stringify((await story.status()).jobs)).toBe(JSON.stringify(jobs));
+    expect(result).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
+    expect(JSON.stringify((await scenario.status()).jobs)).toBe(JSON.stringify(jobs));
     return false;
   }
-  expect(answer).toMatchObject({ phase: "Succeeded" });
+  expect(result).toMatchObject({ phase: "Succeeded" });
   for (const [id, rerun] of chosen.set)
-    if (rerun === "all" && chosen.set.size <= 2) expect(answer.message, "the result names the jobs").toContain(id);
-  const opened = story.seen.slice(seen).find(({ attempt }) => attempt === (before.attempt ?? 1) + 1);
+    if (rerun === "all" && chosen.set.size <= 2) expect(result.message, "the result names the jobs").toContain(id);
+  const reopened = scenario.history.slice(historyLength).find(({ attempt }) => attempt === (before.attempt ?? 1) + 1);
   for (const field of ["completionTime", "reason", "message", "shutdown", "suspended"])
-    expect(opened).not.toHaveProperty(field);
+    expect(reopened).not.toHaveProperty(field);
   expect(
-    Object.keys(opened?.jobs ?? {})
+    Object.keys(reopened?.jobs ?? {})
       .filter((id) => plan.jobs.has(id))
       .sort(),
   ).toEqual([...plan.jobs.keys()].sort());
   for (const [id, old] of Object.entries(jobs)) {
     const rerun = chosen.set.get(planOf(plan, id)?.id ?? "");
     const isKept = rerun === undefined || (rerun !== "all" && rerun.some((each) => each.from === id && !each.runs));
-    const next = opened?.jobs?.[id];
+    const next = reopened?.jobs?.[id];
     if (isKept) expect(JSON.stringify(next), id).toBe(JSON.stringify(old));
     else if (next !== undefined) expect(hasEnded(next.phase), `${id} ${next.phase}`).toBe(false);
   }
@@ -216,34 +216,34 @@ async function retry(story: Story, spec: Jobs): Promise<boolean> {
 }
 
 /** Plays the moves of each attempt, retries, and lets the last attempt succeed. */
-async function play(story: Story, spec: Jobs, attempts: readonly (readonly Move[])[]): Promise<void> {
-  await story.begin(spec);
-  for (const moves of attempts) {
-    for (const move of moves) {
-      await story.move(move);
-      await checkChildren(story);
+async function play(scenario: Scenario, spec: Jobs, attempts: readonly (readonly Operation[])[]): Promise<void> {
+  await scenario.begin(spec);
+  for (const operations of attempts) {
+    for (const operation of operations) {
+      await scenario.operation(operation);
+      await checkChildren(scenario);
     }
-    await story.finishAll("Failed");
-    await checkChildren(story);
+    await scenario.finishAll("Failed");
+    await checkChildren(scenario);
     // A stopped run has failed even if every job succeeded. In that case there is nothing to rerun.
-    if (!(await retry(story, spec))) return;
-    await checkChildren(story);
+    if (!(await retry(scenario, spec))) return;
+    await checkChildren(scenario);
   }
-  await story.finishAll("Succeeded");
-  await checkChildren(story);
-  expect((await story.status()).phase).toBe("Succeeded");
+  await scenario.finishAll("Succeeded");
+  await checkChildren(scenario);
+  expect((await scenario.status()).phase).toBe("Succeeded");
 }
 
 test("a Retry of any run preserves kept jobs, reuses no attempt, leaks nothing and finally succeeds", async () => {
   await fc.assert(
-    fc.asyncProperty(graphs, fc.array(movesOfAttempt, { minLength: 1, maxLength: 3 }), async (spec, attempts) => {
-      const story = new Story();
+    fc.asyncProperty(graphs, fc.array(operationsOfAttempt, { minLength: 1, maxLength: 3 }), async (spec, attempts) => {
+      const scenario = new Scenario();
       try {
-        await play(story, spec, attempts);
+        await play(scenario, spec, attempts);
       } finally {
-        story.end();
+        scenario.end();
       }
-      checkStory(story.seen);
+      checkHistory(scenario.history);
     }),
     { numRuns: 8 },
   );

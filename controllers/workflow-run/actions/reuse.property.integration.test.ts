@@ -6,19 +6,19 @@ import { job, namespace, step } from "#test/support/action-world.ts";
 import { artifactOf, forAllInWorld } from "#test/support/world-property.ts";
 
 test("a Retry is rejected only if it needs an artifact that was deleted and is not produced again", () =>
-  forAllInWorld(fc.tuple(fc.boolean(), fc.boolean()), 10, async ([isDeleted, producesAgain], world) => {
-    await world.start();
+  forAllInWorld(fc.tuple(fc.boolean(), fc.boolean()), 10, async ([isDeleted, producesAgain], fixture) => {
+    await fixture.start();
     const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } };
-    await world.plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { artifactStore } });
+    await fixture.plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { artifactStore } });
     const steps = [{ ...step("one"), artifacts: [{ from: "jobs.build.artifacts.dist", path: "dist" }] }];
-    await world.run("ci", { build: job(["one"]), test: job([], { needs: ["build"], steps }) });
-    const { metadata } = (await world.child("ci", "build", "one")) ?? expect.unreachable();
-    await world.finish("ci", "build", "one", "Succeeded", { artifactRefs: [artifactOf(metadata.uid)] });
-    await world.finish("ci", "test", "one", "Failed");
-    if (isDeleted) await world.plane.client.of(runs).delete(metadata);
-    await world.plane.settle();
+    await fixture.run("ci", { build: job(["one"]), test: job([], { needs: ["build"], steps }) });
+    const { metadata } = (await fixture.child("ci", "build", "one")) ?? expect.unreachable();
+    await fixture.finish("ci", "build", "one", "Succeeded", { artifactRefs: [artifactOf(metadata.uid)] });
+    await fixture.finish("ci", "test", "one", "Failed");
+    if (isDeleted) await fixture.plane.client.of(runs).delete(metadata);
+    await fixture.plane.settle();
     const retry = producesAgain ? { nodeFieldSelector: "name=build", restartSuccessful: true } : {};
-    expect((await world.ask("ci", "Retry", { retry })).phase).toBe(
+    expect((await fixture.ask("ci", "Retry", { retry })).phase).toBe(
       isDeleted && !producesAgain ? "Failed" : "Succeeded",
     );
   }));
@@ -26,19 +26,19 @@ test("a Retry is rejected only if it needs an artifact that was deleted and is n
 const batchEnds = fc.record({ failed: fc.nat(2), cancel: fc.boolean(), failedItems: fc.boolean() });
 
 test("a job reports the failed items of its Batch, and a Retry of those items continues a Batch that nobody cancelled", () =>
-  forAllInWorld(batchEnds, 16, async ({ failed, cancel, failedItems }, world) => {
-    const client = (await world.start()).plane.client.of(batches);
-    await world.run("ci", { a: { "runs-on": "bash", batch: { completions: 3, run: "true" } } });
-    const jobStatus = async () => (await world.status("ci")).jobs?.a;
+  forAllInWorld(batchEnds, 16, async ({ failed, cancel, failedItems }, fixture) => {
+    const client = (await fixture.start()).plane.client.of(batches);
+    await fixture.run("ci", { a: { "runs-on": "bash", batch: { completions: 3, run: "true" } } });
+    const jobStatus = async () => (await fixture.status("ci")).jobs?.a;
     const batch = { name: (await jobStatus())?.batchName ?? "", namespace };
     if (cancel) await client.patch(batch, { spec: { cancel } });
     for (const phase of ["Running", "Stopping", cancel ? "Cancelled" : "Failed"])
       await client.patch(batch, { status: { phase, failed, succeeded: 1 } }, { subresource: "status" });
-    await world.plane.settle();
+    await fixture.plane.settle();
     expect(await jobStatus()).toMatchObject({ phase: "Failed", outputs: { failed: `${failed}`, succeeded: "1" } });
     expect((await jobStatus())?.message?.includes("krt batch results")).toBe(failed > 0);
-    await world.ask("ci", "Retry", { retry: { failedItems } });
-    await world.plane.elapse(100);
+    await fixture.ask("ci", "Retry", { retry: { failedItems } });
+    await fixture.plane.elapse(100);
     expect((await jobStatus())?.batchName === batch.name).toBe(failedItems && !cancel);
   }));
 
@@ -47,17 +47,17 @@ const instanceEnds = fc
   .filter((ends) => ends.includes("Failed"));
 
 test("a Retry of failed items decides for each instance of a matrix, and names the instances in its result", () =>
-  forAllInWorld(fc.tuple(instanceEnds, fc.boolean()), 8, async ([ends, restartsNeed], world) => {
-    const client = (await world.start()).plane.client.of(batches);
+  forAllInWorld(fc.tuple(instanceEnds, fc.boolean()), 8, async ([ends, restartsNeed], fixture) => {
+    const client = (await fixture.start()).plane.client.of(batches);
     const strategy = { matrix: { n: [...ends.keys()] }, "fail-fast": false };
-    await world.run("ci", {
+    await fixture.run("ci", {
       build: job(["one"]),
       a: { "runs-on": "bash", needs: ["build"], strategy, batch: { completions: 3, run: "true" } },
     });
-    await world.finish("ci", "build", "one");
+    await fixture.finish("ci", "build", "one");
     const batchNames = async () => {
-      await world.plane.elapse(200);
-      const { jobs } = await world.status("ci");
+      await fixture.plane.elapse(200);
+      const { jobs } = await fixture.status("ci");
       return ends.map((_, n) => jobs?.[`a.${n}`]?.batchName ?? expect.unreachable());
     };
     const before = await batchNames();
@@ -66,39 +66,43 @@ test("a Retry of failed items decides for each instance of a matrix, and names t
       for (const phase of ["Running", ...(ends[n] === "Succeeded" ? [] : ["Stopping"]), ends[n]])
         await client.patch({ name, namespace }, { status: { phase } }, { subresource: "status" });
     }
-    await world.plane.settle();
+    await fixture.plane.settle();
     const retry = {
       failedItems: true,
       ...(restartsNeed && { nodeFieldSelector: "name=build", restartSuccessful: true }),
     };
-    const { message = "" } = await world.ask("ci", "Retry", { retry });
-    await world.plane.elapse(200);
-    if (restartsNeed) await world.finish("ci", "build", "one");
+    const { message = "" } = await fixture.ask("ci", "Retry", { retry });
+    await fixture.plane.elapse(200);
+    if (restartsNeed) await fixture.finish("ci", "build", "one");
     const items = ends.map((end) =>
       restartsNeed || end === "Cancelled" ? "all items" : end === "Failed" && "only the failed items",
     );
     expect((await batchNames()).map((name, n) => name !== before[n])).toEqual(
       items.map((each) => each === "all items"),
     );
-    for (const which of ["all items", "only the failed items"]) {
+    for (const selection of ["all items", "only the failed items"]) {
       const named =
         message
           .split("; ")
-          .find((part) => part.startsWith(which))
+          .find((part) => part.startsWith(selection))
           ?.match(/a\.\d/g) ?? [];
-      expect(named).toEqual(items.flatMap((each, n) => (each === which ? [`a.${n}`] : [])));
+      expect(named).toEqual(items.flatMap((each, n) => (each === selection ? [`a.${n}`] : [])));
     }
   }));
 
 const specRequests = fc.record({ suspend: fc.boolean(), shutdown: fc.constantFrom("Stop", "Terminate") });
 
 test("spec.suspend and spec.shutdown apply to one attempt, and a Retry does not apply them again", () =>
-  forAllInWorld(specRequests, 4, async (spec, world) => {
-    await world.start();
-    await world.run("ci", { a: job(["one"]) });
-    await world.change("ci", spec);
-    await world.finish("ci", "a", "one", "Cancelled");
-    await world.ask("ci", "Retry");
-    await world.plane.elapse(200);
-    expect(await world.status("ci")).toMatchObject({ phase: "Running", attempt: 2, jobs: { a: { phase: "Running" } } });
+  forAllInWorld(specRequests, 4, async (spec, fixture) => {
+    await fixture.start();
+    await fixture.run("ci", { a: job(["one"]) });
+    await fixture.change("ci", spec);
+    await fixture.finish("ci", "a", "one", "Cancelled");
+    await fixture.ask("ci", "Retry");
+    await fixture.plane.elapse(200);
+    expect(await fixture.status("ci")).toMatchObject({
+      phase: "Running",
+      attempt: 2,
+      jobs: { a: { phase: "Running" } },
+    });
   }));

@@ -45,8 +45,8 @@ function keptArtifacts(attempt: AttemptPlan, { producer, seesCalledRuns }: Artif
     const child = keptCalls.get(id);
     if (child !== undefined) return keptByCall(child, seesCalledRuns);
     const job = memberOf(keptSteps.has(id) ? jobs : nextJobs, id);
-    const own = Object.values(job?.artifacts ?? {});
-    return seesCalledRuns ? [...own, ...calledArtifacts(job, calledRuns, 1)] : own;
+    const jobArtifacts = Object.values(job?.artifacts ?? {});
+    return seesCalledRuns ? [...jobArtifacts, ...calledArtifacts(job, calledRuns, 1)] : jobArtifacts;
   });
 }
 
@@ -58,17 +58,17 @@ function keptByCall(child: AttemptPlan, seesCalledRuns: boolean): ArtifactRef[] 
     return keptArtifacts(child, use).flatMap((ref) => (use.matches(ref.name) ? { ...ref, name } : []));
   });
   if (!seesCalledRuns) return returned;
-  const all = [...jobs.keys()].flatMap((producer) =>
+  const candidates = [...jobs.keys()].flatMap((producer) =>
     keptArtifacts(child, { producer, seesCalledRuns, matches: () => true }),
   );
-  return [...returned, ...all];
+  return [...returned, ...candidates];
 }
 
 function calledArtifacts(job: JobStatus | undefined, calledRuns: readonly WorkflowRun[], level: number): ArtifactRef[] {
   const called = level < maxLevels ? calledRunOf(job, calledRuns) : undefined;
   if (called === undefined) return [];
-  const below = Object.values(called.status?.jobs ?? {}).flatMap((each) =>
-    calledArtifacts(each, calledRuns, level + 1),
+  const below = Object.values(called.status?.jobs ?? {}).flatMap((calledJob) =>
+    calledArtifacts(calledJob, calledRuns, level + 1),
   );
   return [...jobArtifacts(called), ...below];
 }

@@ -4,34 +4,34 @@ import { annotations } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const requester = { username: "ann" };
-const jobs = async (run = "ci") => (await world.status(run)).jobs ?? {};
+const jobs = async (run = "ci") => (await fixture.status(run)).jobs ?? {};
 const skip = (name: string, outputParameters = {}) =>
-  world.ask("ci", "Skip", {
+  fixture.ask("ci", "Skip", {
     requester,
     skip: { nodeFieldSelector: `name=${name}`, outputParameters, message: "done" },
   });
 const gated = (suspend: StepSpec["suspend"] = {}, more: Partial<JobSpec> = {}) =>
   job([], { steps: [{ name: "ask", suspend }, step("one")], ...more });
 const define = (name: string, a: JobSpec) =>
-  world.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs: { a } } });
+  fixture.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs: { a } } });
 
 test("supplied outputs reopen a later gate, which their author cannot approve", async () => {
   const b = gated({ approvers: { excludeSubmitter: true } }, { needs: "a", if: "!cancelled()" });
-  await world.plane.create(workflowRuns, {
+  await fixture.plane.create(workflowRuns, {
     metadata: { name: "ci", namespace, annotations: { [annotations.submitter]: "bo" } },
     spec: { jobs: { a: job(["one"], { outputs: { image: "v1" } }), b } },
   });
-  await world.plane.settle();
-  await world.finish("ci", "a", "one", "Failed");
-  await world.ask("ci", "Resume", { requester });
-  await world.finish("ci", "b", "one");
+  await fixture.plane.settle();
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.ask("ci", "Resume", { requester });
+  await fixture.finish("ci", "b", "one");
   expect(await skip("a")).toMatchObject({
     reason: "InvalidOutputParameters",
     message: expect.stringContaining("image"),
@@ -39,7 +39,7 @@ test("supplied outputs reopen a later gate, which their author cannot approve", 
   expect((await skip("a", { image: "v2" })).message).toBe(
     "WorkflowRun ci continues without a: 1 job will run again (b)",
   );
-  expect(await world.status("ci")).toMatchObject({
+  expect(await fixture.status("ci")).toMatchObject({
     jobs: {
       a: {
         skippedBy: "ann",
@@ -51,19 +51,22 @@ test("supplied outputs reopen a later gate, which their author cannot approve", 
     },
     actionHistory: [{ action: "Resume" }, { action: "Skip", user: "ann", jobs: "a", suppliedOutputs: true }],
   });
-  expect(await world.ask("ci", "Resume", { requester })).toMatchObject({ reason: "ApprovalDenied" });
+  expect(await fixture.ask("ci", "Resume", { requester })).toMatchObject({ reason: "ApprovalDenied" });
 });
 
 test("the instances that fail-fast cancelled run instead of being skipped, and a Retry keeps the Skip", async () => {
-  await world.run("ci", { a: job(["one"], { strategy: { matrix: { n: [1, 2, 3] } } }) });
-  await world.finish("ci", "a.0", "one");
-  await world.finish("ci", "a.1", "one", "Failed");
-  await world.finish("ci", "a.2", "one", "Cancelled");
+  await fixture.run("ci", { a: job(["one"], { strategy: { matrix: { n: [1, 2, 3] } } }) });
+  await fixture.finish("ci", "a.0", "one");
+  await fixture.finish("ci", "a.1", "one", "Failed");
+  await fixture.finish("ci", "a.2", "one", "Cancelled");
   expect((await skip("a")).message).toContain("without a.1: 1 job will run again (a.2)");
-  await world.finish("ci", "a.2", "one", "Failed");
-  expect((await world.ask("ci", "Retry")).message).toContain("1 job will run again (a.2)");
-  await world.finish("ci", "a.2", "one");
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", jobs: { "a.1": { reason: "SkippedByUser" } } });
+  await fixture.finish("ci", "a.2", "one", "Failed");
+  expect((await fixture.ask("ci", "Retry")).message).toContain("1 job will run again (a.2)");
+  await fixture.finish("ci", "a.2", "one");
+  expect(await fixture.status("ci")).toMatchObject({
+    phase: "Succeeded",
+    jobs: { "a.1": { reason: "SkippedByUser" } },
+  });
 });
 
 test.each([
@@ -72,33 +75,33 @@ test.each([
 ])("a call with a nested gate %s", async (_, suspend, reason) => {
   await define("inner", gated(suspend));
   await define("middle", { uses: "inner" });
-  await world.run("ci", { a: { uses: "middle" } });
+  await fixture.run("ci", { a: { uses: "middle" } });
   const inner = (await jobs((await jobs()).a?.workflowRunName)).a?.workflowRunName ?? "";
-  await world.ask(inner, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  await fixture.ask(inner, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
   expect(await skip("a")).toMatchObject({
     reason: "CannotSkipJob",
     message: expect.stringContaining("gate a/a/a/ask"),
   });
-  await world.ask("ci", "Retry");
-  await world.ask(inner, "Resume");
-  await world.finish(inner, "a", "one", "Failed");
+  await fixture.ask("ci", "Retry");
+  await fixture.ask(inner, "Resume");
+  await fixture.finish(inner, "a", "one", "Failed");
   expect(await skip("a")).toMatchObject({ reason });
 });
 
 test("a job that reports a rejected gate cannot be skipped", async () => {
-  await world.run("ci", { a: gated(), check: job(["one"], { needs: "a", if: "always()" }) });
-  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
-  await world.finish("ci", "check", "one", "Failed");
+  await fixture.run("ci", { a: gated(), check: job(["one"], { needs: "a", if: "always()" }) });
+  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  await fixture.finish("ci", "check", "one", "Failed");
   expect(await skip("check")).toMatchObject({ reason: "CannotSkipJob" });
 });
 
 test("a call that depends on a skipped job does not keep its approval", async () => {
   await define("inner", gated());
-  await world.run("ci", { a: job(["one"]), b: { uses: "inner", needs: "a", if: "!cancelled()" } });
-  await world.finish("ci", "a", "one", "Failed");
+  await fixture.run("ci", { a: job(["one"]), b: { uses: "inner", needs: "a", if: "!cancelled()" } });
+  await fixture.finish("ci", "a", "one", "Failed");
   const first = (await jobs()).b?.workflowRunName ?? "";
-  await world.ask(first, "Resume");
-  await world.finish(first, "a", "one", "Failed");
+  await fixture.ask(first, "Resume");
+  await fixture.finish(first, "a", "one", "Failed");
   await skip("a");
   expect((await jobs((await jobs()).b?.workflowRunName)).a).toMatchObject({ phase: "Suspended", attempt: 1 });
 });
@@ -106,31 +109,31 @@ test("a call that depends on a skipped job does not keep its approval", async ()
 test("each Skip that supplies a value asks an earlier gate again, and a rejection stops the jobs that use the value", async () => {
   const build = job(["one"], { needs: "approve", outputs: { image: "v1" } });
   const deploy = job(["one"], { needs: ["a", "b"], env: { IMAGES: "${{ toJSON(needs) }}" } });
-  await world.run("ci", { approve: job([], { steps: [{ name: "ask", suspend: {} }] }), a: build, b: build, deploy });
-  await world.ask("ci", "Resume");
-  await world.finish("ci", "a", "one", "Failed");
-  await world.finish("ci", "b", "one", "Failed");
+  await fixture.run("ci", { approve: job([], { steps: [{ name: "ask", suspend: {} }] }), a: build, b: build, deploy });
+  await fixture.ask("ci", "Resume");
+  await fixture.finish("ci", "a", "one", "Failed");
+  await fixture.finish("ci", "b", "one", "Failed");
   await skip("a", { image: "v2" });
-  await world.ask("ci", "Resume");
-  await world.finish("ci", "b", "one", "Failed");
+  await fixture.ask("ci", "Resume");
+  await fixture.finish("ci", "b", "one", "Failed");
   expect((await skip("b", { image: "v2" })).message).toContain("2 jobs will run again (approve and deploy)");
-  await world.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", jobs: { deploy: { phase: "Skipped" } } });
+  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", jobs: { deploy: { phase: "Skipped" } } });
 });
 
 const approve = job([], { steps: [{ name: "ask", suspend: { approvers: { users: ["ann"] } } }] });
 const afterOptionalGate = job(["one"], { needs: ["build", "approve"], if: "!failure() && !cancelled()" });
 
-const retryBuild = () => world.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=build" } });
+const retryBuild = () => fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=build" } });
 
 test.each([
   ["Skip", "with approvers", () => skip("build"), approve],
   ["Skip", "without approvers", () => skip("build"), gated()],
   ["Retry", "without approvers", retryBuild, gated()],
 ])("a %s reopens a stopped gate %s that a later job would pass", async (_, __, act, gate) => {
-  await world.run("ci", { build: job(["one"]), approve: gate, other: gate, deploy: afterOptionalGate });
-  await world.finish("ci", "build", "one", "Failed");
-  await world.ask("ci", "Stop");
+  await fixture.run("ci", { build: job(["one"]), approve: gate, other: gate, deploy: afterOptionalGate });
+  await fixture.finish("ci", "build", "one", "Failed");
+  await fixture.ask("ci", "Stop");
   await act();
   expect(await jobs()).toMatchObject({
     approve: { phase: "Suspended" },
@@ -147,25 +150,25 @@ test.each([
   ["!failure() && !cancelled() && needs.build.outputs.image == 'v2'", "Suspended"],
 ])("after a Skip, a stopped gate before a job with %s is %s", async (condition, phase) => {
   const build = job(["one"], { outputs: { image: "v1" } });
-  await world.run("ci", { build, approve, deploy: { ...afterOptionalGate, if: condition } });
-  await world.finish("ci", "build", "one", "Failed");
-  await world.ask("ci", "Stop");
+  await fixture.run("ci", { build, approve, deploy: { ...afterOptionalGate, if: condition } });
+  await fixture.finish("ci", "build", "one", "Failed");
+  await fixture.ask("ci", "Stop");
   expect(await skip("build", { image: "v2" })).toMatchObject({ reason: "ActionApplied" });
   expect((await jobs()).approve?.phase).toBe(phase);
 });
 
 test("the stopped dependencies of such a gate run again, and keep their successful instances", async () => {
-  await world.run("ci", {
+  await fixture.run("ci", {
     build: job(["one"]),
     scan: job(["one"], { strategy: { matrix: { n: [1, 2] } } }),
     approve: { ...approve, needs: ["build", "scan"] },
     deploy: afterOptionalGate,
   });
-  await world.finish("ci", "build", "one", "Failed");
-  await world.finish("ci", "scan.0", "one");
-  await world.ask("ci", "Stop");
-  await world.finish("ci", "scan.1", "one", "Cancelled");
+  await fixture.finish("ci", "build", "one", "Failed");
+  await fixture.finish("ci", "scan.0", "one");
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("ci", "scan.1", "one", "Cancelled");
   expect((await skip("build")).message).toContain("3 jobs will run again (scan.1, approve and deploy)");
-  await world.finish("ci", "scan.1", "one");
+  await fixture.finish("ci", "scan.1", "one");
   expect(await jobs()).toMatchObject({ approve: { phase: "Suspended" }, deploy: { phase: "Waiting" } });
 });

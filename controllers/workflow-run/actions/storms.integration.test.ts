@@ -14,39 +14,41 @@ import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { timestamp } from "#util/time.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 let watching: AbortController;
 beforeEach(async () => {
   watching = new AbortController();
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
 afterEach(() => {
   watching.abort();
-  world.stop();
+  fixture.stop();
 });
 
 const ranks: Readonly<Record<string, number>> = { Waiting: 0, Queued: 1, Running: 2, Suspended: 2, Stopping: 3 };
 const rankOf = (phase: string) => (hasEnded(phase as never) ? 4 : (ranks[phase] ?? 0));
 
 /** Collects every backward transition of a run, job or step within one attempt. */
-function stepsBack(): string[] {
+function watchRegressions(): string[] {
   const found: string[] = [];
   const last = new Map<string, readonly [attempt: number, rank: number, phase: string]>();
-  const see = (what: string, attempt: number, phase: string) => {
-    const [before, rank, was] = last.get(what) ?? [attempt, -1, ""];
-    const isBack = attempt < before || (attempt === before && (rank === 4 ? phase !== was : rankOf(phase) < rank));
-    if (isBack) found.push(`${what} ${was} -> ${phase}`);
-    last.set(what, [attempt, rankOf(phase), phase]);
+  const record = (key: string, attempt: number, phase: string) => {
+    const [before, rank, previousPhase] = last.get(key) ?? [attempt, -1, ""];
+    const isRegression =
+      attempt < before || (attempt === before && (rank === 4 ? phase !== previousPhase : rankOf(phase) < rank));
+    if (isRegression) found.push(`${key} ${previousPhase} -> ${phase}`);
+    last.set(key, [attempt, rankOf(phase), phase]);
   };
-  const deps = { clock: world.plane.clock, random: seededRandom(9), logger: silentLogger };
-  const informer = createInformer(world.plane.client, workflowRuns, deps);
+  const deps = { clock: fixture.plane.clock, random: seededRandom(9), logger: silentLogger };
+  const informer = createInformer(fixture.plane.client, workflowRuns, deps);
   informer.onChange((_, next) => {
     const { metadata, status } = next ?? {};
     if (metadata === undefined || status === undefined) return;
-    see(metadata.name, status.attempt ?? 1, status.phase === "Pending" ? "Waiting" : status.phase);
-    for (const [id, each] of Object.entries(status.jobs ?? {})) {
-      see(`${metadata.name} ${id}`, each.attempt ?? 1, each.phase);
-      for (const step of each.steps ?? []) see(`${metadata.name} ${id}/${step.name} ${each.attempt}`, 1, step.phase);
+    record(metadata.name, status.attempt ?? 1, status.phase === "Pending" ? "Waiting" : status.phase);
+    for (const [id, jobStatus] of Object.entries(status.jobs ?? {})) {
+      record(`${metadata.name} ${id}`, jobStatus.attempt ?? 1, jobStatus.phase);
+      for (const step of jobStatus.steps ?? [])
+        record(`${metadata.name} ${id}/${step.name} ${jobStatus.attempt}`, 1, step.phase);
     }
   });
   informer.start(watching.signal);
@@ -55,51 +57,51 @@ function stepsBack(): string[] {
 
 /** Ends unfinished child Runs, either as requested or successfully. Returns how many it ended. */
 async function end(count: number, random: Random, more: () => Partial<RunStatus> = () => ({})): Promise<number> {
-  const { items } = await world.plane.client.of(runs).list({ namespace });
+  const { items } = await fixture.plane.client.of(runs).list({ namespace });
   const open = items.filter(({ status }) => status?.completionTime === undefined);
   const chosen = Array.from({ length: count }, () => open.splice(Math.floor(random.next() * open.length), 1)).flat();
   for (const run of chosen) {
-    const completionTime = timestamp(world.plane.clock.now());
+    const completionTime = timestamp(fixture.plane.clock.now());
     const phase = run.spec.termination === undefined ? "Succeeded" : "Cancelled";
     const status: RunStatus = { phase, attempt: 1, startTime: completionTime, completionTime, ...more() };
-    await world.plane.client.of(runs).update({ ...run, status }, "status");
+    await fixture.plane.client.of(runs).update({ ...run, status }, "status");
   }
   return chosen.length;
 }
 
 test("200 jobs that end at random under 50 Suspends and Resumes succeed, and every action gets a result", async () => {
   const random = seededRandom(2942);
-  const back = stepsBack();
+  const regressions = watchRegressions();
   const fan = job(["one"], {
     needs: ["a"],
     strategy: { matrix: { n: Array.from({ length: 200 }, (_, index) => index) } },
   });
-  await world.run("ci", { a: job(["one"]), m: fan, z: job(["one"], { needs: ["m"] }) }, { parallelism: 40 });
-  await world.finish("ci", "a", "one");
+  await fixture.run("ci", { a: job(["one"]), m: fan, z: job(["one"], { needs: ["m"] }) }, { parallelism: 40 });
+  await fixture.finish("ci", "a", "one");
   let suspensions = 0;
-  for (let asked = 1; asked <= 50; asked++) {
+  for (let requestCount = 1; requestCount <= 50; requestCount++) {
     // The last action resumes the run.
-    await world.create("ci", asked < 50 && random.next() < 0.5 ? "Suspend" : "Resume");
+    await fixture.create("ci", requestCount < 50 && random.next() < 0.5 ? "Suspend" : "Resume");
     await end(Math.floor(random.next() * 9), random);
-    if (random.next() < 0.7) await world.plane.elapse(Math.floor(random.next() * 300));
-    if ((await world.status("ci")).phase === "Suspended") suspensions++;
+    if (random.next() < 0.7) await fixture.plane.elapse(Math.floor(random.next() * 300));
+    if ((await fixture.status("ci")).phase === "Suspended") suspensions++;
   }
   expect(suspensions).toBeGreaterThan(10);
-  for (let round = 0; round < 100 && !hasEnded((await world.status("ci")).phase); round++) {
+  for (let round = 0; round < 100 && !hasEnded((await fixture.status("ci")).phase); round++) {
     await end(40, random);
-    await world.plane.elapse(200);
+    await fixture.plane.elapse(200);
   }
-  const { items } = await world.plane.client.of(workflowActions).list({ namespace });
+  const { items } = await fixture.plane.client.of(workflowActions).list({ namespace });
   expect(items).toHaveLength(50);
   expect(items.filter(({ status }) => status?.phase !== "Succeeded" && status?.reason !== "NothingToResume")).toEqual(
     [],
   );
-  const { phase, jobs = {}, appliedActions } = await world.status("ci");
+  const { phase, jobs = {}, appliedActions } = await fixture.status("ci");
   expect(phase).toBe("Succeeded");
   expect(Object.values(jobs).filter((each) => each.phase === "Succeeded")).toHaveLength(203);
   expect(appliedActions).toBeUndefined();
-  expect((await world.plane.client.of(runs).list({ namespace })).items).toHaveLength(202);
-  expect(back).toEqual([]);
+  expect((await fixture.plane.client.of(runs).list({ namespace })).items).toHaveLength(202);
+  expect(regressions).toEqual([]);
 });
 
 const flips: Record<string, JobSpec> = (() => {
@@ -124,75 +126,75 @@ test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
   "a graph with conditions and retries that is stopped at a random time (%i) fails within a minute",
   async (seed) => {
     const random = seededRandom(seed);
-    const back = stepsBack();
-    await world.run("ci", flips);
+    const regressions = watchRegressions();
+    await fixture.run("ci", flips);
     const flip = (): Partial<RunStatus> =>
       random.next() < 0.4
         ? { phase: "Failed", reason: "ExitNonZero", message: "no", exitCode: 1 }
         : { outputs: { side: random.next() < 0.5 ? "heads" : "tails" } };
-    const moments = Math.floor(random.next() * 8);
-    for (let moment = 0; moment < moments && !hasEnded((await world.status("ci")).phase); moment++) {
-      await world.plane.elapse(Math.floor(random.next() * 1500));
-      if (hasEnded((await world.status("ci")).phase) || moment === moments - 1) break;
+    const ticks = Math.floor(random.next() * 8);
+    for (let tick = 0; tick < ticks && !hasEnded((await fixture.status("ci")).phase); tick++) {
+      await fixture.plane.elapse(Math.floor(random.next() * 1500));
+      if (hasEnded((await fixture.status("ci")).phase) || tick === ticks - 1) break;
       await end(1, random, flip);
     }
-    const wasOver = hasEnded((await world.status("ci")).phase);
-    const answer = await world.ask("ci", random.next() < 0.5 ? "Stop" : "Terminate");
-    if (wasOver) {
-      expect(answer).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
+    const hadEnded = hasEnded((await fixture.status("ci")).phase);
+    const result = await fixture.ask("ci", random.next() < 0.5 ? "Stop" : "Terminate");
+    if (hadEnded) {
+      expect(result).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
       return;
     }
-    const asked = world.plane.clock.now();
-    await world.plane.until(async () => {
+    const requestedAt = fixture.plane.clock.now();
+    await fixture.plane.until(async () => {
       await end(1, random);
-      return hasEnded((await world.status("ci")).phase);
+      return hasEnded((await fixture.status("ci")).phase);
     });
-    expect(world.plane.clock.now() - asked).toBeLessThan(60_000);
-    const { phase, reason, jobs = {} } = await world.status("ci");
+    expect(fixture.plane.clock.now() - requestedAt).toBeLessThan(60_000);
+    const { phase, reason, jobs = {} } = await fixture.status("ci");
     expect([phase, ["Stopped", "Terminated"].includes(reason ?? "")]).toEqual(["Failed", true]);
     expect(Object.values(jobs).filter((each) => !hasEnded(each.phase))).toEqual([]);
-    expect(back).toEqual([]);
+    expect(regressions).toEqual([]);
   },
 );
 
 test("a stopped run ends even if all watches are silent, because the caches eventually relist", async () => {
-  await world.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
-  await world.ask("ci", "Stop");
-  world.plane.api.faults.onWatchEvent = () => ({ drop: true });
+  await fixture.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
+  await fixture.ask("ci", "Stop");
+  fixture.plane.api.faults.onWatchEvent = () => ({ drop: true });
   await end(1, seededRandom(1));
-  await world.plane.until(async () => hasEnded((await world.status("ci")).phase), 900_000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
+  await fixture.plane.until(async () => hasEnded((await fixture.status("ci")).phase), 900_000);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
 test("an action that no watch delivers is still applied", async () => {
-  await world.run("ci", { a: job(["one"]) });
-  world.plane.api.faults.onWatchEvent = () => ({ drop: true });
-  const { metadata } = await world.create("ci", "Suspend");
-  await world.plane.until(async () => (await world.action(metadata.name)).status?.phase === "Succeeded", 900_000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Suspended" });
+  await fixture.run("ci", { a: job(["one"]) });
+  fixture.plane.api.faults.onWatchEvent = () => ({ drop: true });
+  const { metadata } = await fixture.create("ci", "Suspend");
+  await fixture.plane.until(async () => (await fixture.action(metadata.name)).status?.phase === "Succeeded", 900_000);
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended" });
 });
 
 test.each(Array.from({ length: 5 }, (_, index) => index + 1))(
   "with watches delayed by up to 5 s, nothing moves backwards and no Run is created twice (%i)",
   async (seed) => {
     const random = seededRandom(13_986 + seed);
-    const back = stepsBack();
-    world.plane.api.faults.onWatchEvent = () => ({ delayMs: Math.floor(random.next() * 5000) });
+    const regressions = watchRegressions();
+    fixture.plane.api.faults.onWatchEvent = () => ({ delayMs: Math.floor(random.next() * 5000) });
     const jobs = {
       a: job(["one", "two"]),
       b: job(["one"], { strategy: { matrix: { n: [1, 2, 3] } } }),
       c: job(["one"], { needs: ["a", "b"] }),
     };
-    await world.run("ci", jobs, { parallelism: 3 });
-    for (let round = 0; round < 400 && !hasEnded((await world.status("ci")).phase); round++) {
-      const dice = random.next();
-      if (dice < 0.1) await world.create("ci", "Suspend");
-      else if (dice < 0.3) await world.create("ci", "Resume");
+    await fixture.run("ci", jobs, { parallelism: 3 });
+    for (let round = 0; round < 400 && !hasEnded((await fixture.status("ci")).phase); round++) {
+      const draw = random.next();
+      if (draw < 0.1) await fixture.create("ci", "Suspend");
+      else if (draw < 0.3) await fixture.create("ci", "Resume");
       else await end(1, random);
-      await world.plane.elapse(Math.floor(random.next() * 3000));
+      await fixture.plane.elapse(Math.floor(random.next() * 3000));
     }
-    expect(await world.status("ci")).toMatchObject({ phase: "Succeeded" });
-    expect((await world.plane.client.of(runs).list({ namespace })).items).toHaveLength(6);
-    expect(back).toEqual([]);
+    expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
+    expect((await fixture.plane.client.of(runs).list({ namespace })).items).toHaveLength(6);
+    expect(regressions).toEqual([]);
   },
 );

@@ -3,11 +3,11 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { ActionWorld, job } from "#test/support/action-world.ts";
 import { workflowErrors } from "#workflows/compile-workflow.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const backup = (thaw: Partial<JobSpec>) => ({
   freeze: job(["one"]),
@@ -17,13 +17,13 @@ const backup = (thaw: Partial<JobSpec>) => ({
 });
 
 async function failIn(failed: "copy" | "upload", thaw: Partial<JobSpec>): Promise<void> {
-  await world.run("ci", backup(thaw));
+  await fixture.run("ci", backup(thaw));
   for (const id of new Set(["freeze", "copy", failed, "thaw"]))
-    await world.finish("ci", id, "one", id === failed ? "Failed" : "Succeeded");
+    await fixture.finish("ci", id, "one", id === failed ? "Failed" : "Succeeded");
 }
 
 const rerun = (id: string) =>
-  world.ask("ci", "Retry", { retry: { nodeFieldSelector: `job=${id}`, restartSuccessful: true } });
+  fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: `job=${id}`, restartSuccessful: true } });
 
 test.each<[string, "copy" | "upload", Partial<JobSpec>, RegExp]>([
   ["repeats an undone job", "copy", { undoes: "freeze" }, /4 jobs will run again \(freeze, [^;]*$/],
@@ -32,22 +32,22 @@ test.each<[string, "copy" | "upload", Partial<JobSpec>, RegExp]>([
   ["does not warn about a job that undoes nothing", "copy", { undoes: [] }, /3 jobs will run again [^;]*$/],
 ])("a Retry %s", async (_, failed, thaw, message) => {
   await failIn(failed, thaw);
-  expect((await world.ask("ci", "Retry")).message).toMatch(message);
+  expect((await fixture.ask("ci", "Retry")).message).toMatch(message);
 });
 
 test("a job stays undone after an attempt in which its cleanup job did not start", async () => {
   await failIn("upload", { undoes: "freeze", concurrency: "host" });
-  await world.run("other", { hold: job(["one"], { concurrency: "host" }) });
+  await fixture.run("other", { hold: job(["one"], { concurrency: "host" }) });
   await rerun("thaw");
-  await world.ask("ci", "Terminate");
-  expect((await world.status("ci")).jobs?.thaw?.phase).toBe("Skipped");
+  await fixture.ask("ci", "Terminate");
+  expect((await fixture.status("ci")).jobs?.thaw?.phase).toBe("Skipped");
   expect((await rerun("copy")).message).toContain("4 jobs will run again");
 });
 
 test("after a Skip, later jobs wait for the job that a rollback has undone", async () => {
   await failIn("copy", { undoes: "freeze", if: "failure()" });
-  await world.ask("ci", "Skip", { skip: { nodeFieldSelector: "job=copy" } });
-  expect((await world.status("ci")).jobs).toMatchObject({
+  await fixture.ask("ci", "Skip", { skip: { nodeFieldSelector: "job=copy" } });
+  expect((await fixture.status("ci")).jobs).toMatchObject({
     freeze: { attempt: 2 },
     copy: { reason: "SkippedByUser" },
     upload: { phase: "Waiting" },

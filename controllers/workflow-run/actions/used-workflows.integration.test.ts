@@ -5,11 +5,11 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "approve", suspend: {} }] };
 
@@ -17,75 +17,76 @@ const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "approve", suspend: {
 async function nested(inner: Record<string, JobSpec>): Promise<{ middle: string; inner: string }> {
   await template("inner", inner);
   await template("middle", { call: { uses: "inner" } });
-  await world.run("outer", { call: { uses: "middle" }, own: job(["one"]) });
+  await fixture.run("outer", { call: { uses: "middle" }, own: job(["one"]) });
   const middle = await calledBy("outer");
   return { middle, inner: await calledBy(middle) };
 }
 
 const template = (name: string, jobs: Record<string, JobSpec>) =>
-  world.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
+  fixture.plane.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
 
 /** Returns the run of the job `call` after it has started. */
 async function calledBy(name: string): Promise<string> {
   let found: WorkflowRun | undefined;
-  await world.plane.until(async () => {
-    const called = (await world.status(name)).jobs?.call?.workflowRunName;
-    found = called === undefined ? undefined : await world.plane.find(workflowRuns, called);
+  await fixture.plane.until(async () => {
+    const called = (await fixture.status(name)).jobs?.call?.workflowRunName;
+    found = called === undefined ? undefined : await fixture.plane.find(workflowRuns, called);
     return found?.status?.jobs !== undefined;
   });
   return found?.metadata.name ?? "";
 }
 
-const steps = async (name: string, id = "a") => (await world.status(name)).jobs?.[id]?.steps?.map(({ phase }) => phase);
+const steps = async (name: string, id = "a") =>
+  (await fixture.status(name)).jobs?.[id]?.steps?.map(({ phase }) => phase);
 
 test("nothing starts in the descendants of a suspended run, and all continue when it is resumed", async () => {
   const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
-  await world.ask("outer", "Suspend");
-  await world.finish(inner, "a", "one");
-  await world.finish(inner, "b", "three");
-  await world.plane.elapse(60_000);
+  await fixture.ask("outer", "Suspend");
+  await fixture.finish(inner, "a", "one");
+  await fixture.finish(inner, "b", "three");
+  await fixture.plane.elapse(60_000);
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
-  expect((await world.status(inner)).jobs?.c?.phase).toBe("Waiting");
-  expect(await world.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect((await fixture.status(inner)).jobs?.c?.phase).toBe("Waiting");
+  expect(await fixture.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
-  expect((await world.status(inner)).jobs?.c?.phase).toBe("Running");
+  expect((await fixture.status(inner)).jobs?.c?.phase).toBe("Running");
 });
 
 test("a gate does not start waiting while an ancestor run is suspended", async () => {
   const { inner } = await nested({ a: job(["one"]), deploy: { ...gate, needs: ["a"] } });
-  await world.ask("outer", "Suspend");
-  await world.finish(inner, "a", "one");
-  expect((await world.status(inner)).jobs?.deploy?.phase).toBe("Waiting");
-  await world.ask("outer", "Resume");
-  expect((await world.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
+  await fixture.ask("outer", "Suspend");
+  await fixture.finish(inner, "a", "one");
+  expect((await fixture.status(inner)).jobs?.deploy?.phase).toBe("Waiting");
+  await fixture.ask("outer", "Resume");
+  expect((await fixture.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
 });
 
 test("a separately suspended run is not resumed by a Resume of its ancestor", async () => {
   const { middle, inner } = await nested({ a: job(["one", "two"]) });
-  await world.ask(middle, "Suspend");
-  await world.ask("outer", "Suspend");
-  await world.finish(inner, "a", "one");
-  await world.ask("outer", "Resume");
-  expect(await world.status(middle)).toMatchObject({ phase: "Suspended", suspended: true });
+  await fixture.ask(middle, "Suspend");
+  await fixture.ask("outer", "Suspend");
+  await fixture.finish(inner, "a", "one");
+  await fixture.ask("outer", "Resume");
+  expect(await fixture.status(middle)).toMatchObject({ phase: "Suspended", suspended: true });
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
-  await world.ask(middle, "Resume");
+  await fixture.ask(middle, "Resume");
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
 });
 
 test("a Resume under a suspended ancestor reports what the run is waiting for", async () => {
   const { middle, inner } = await nested({ a: job(["one", "two"]) });
-  await world.ask(inner, "Suspend");
-  await world.ask("outer", "Suspend");
-  expect(await world.ask(inner, "Resume")).toMatchObject({
+  await fixture.ask(inner, "Suspend");
+  await fixture.ask("outer", "Suspend");
+  expect(await fixture.ask(inner, "Resume")).toMatchObject({
     phase: "Succeeded",
     message: `WorkflowRun ${inner} will continue when WorkflowRun outer is also resumed`,
   });
-  await world.finish(inner, "a", "one");
+  await fixture.finish(inner, "a", "one");
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
   for (const name of [inner, middle]) {
-    const answer = await world.ask(name, "Resume");
-    expect(answer).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-    expect(answer.message).toContain(
+    const result = await fixture.ask(name, "Resume");
+    expect(result).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+    expect(result.message).toContain(
       "it is waiting because WorkflowRun outer is suspended, so resume that WorkflowRun instead",
     );
   }
@@ -93,25 +94,25 @@ test("a Resume under a suspended ancestor reports what the run is waiting for", 
 
 test("a bare Resume opens only its own run's gates, and names the descendants that have gates", async () => {
   const { middle, inner } = await nested({ deploy: gate });
-  const answer = await world.ask("outer", "Resume");
-  expect(answer).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-  expect(answer.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
-  expect(answer.message).not.toContain(`${middle},`);
-  const selected = await world.ask("outer", "Resume", { resume: { nodeFieldSelector: "step=approve" } });
+  const result = await fixture.ask("outer", "Resume");
+  expect(result).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+  expect(result.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
+  expect(result.message).not.toContain(`${middle},`);
+  const selected = await fixture.ask("outer", "Resume", { resume: { nodeFieldSelector: "step=approve" } });
   expect(selected.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
-  await world.ask("outer", "Suspend");
-  expect(await world.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
-  expect((await world.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
-  expect(await world.ask(inner, "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed deploy/approve" });
-  await world.plane.settle();
-  expect((await world.status("outer")).jobs?.call?.phase).toBe("Succeeded");
+  await fixture.ask("outer", "Suspend");
+  expect(await fixture.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect((await fixture.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
+  expect(await fixture.ask(inner, "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed deploy/approve" });
+  await fixture.plane.settle();
+  expect((await fixture.status("outer")).jobs?.call?.phase).toBe("Succeeded");
 });
 
 test("only a few of many waiting descendants are named", async () => {
   await template("gated", { deploy: gate });
-  await world.run("wide", { call: { uses: "gated", strategy: { matrix: { n: [1, 2, 3, 4, 5, 6, 7] } } } });
-  await world.plane.elapse(5000);
-  const { message = "" } = await world.ask("wide", "Resume");
+  await fixture.run("wide", { call: { uses: "gated", strategy: { matrix: { n: [1, 2, 3, 4, 5, 6, 7] } } } });
+  await fixture.plane.elapse(5000);
+  const { message = "" } = await fixture.ask("wide", "Resume");
   expect(message).toMatch(
     /; its nested WorkflowRuns (wide-call-\S+ ){5}and 2 more are waiting, so resume those instead$/,
   );
@@ -119,73 +120,73 @@ test("only a few of many waiting descendants are named", async () => {
 
 test("a run that is ending is not reported as waiting for an ancestor", async () => {
   const { inner } = await nested({ a: job(["one"]) });
-  await world.ask("outer", "Suspend");
-  await world.ask(inner, "Suspend");
-  await world.ask(inner, "Stop");
-  expect(await world.ask(inner, "Resume")).toMatchObject({
+  await fixture.ask("outer", "Suspend");
+  await fixture.ask(inner, "Suspend");
+  await fixture.ask(inner, "Stop");
+  expect(await fixture.ask(inner, "Resume")).toMatchObject({
     phase: "Succeeded",
     message: `WorkflowRun ${inner} is no longer suspended, but is still stopping`,
   });
-  const { message } = await world.ask(inner, "Resume");
+  const { message } = await fixture.ask(inner, "Resume");
   expect(message).toBe(`WorkflowRun ${inner} is not suspended and has no waiting gate; it is Stopping`);
 });
 
 test("a gate can be opened while an ancestor is suspended, but the steps after it wait", async () => {
-  const behind: JobSpec = { ...gate, steps: [...(gate.steps ?? []), { name: "go", run: "true" }] };
-  const { inner } = await nested({ a: behind });
-  await world.ask("outer", "Suspend");
-  expect(await world.ask(inner, "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed a/approve" });
+  const gatedJob: JobSpec = { ...gate, steps: [...(gate.steps ?? []), { name: "go", run: "true" }] };
+  const { inner } = await nested({ a: gatedJob });
+  await fixture.ask("outer", "Suspend");
+  expect(await fixture.ask(inner, "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed a/approve" });
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
-  await world.ask("outer", "Resume");
+  await fixture.ask("outer", "Resume");
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
 });
 
 test("a cleanup job that uses a Workflow runs even if the run was suspended when it was stopped", async () => {
   await template("clean", { x: job(["sweep"]) });
-  await world.run("outer", { a: job(["one"]), call: { uses: "clean", needs: ["a"], if: "always()" } });
-  await world.ask("outer", "Suspend");
-  await world.ask("outer", "Stop");
-  await world.finish("outer", "a", "one", "Cancelled");
+  await fixture.run("outer", { a: job(["one"]), call: { uses: "clean", needs: ["a"], if: "always()" } });
+  await fixture.ask("outer", "Suspend");
+  await fixture.ask("outer", "Stop");
+  await fixture.finish("outer", "a", "one", "Cancelled");
   const clean = await calledBy("outer");
-  await world.finish(clean, "x", "sweep");
-  await world.plane.settle();
-  expect(await world.status("outer")).toMatchObject({ phase: "Failed", reason: "Stopped", suspended: true });
-  expect((await world.status("outer")).jobs?.call?.phase).toBe("Succeeded");
+  await fixture.finish(clean, "x", "sweep");
+  await fixture.plane.settle();
+  expect(await fixture.status("outer")).toMatchObject({ phase: "Failed", reason: "Stopped", suspended: true });
+  expect((await fixture.status("outer")).jobs?.call?.phase).toBe("Succeeded");
 });
 
 test("a stopped run cleans up and ends even if an ancestor is suspended", async () => {
   const { inner } = await nested({ a: job(["one"]), x: job(["sweep"], { needs: ["a"], if: "always()" }) });
-  await world.ask("outer", "Suspend");
-  await world.ask(inner, "Stop");
-  await world.finish(inner, "a", "one", "Cancelled");
-  await world.finish(inner, "x", "sweep");
-  expect(await world.status(inner)).toMatchObject({ phase: "Failed", reason: "Stopped" });
+  await fixture.ask("outer", "Suspend");
+  await fixture.ask(inner, "Stop");
+  await fixture.finish(inner, "a", "one", "Cancelled");
+  await fixture.finish(inner, "x", "sweep");
+  expect(await fixture.status(inner)).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
 test.each(["Stop", "Terminate"])("%s of a suspended run ends all of its descendants", async (action) => {
   const { middle, inner } = await nested({ a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
-  await world.ask("outer", "Suspend");
-  await world.ask("outer", action);
-  expect((await world.child(inner, "a", "one"))?.spec.termination).toMatchObject({ mode: "Immediate" });
-  await world.finish("outer", "own", "one", "Cancelled");
-  expect(await world.status("outer")).toMatchObject({ phase: "Stopping" });
-  await world.finish(inner, "a", "one", "Cancelled");
+  await fixture.ask("outer", "Suspend");
+  await fixture.ask("outer", action);
+  expect((await fixture.child(inner, "a", "one"))?.spec.termination).toMatchObject({ mode: "Immediate" });
+  await fixture.finish("outer", "own", "one", "Cancelled");
+  expect(await fixture.status("outer")).toMatchObject({ phase: "Stopping" });
+  await fixture.finish(inner, "a", "one", "Cancelled");
   const reason = action === "Stop" ? "Stopped" : "Terminated";
   for (const name of [inner, middle, "outer"]) {
-    expect(await world.status(name)).toMatchObject({ phase: "Failed", reason, shutdown: action });
+    expect(await fixture.status(name)).toMatchObject({ phase: "Failed", reason, shutdown: action });
   }
 });
 
 test.each(["Stop", "Terminate"])("work that a suspended ancestor held back does not start on a %s", async (action) => {
   const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
-  await world.ask("outer", "Suspend");
-  await world.finish(inner, "a", "one");
-  await world.finish(inner, "b", "three");
-  const created = () => world.plane.api.counters.count("create", "runs.kruntimes.io");
+  await fixture.ask("outer", "Suspend");
+  await fixture.finish(inner, "a", "one");
+  await fixture.finish(inner, "b", "three");
+  const created = () => fixture.plane.api.counters.count("create", "runs.kruntimes.io");
   const before = created();
-  await world.ask("outer", action);
-  await world.plane.elapse(5000);
-  expect([created(), await steps(inner), (await world.status(inner)).phase]).toEqual([
+  await fixture.ask("outer", action);
+  await fixture.plane.elapse(5000);
+  expect([created(), await steps(inner), (await fixture.status(inner)).phase]).toEqual([
     before,
     ["Succeeded", "Skipped"],
     "Failed",

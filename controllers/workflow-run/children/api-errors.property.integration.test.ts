@@ -13,10 +13,10 @@ import { createEffects } from "./effects.ts";
 test.each(["cancelRun", "deleteRun", "setTtl"] as const)(
   "%s is retried after an error, unless the child was deleted or replaced",
   (type) =>
-    forAllInWorld(fc.uniqueArray(apiErrors, { minLength: 4 }), 2, async (errors, world) => {
-      const { client, clock } = (await world.start()).plane;
-      const run = await world.run("ci", { a: job(["one"]) });
-      const runName = (await world.child("ci", "a", "one"))?.metadata.name ?? "";
+    forAllInWorld(fc.uniqueArray(apiErrors, { minLength: 4 }), 2, async (errors, fixture) => {
+      const { client, clock } = (await fixture.start()).plane;
+      const run = await fixture.run("ci", { a: job(["one"]) });
+      const runName = (await fixture.child("ci", "a", "one"))?.metadata.name ?? "";
       const { items } = await client.of(persistentWorkspaces).list({ namespace });
       const workspaces = new Map(items.map((object) => [object.metadata.name, { kind: "owned", object } as const]));
       const observed = { ...jobContextOf({ phase: "Waiting" }, { plan: planWith(job(["one"])) }), run, workspaces };

@@ -44,8 +44,8 @@ async function child(): Promise<Run | undefined> {
   return found?.metadata.ownerReferences === undefined ? undefined : found;
 }
 
-const isCreation = ({ verb, resource }: FaultRequest, of: { plural: string }) =>
-  verb === "create" && resource.startsWith(`${of.plural}.`);
+const isCreation = ({ verb, resource }: FaultRequest, type: { plural: string }) =>
+  verb === "create" && resource.startsWith(`${type.plural}.`);
 
 test("a Run gets the next name if another client takes its name while it is being recreated", async () => {
   await start();
@@ -73,8 +73,8 @@ test("no Run is created in another owner's workspace, however late that is disco
   const owner = await plane.find(workflowRuns, "ci");
   if (owner === undefined) throw new Error("no WorkflowRun");
   const taken = childWorkspaceName({ owner, job: { id: "build" }, jobAttempt: 1 });
-  const theirs: PersistentWorkspace = { metadata: { uid: "uid", name: taken, namespace }, spec: { runtime: "bash" } };
-  await plane.client.of(persistentWorkspaces).create(theirs);
+  const foreign: PersistentWorkspace = { metadata: { uid: "uid", name: taken, namespace }, spec: { runtime: "bash" } };
+  await plane.client.of(persistentWorkspaces).create(foreign);
   await plane.until(async () => (await child()) !== undefined, 60_000);
   expect(await job()).toMatchObject({ phase: "Running", collision: 1 });
   expect(named).toHaveLength(1);
@@ -82,32 +82,32 @@ test("no Run is created in another owner's workspace, however late that is disco
 });
 
 test("a job's Run is created only after its workspace exists, however long that takes", async () => {
-  const made: string[] = [];
+  const created: string[] = [];
   let isFailing = true;
   plane.api.faults.onRequest = (request) => {
     const isWorkspace = isCreation(request, persistentWorkspaces);
     if (!isWorkspace && !isCreation(request, runs)) return undefined;
     if (isWorkspace && isFailing) return { kind: "internal" };
-    made.push(request.resource);
+    created.push(request.resource);
     return undefined;
   };
   await start();
   await plane.elapse(600_000);
-  expect(made).toEqual([]);
+  expect(created).toEqual([]);
   isFailing = false;
   await plane.until(async () => (await child()) !== undefined);
-  expect(made).toEqual(["persistentworkspaces.kruntimes.io", "runs.kruntimes.io"]);
+  expect(created).toEqual(["persistentworkspaces.kruntimes.io", "runs.kruntimes.io"]);
 });
 
 test.each([
   ["a Run", runs],
   ["a workspace", persistentWorkspaces],
 ])("%s that exceeds a quota waits and is reported, but a forbidden one fails", async (_, kind) => {
-  const answer = plane.api.handle.bind(plane.api);
+  const handle = plane.api.handle.bind(plane.api);
   let why = "forbidden: exceeded quota: small, requested: count/runs.kruntimes.io=1, used: 2, limited: 2";
   plane.api.handle = (request) => {
-    const isRefused = why !== "" && request.method === "POST" && request.path.endsWith(`/${kind.plural}`);
-    return isRefused ? Promise.reject(new StatusError(failure(403, "Forbidden", why))) : answer(request);
+    const isRejected = why !== "" && request.method === "POST" && request.path.endsWith(`/${kind.plural}`);
+    return isRejected ? Promise.reject(new StatusError(failure(403, "Forbidden", why))) : handle(request);
   };
   await start();
   await plane.elapse(600_000);
@@ -119,9 +119,9 @@ test.each([
 
   why = "forbidden: you may not";
   await start("refused");
-  const refused = async () => JSON.stringify((await plane.find(workflowRuns, "refused"))?.status);
+  const statusJson = async () => JSON.stringify((await plane.find(workflowRuns, "refused"))?.status);
   await plane.until(
-    async () => (await refused()).includes('"reason":"ChildRefused","message":"forbidden: you may not"'),
+    async () => (await statusJson()).includes('"reason":"ChildRefused","message":"forbidden: you may not"'),
     10_000,
   );
 });
@@ -153,10 +153,10 @@ test("a child that the API server cannot create blocks neither other jobs nor a 
     metadata: { name: "wide", namespace },
     spec: { timeout: "90s", jobs: Object.fromEntries(ids.map((id) => [id, { "runs-on": "bash", steps }])) },
   });
-  const begun = plane.clock.now();
+  const startedAt = plane.clock.now();
   await plane.until(async () => (await plane.client.of(runs).list({ namespace })).items.length === ids.length - 1, 500);
   await plane.until(async () => (await plane.find(workflowRuns, "wide"))?.status?.phase === "Stopping");
-  expect(plane.clock.now() - begun).toBeLessThan(91_000);
+  expect(plane.clock.now() - startedAt).toBeLessThan(91_000);
 });
 
 /** Creates a run whose job `call` uses a Workflow with one job of two steps. Resolves when the first step has its Run. */

@@ -62,7 +62,7 @@ export interface Effects {
  * a child that the API server does not accept blocks only its own job. The value is half of a client's
  * connection pool, so that a huge run does not block the requests of other runs.
  */
-export const effectsAtOnce = 8;
+export const maxConcurrentEffects = 8;
 
 /** @returns the API requests that the workflow-run controller makes for the children of its runs */
 export function createEffects(deps: ControllerDeps, informers: Informers, options: EffectsOptions): Effects {
@@ -105,7 +105,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     const input = { owner: observed.run, job, jobAttempt: attempt, collision, opened, archive };
     const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
     // The Runtime has changed since the job was checked.
-    if (!planned.ok) return refuse(observed, workspace, planned.message);
+    if (!planned.ok) return recordRejection(observed, workspace, planned.message);
     if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
     // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
     const { namespace } = observed.run.metadata;
@@ -184,13 +184,13 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
         const message = `${object.metadata.name} cannot be created yet: ${error.message}`;
         recordEvent(recorder, workflowRuns, observed.run, { type: "Warning", reason: "ChildRefused", message });
       }
-      if (!isRefusal(error)) throw error;
-      refuse(observed, object, error.message);
+      if (!isRejection(error)) throw error;
+      recordRejection(observed, object, error.message);
     }
     return true;
   }
 
-  function refuse(
+  function recordRejection(
     { run }: ObservedState,
     child: { readonly metadata: { readonly name: string } },
     message: string,
@@ -212,8 +212,9 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
 
   async function cancel(run: Run, observed: ObservedState): Promise<void> {
     if (run.spec.termination !== undefined) return;
-    const why = stored(observed).status?.message ?? `WorkflowRun ${observed.run.metadata.name} no longer needs it`;
-    const message = clip(why, maxTerminationMessage);
+    const explanation =
+      stored(observed).status?.message ?? `WorkflowRun ${observed.run.metadata.name} no longer needs it`;
+    const message = clip(explanation, maxTerminationMessage);
     const patch = { metadata: { uid: run.metadata.uid }, spec: { termination: { mode: "Immediate", message } } };
     try {
       await patchChild(runClient, informers.runs, run, patch);
@@ -287,7 +288,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
         },
       })),
     ];
-    await runLanes(tasks, { laneOf: ({ name }) => name, limit: effectsAtOnce }, (task) => task.do());
+    await runLanes(tasks, { laneOf: ({ name }) => name, limit: maxConcurrentEffects }, (task) => task.do());
   }
 }
 
@@ -301,7 +302,7 @@ function withGroups<T extends { readonly metadata: NewMeta }>(child: T, owner: W
 const maxTerminationMessage = boundOf(RunSpec.properties.termination.properties.message);
 
 /** Responses that a retry will not change, because the object is invalid or this controller may not create it. */
-const isRefusal = (error: StatusError) => [400, 403, 413, 422].includes(error.code) && !isOverQuota(error);
+const isRejection = (error: StatusError) => [400, 403, 413, 422].includes(error.code) && !isOverQuota(error);
 
 async function patchChild<T extends PersistentWorkspace | Run>(
   client: ResourceClient<T>,

@@ -48,7 +48,8 @@ export function evictionThresholdFor(
 /** Determines which objects a WorkflowRun no longer needs, given the status that was just stored. */
 export function followUps(observed: ObservedState, status: WorkflowRunStatus): FollowUps {
   const owned = allOwned(observed.workspaces).map((workspace) => withJob(workspace, observed.run, status));
-  const select = (matches: (each: JobWorkspace) => boolean) => owned.filter(matches).map(({ workspace }) => workspace);
+  const select = (matches: (jobWorkspace: JobWorkspace) => boolean) =>
+    owned.filter(matches).map(({ workspace }) => workspace);
   return {
     abandoned: abandonedRuns(observed, status),
     unneeded: select(isUnneeded),
@@ -62,7 +63,7 @@ function abandonedRuns({ runs }: ObservedState, status: WorkflowRunStatus): Run[
   const wanted = new Set<string>();
   for (const job of Object.values(status.jobs ?? {})) {
     if (hasEnded(job.phase)) continue;
-    for (const step of (job.steps ?? []).flatMap((each) => [each, ...(each.steps ?? [])])) {
+    for (const step of (job.steps ?? []).flatMap((jobWorkspace) => [jobWorkspace, ...(jobWorkspace.steps ?? [])])) {
       if (isActive(step) && step.runName !== undefined) wanted.add(step.runName);
     }
   }
@@ -87,11 +88,15 @@ function withJob(workspace: PersistentWorkspace, run: WorkflowRun, status: Workf
   return { workspace, run, jobId, job, hasFinished };
 }
 
-const isUnneeded = (each: JobWorkspace): boolean =>
-  lacksTtl(each.workspace) && (each.hasFinished || isReplaced(each)) && !isReused(each) && !isSaved(each);
+const isUnneeded = (jobWorkspace: JobWorkspace): boolean =>
+  lacksTtl(jobWorkspace.workspace) &&
+  (jobWorkspace.hasFinished || isReplaced(jobWorkspace)) &&
+  !isReused(jobWorkspace) &&
+  !isSaved(jobWorkspace);
 
-const isReclaimed = (each: JobWorkspace): boolean =>
-  isReused(each) && (each.hasFinished || each.workspace.spec.ttlSecondsAfterUnused !== undefined);
+const isReclaimed = (jobWorkspace: JobWorkspace): boolean =>
+  isReused(jobWorkspace) &&
+  (jobWorkspace.hasFinished || jobWorkspace.workspace.spec.ttlSecondsAfterUnused !== undefined);
 
 function isSaved({ workspace, job }: JobWorkspace): boolean {
   if (job !== undefined && isSuperseded(workspace, job)) return workspace.metadata.deletionTimestamp === undefined;
@@ -99,8 +104,11 @@ function isSaved({ workspace, job }: JobWorkspace): boolean {
   return lacksTtl(workspace) && Boolean(archive) && archive === job?.savedFiles;
 }
 
-const isResumed = (each: JobWorkspace): boolean =>
-  lacksTtl(each.workspace) && each.workspace.spec.save === true && !isSaved(each) && each.job?.phase !== "Suspended";
+const isResumed = (jobWorkspace: JobWorkspace): boolean =>
+  lacksTtl(jobWorkspace.workspace) &&
+  jobWorkspace.workspace.spec.save === true &&
+  !isSaved(jobWorkspace) &&
+  jobWorkspace.job?.phase !== "Suspended";
 
 /** Whether an unfinished job uses the workspace again, after a Retry from its failed step. */
 function isReused({ workspace, run, jobId, job }: JobWorkspace): boolean {

@@ -13,12 +13,12 @@ import type { Found, ObservedState } from "../run/context.ts";
  */
 export async function findChildren<T extends KubeObject>(
   owner: WorkflowRun,
-  own: readonly T[],
+  owned: readonly T[],
   names: readonly string[],
   informer: Informer<T>,
   live: ResourceClient<T>,
 ): Promise<Map<string, Found<T>>> {
-  const found = new Map<string, Found<T>>(own.map((object) => [object.metadata.name, { kind: "owned", object }]));
+  const found = new Map<string, Found<T>>(owned.map((object) => [object.metadata.name, { kind: "owned", object }]));
   const { namespace } = owner.metadata;
   await Promise.all(
     names
@@ -37,12 +37,12 @@ export function isCacheStale(
   { run, runs: ownRuns, workspaces, children, batches: ownBatches }: ObservedState,
   informers: Informers,
 ): boolean {
-  const knows = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
+  const isCached = (informer: Informer<KubeObject>, found: Iterable<[string, Found<unknown>]>) =>
     [...found].every(([name, { kind }]) => kind !== "owned" || informer.get(`${run.metadata.namespace}/${name}`));
   return (
-    !knows(informers.runs, ownRuns) ||
-    !knows(informers.workspaces, workspaces) ||
-    !knows(informers.batches, ownBatches ?? []) ||
-    !knows(informers.workflowRuns, children)
+    !isCached(informers.runs, ownRuns) ||
+    !isCached(informers.workspaces, workspaces) ||
+    !isCached(informers.batches, ownBatches ?? []) ||
+    !isCached(informers.workflowRuns, children)
   );
 }

@@ -6,11 +6,11 @@ import { calledRunName } from "../run/family.ts";
 
 /** Returns the names of the unfinished Runs in the stored status. */
 export function namedRuns(run: WorkflowRun): string[] {
-  const named = (steps: readonly Pick<StepStatus, "phase" | "runName" | "steps">[]): string[] =>
+  const runNamesIn = (steps: readonly Pick<StepStatus, "phase" | "runName" | "steps">[]): string[] =>
     steps.flatMap(({ phase, runName, steps: inner = [] }) =>
-      hasEnded(phase) ? [] : [...(runName === undefined ? [] : [runName]), ...named(inner)],
+      hasEnded(phase) ? [] : [...(runName === undefined ? [] : [runName]), ...runNamesIn(inner)],
     );
-  return jobsOf(run).flatMap(([, job]) => (hasEnded(job.phase) ? [] : named(job.steps ?? [])));
+  return jobsOf(run).flatMap(([, job]) => (hasEnded(job.phase) ? [] : runNamesIn(job.steps ?? [])));
 }
 
 /** Returns the names of the workspaces that jobs may still need, even if only for cleanup. */

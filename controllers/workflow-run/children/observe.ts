@@ -19,9 +19,9 @@ export function observeTaken({ now }: JobContext, kind: string, child: Requested
   return { message: `a ${kind} named ${child.name} already exists and has a different owner`, now };
 }
 
-export function observeRefusal(context: JobContext, child: Requested<unknown> | undefined) {
-  const refusal = child?.found.kind === "absent" ? context.refused.get(child.name) : undefined;
-  return refusal === undefined ? undefined : { message: budgetOf(context).clip(refusal), now: context.now };
+export function observeRejection(context: JobContext, child: Requested<unknown> | undefined) {
+  const rejection = child?.found.kind === "absent" ? context.refused.get(child.name) : undefined;
+  return rejection === undefined ? undefined : { message: budgetOf(context).clip(rejection), now: context.now };
 }
 
 export function observeMissing({ now }: JobContext, child: Requested<unknown> | undefined) {

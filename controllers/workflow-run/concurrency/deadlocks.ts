@@ -65,7 +65,9 @@ function stuckAmong(waiters: readonly Waiter[], deps: DeadlockDeps): readonly Wa
     // The work of a deleted member blocks the whole group.
     if (holders.has(undefined)) return line;
     const held = members.filter((member) => holders.has(member));
-    const first = members.find((one) => one.phase === "Pending" && held.length >= lowestLimit([...held, one]));
+    const first = members.find(
+      (candidate) => candidate.phase === "Pending" && held.length >= lowestLimit([...held, candidate]),
+    );
     return first === undefined ? [] : line.filter((waiter) => byAge(waiter, first) >= 0);
   });
   return stuck.length === waiters.length ? waiters : stuckAmong(stuck, deps);

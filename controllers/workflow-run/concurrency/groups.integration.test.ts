@@ -9,12 +9,12 @@ const namespace = "default";
 /** A job that takes the given time and needs no Pod. */
 const waits = (duration: string, more: JobSpec = {}) => job([{ suspend: { duration } }], more);
 
-async function world(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) {
-  const stage = new WorkflowStage({ spec: {}, workflows: { ci, ...more } }, () => "");
-  onTestFinished(() => stage.stop());
-  await stage.start();
-  const { plane } = stage;
-  const all = async () => (await plane.client.of(workflowRuns).list({ namespace })).items;
+async function setUp(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) {
+  const fixture = new WorkflowStage({ spec: {}, workflows: { ci, ...more } }, () => "");
+  onTestFinished(() => fixture.stop());
+  await fixture.start();
+  const { plane } = fixture;
+  const listRuns = async () => (await plane.client.of(workflowRuns).list({ namespace })).items;
   const create = (name: string, inputs = {}) =>
     plane.create(workflowRuns, {
       metadata: { name, namespace },
@@ -22,22 +22,22 @@ async function world(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) 
     });
   return {
     plane,
-    all,
+    listRuns,
     create,
-    async inTurn(...names: string[]) {
+    async createInOrder(...names: string[]) {
       for (const name of names) await create(name).then(() => plane.elapse(1000));
     },
     /** Returns how all runs end, and how many jobs ran concurrently until then. */
     async ends() {
-      let most = 0;
+      let maxConcurrent = 0;
       await plane.until(async () => {
-        const jobs = (await all()).flatMap(({ status }) => Object.values(status?.jobs ?? {}));
-        most = Math.max(most, jobs.filter(({ phase }) => phase === "Suspended").length);
-        return (await all()).every(
+        const jobs = (await listRuns()).flatMap(({ status }) => Object.values(status?.jobs ?? {}));
+        maxConcurrent = Math.max(maxConcurrent, jobs.filter(({ phase }) => phase === "Suspended").length);
+        return (await listRuns()).every(
           ({ status }) => status?.completionTime !== undefined && status.concurrency === undefined,
         );
       });
-      return [most, ...(await all()).map(({ status }) => status?.reason ?? status?.phase)];
+      return [maxConcurrent, ...(await listRuns()).map(({ status }) => status?.reason ?? status?.phase)];
     },
   };
 }
@@ -53,9 +53,9 @@ const levels = [
 ] as const;
 
 test.each(levels)("one %s per group is in progress, and the latest waits", async (_, reason, spec) => {
-  const { inTurn, ends, all } = await world(spec("g"));
-  await inTurn("a", "b", "c");
-  expect((await all()).map((run) => lackOf(run)?.message)).toEqual([
+  const { createInOrder, ends, listRuns } = await setUp(spec("g"));
+  await createInOrder("a", "b", "c");
+  expect((await listRuns()).map((run) => lackOf(run)?.message)).toEqual([
     undefined,
     undefined,
     expect.stringContaining("WorkflowRun a is in progress"),
@@ -64,49 +64,54 @@ test.each(levels)("one %s per group is in progress, and the latest waits", async
 });
 
 test.each(levels)("cancel-in-progress ends the previous %s", async (_, reason, spec) => {
-  const { inTurn, ends, all } = await world(spec({ group: "g", "cancel-in-progress": "${{ run.name == 'b' }}" }));
-  await inTurn("a", "b", "c");
+  const { createInOrder, ends, listRuns } = await setUp(
+    spec({ group: "g", "cancel-in-progress": "${{ run.name == 'b' }}" }),
+  );
+  await createInOrder("a", "b", "c");
   expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
-  expect((await all())[0]?.status?.message).toContain("WorkflowRun b in concurrency group");
+  expect((await listRuns())[0]?.status?.message).toContain("WorkflowRun b in concurrency group");
 });
 
 test.each(levels)("a trial takes the place of another trial, but not of a deployed %s", async (_, reason, spec) => {
-  const { inTurn, ends } = await world(spec("g"));
-  await inTurn("a", "b", "c-trial", "d-trial");
+  const { createInOrder, ends } = await setUp(spec("g"));
+  await createInOrder("a", "b", "c-trial", "d-trial");
   expect(await ends()).toEqual([1, "Succeeded", "Succeeded", reason, "Succeeded"]);
 });
 
 test.each(levels)("a deployed %s cancels a trial, and the next trial waits", async (_, reason, spec) => {
-  const { inTurn, ends } = await world(spec({ group: "g", "cancel-in-progress": true }));
-  await inTurn("a-trial", "b", "c-trial");
+  const { createInOrder, ends } = await setUp(spec({ group: "g", "cancel-in-progress": true }));
+  await createInOrder("a-trial", "b", "c-trial");
   expect(await ends()).toEqual([1, reason, "Succeeded", "Succeeded"]);
 });
 
 test("a Workflow that a trial calls does not cancel a deployed run", async () => {
   const called = { concurrency: { group: "g", "cancel-in-progress": true }, jobs: { a: waits("1m") } };
-  const { inTurn, ends } = await world({ jobs: { call: { uses: "called" } } }, { called });
-  await inTurn("a", "b-trial");
+  const { createInOrder, ends } = await setUp({ jobs: { call: { uses: "called" } } }, { called });
+  await createInOrder("a", "b-trial");
   expect((await ends()).slice(1)).toEqual(["Succeeded", "Succeeded", "Succeeded", "Succeeded"]);
 });
 
 test("simultaneous runs take turns by group, ignoring case", async () => {
-  const { create, ends } = await world({ inputs: { g: {} }, concurrency: "${{ inputs.g }}", jobs: { a: waits("1m") } });
+  const { create, ends } = await setUp({ inputs: { g: {} }, concurrency: "${{ inputs.g }}", jobs: { a: waits("1m") } });
   await Promise.all([..."xXxXyYyYxy"].map((g, n) => create(`n${n}`, { g })));
-  const [most, ...all] = await ends();
-  expect([most, all.filter((end) => end === "Succeeded").length]).toEqual([2, 4]);
+  const [maxConcurrent, ...results] = await ends();
+  expect([maxConcurrent, results.filter((end) => end === "Succeeded").length]).toEqual([2, 4]);
 });
 
 test("the next run waits for the previous run's cleanup, unless that run never started", async () => {
   const jobs = { a: waits("1m"), b: waits("10s", { needs: "a", if: "always()" }) };
-  const { inTurn, ends, all } = await world({ concurrency: { group: "g", "cancel-in-progress": true }, jobs });
-  await inTurn("a", "b", "c");
+  const { createInOrder, ends, listRuns } = await setUp({
+    concurrency: { group: "g", "cancel-in-progress": true },
+    jobs,
+  });
+  await createInOrder("a", "b", "c");
   expect(await ends()).toEqual([1, "Stopped", "Stopped", "Succeeded"]);
-  expect((await all()).map(({ status }) => status?.jobs?.b?.phase)).toEqual(["Succeeded", "Skipped", "Succeeded"]);
+  expect((await listRuns()).map(({ status }) => status?.jobs?.b?.phase)).toEqual(["Succeeded", "Skipped", "Succeeded"]);
 });
 
 test("a retried run queues for its turn again", async () => {
-  const { inTurn, ends, plane } = await world({ concurrency: "g", jobs: { a: waits("1m") } });
-  await inTurn("a", "b", "c");
+  const { createInOrder, ends, plane } = await setUp({ concurrency: "g", jobs: { a: waits("1m") } });
+  await createInOrder("a", "b", "c");
   await plane.create(workflowActions, {
     metadata: { name: "again", namespace },
     spec: { workflowRef: { name: "b" }, action: "Retry" },
@@ -115,10 +120,10 @@ test("a retried run queues for its turn again", async () => {
 });
 
 test("with max-parallel 1 the instances of a matrix go through one group in turn", async () => {
-  const { inTurn, ends } = await world({
+  const { createInOrder, ends } = await setUp({
     jobs: { a: waits("1m", { concurrency: "g", strategy: { matrix: { n: [1, 2, 3, 4] }, "max-parallel": 1 } }) },
   });
-  await inTurn("a");
+  await createInOrder("a");
   expect(await ends()).toEqual([1, "Succeeded"]);
 });
 
@@ -127,29 +132,29 @@ test.each([
   [{ uses: "inner" }, "use a different group"],
   [waits("1m", { concurrency: "${{ '' }}" }), "ExpressionFailed"],
 ])("a member that would never get its turn fails: %j", async (a, why) => {
-  const { inTurn, all } = await world(
+  const { createInOrder, listRuns } = await setUp(
     { concurrency: "g", jobs: { a } },
     { inner: { concurrency: "g", jobs: { a: waits("1m") } } },
   );
-  await inTurn("a");
-  expect((await all())[0]?.status).toMatchObject({ phase: "Failed", message: expect.stringContaining(why) });
+  await createInOrder("a");
+  expect((await listRuns())[0]?.status).toMatchObject({ phase: "Failed", message: expect.stringContaining(why) });
 });
 
 test.each(levels)("with queue: max, every %s waits for its turn", async (_, __, spec) => {
-  const { inTurn, ends, all } = await world(spec({ group: "g", queue: "max" }));
-  await inTurn("a", "b", "c", "d");
+  const { createInOrder, ends, listRuns } = await setUp(spec({ group: "g", queue: "max" }));
+  await createInOrder("a", "b", "c", "d");
   expect(await ends()).toEqual([1, ...Array(4).fill("Succeeded")]);
-  const times = (await all()).map(({ status }) => status?.completionTime);
+  const times = (await listRuns()).map(({ status }) => status?.completionTime);
   expect(times).toEqual(times.toSorted());
 });
 
 test("with queue: max, 100 members can wait, and the next member ends without starting", async () => {
   const n = Array.from({ length: 102 }, (_, index) => index);
-  const { inTurn, all } = await world({
+  const { createInOrder, listRuns } = await setUp({
     jobs: { a: waits("1m", { concurrency: { group: "g", queue: "max" }, strategy: { matrix: { n } } }) },
   });
-  await inTurn("a");
-  const instances = Object.values((await all())[0]?.status?.jobs ?? {}).slice(1);
+  await createInOrder("a");
+  const instances = Object.values((await listRuns())[0]?.status?.jobs ?? {}).slice(1);
   expect(instances.filter(({ phase }) => phase === "Suspended")).toHaveLength(1);
   expect(instances.filter(({ reason }) => reason === "Superseded")).toMatchObject([
     { message: expect.stringContaining("100 runs and jobs are already waiting") },
@@ -157,22 +162,22 @@ test("with queue: max, 100 members can wait, and the next member ends without st
 });
 
 test("a superseded instance does not trigger fail-fast", async () => {
-  const { inTurn, ends, all } = await world({
+  const { createInOrder, ends, listRuns } = await setUp({
     jobs: { a: waits("1m", { concurrency: "g", strategy: { matrix: { n: [1, 2, 3] } } }) },
   });
-  await inTurn("a");
+  await createInOrder("a");
   await ends();
-  const instances = Object.values((await all())[0]?.status?.jobs ?? {}).slice(1);
+  const instances = Object.values((await listRuns())[0]?.status?.jobs ?? {}).slice(1);
   expect(instances.map(({ phase, reason }) => reason ?? phase)).toEqual(["Succeeded", "Superseded", "Succeeded"]);
 });
 
 test("a run keeps its place in its group when one of its gates is resumed", async () => {
-  const { plane, inTurn, all } = await world({
+  const { plane, createInOrder, listRuns } = await setUp({
     concurrency: "g",
     jobs: { a: job([{ suspend: {} }, { suspend: {} }]) },
   });
-  await inTurn("a", "b");
-  const memberships = async () => (await all()).map(({ status }) => status?.concurrency);
+  await createInOrder("a", "b");
+  const memberships = async () => (await listRuns()).map(({ status }) => status?.concurrency);
   const before = await memberships();
   await plane.create(workflowActions, {
     metadata: { name: "resume", namespace },
@@ -186,7 +191,7 @@ test.each([
   ["a job", {}],
   ["a matrix", { strategy: { matrix: { n: [1, 2] } } }],
 ])("with parallelism 1, %s and a called Workflow can share a group", async (_, more) => {
-  const { plane, ends } = await world(
+  const { plane, ends } = await setUp(
     { jobs: { db: waits("1m", { concurrency: "g", ...more }), web: { uses: "inner" } } },
     { inner: { concurrency: "g", jobs: { a: waits("1m") } } },
   );
@@ -197,19 +202,19 @@ test.each([
 
 test("a run ends although many jobs in a row have an invalid group", async () => {
   const strategy = { matrix: { n: [..."0123456789"] }, "max-parallel": 1, "fail-fast": false };
-  const { inTurn, all } = await world({ jobs: { a: waits("1m", { concurrency: "${{ '' }}", strategy }) } });
-  await inTurn("a");
-  expect((await all())[0]?.status).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
+  const { createInOrder, listRuns } = await setUp({ jobs: { a: waits("1m", { concurrency: "${{ '' }}", strategy }) } });
+  await createInOrder("a");
+  expect((await listRuns())[0]?.status).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
 });
 
 test("a job that is replaced while its run is suspended releases the group", async () => {
   const concurrency = { group: "g", "cancel-in-progress": "${{ run.name == 'c' }}" };
-  const { plane, inTurn, all } = await world({ jobs: { a: waits("1m", { concurrency }) } });
-  await inTurn("a", "b");
+  const { plane, createInOrder, listRuns } = await setUp({ jobs: { a: waits("1m", { concurrency }) } });
+  await createInOrder("a", "b");
   await plane.client.of(workflowRuns).patch({ name: "b", namespace }, { spec: { suspend: true } });
   await plane.elapse(60_000);
-  await inTurn("c");
-  expect((await all()).map(({ status }) => status?.jobs?.a?.phase)).toEqual(["Succeeded", "Failed", "Suspended"]);
+  await createInOrder("c");
+  expect((await listRuns()).map(({ status }) => status?.jobs?.a?.phase)).toEqual(["Succeeded", "Failed", "Suspended"]);
 });
 
 const inputs = { outer: {}, inner: {} };
@@ -220,13 +225,13 @@ const later = (second: JobSpec) => ({ first: waits("10s"), second: { ...second, 
 
 /** Starts one run for each pair of letters. It holds the first group, and later needs the second group. */
 async function nested(ci: WorkflowSpec, pairs: readonly string[], concurrency: unknown = inner) {
-  const { create, plane, ends, all } = await world(
+  const { create, plane, ends, listRuns } = await setUp(
     { inputs, ...ci },
     { middle: { inputs, jobs: later(call("leaf")) }, leaf: { inputs, concurrency, jobs: { a: waits("1s") } } },
   );
   for (const pair of pairs) await create(pair, { outer: pair[0], inner: pair[1] }).then(() => plane.elapse(1000));
   await ends();
-  return (await all()).filter(({ metadata }) => pairs.includes(metadata.name)).map(({ status }) => status);
+  return (await listRuns()).filter(({ metadata }) => pairs.includes(metadata.name)).map(({ status }) => status);
 }
 
 const runAndJob = { concurrency: outer, jobs: later(waits("1s", { concurrency: inner })) };
@@ -261,27 +266,27 @@ test("a cycle that cancel-in-progress resolves is not a deadlock", async () => {
 });
 
 test.each(levels)("with a limit, each %s waits for a free slot", async (_, __, spec) => {
-  const { inTurn, ends, all } = await world(spec({ group: "g", limit: 2 }));
-  await inTurn(..."abcde");
-  expect((await all())[2]?.status?.waiting?.message).toContain('a free slot in concurrency group "g" (limit: 2)');
+  const { createInOrder, ends, listRuns } = await setUp(spec({ group: "g", limit: 2 }));
+  await createInOrder(..."abcde");
+  expect((await listRuns())[2]?.status?.waiting?.message).toContain('a free slot in concurrency group "g" (limit: 2)');
   expect(await ends()).toEqual([2, ...Array(5).fill("Succeeded")]);
-  const times = (await all()).map(({ status }) => status?.completionTime);
+  const times = (await listRuns()).map(({ status }) => status?.completionTime);
   expect(times).toEqual(times.toSorted());
 });
 
 test("simultaneous runs do not exceed the limit", async () => {
-  const { create, ends } = await world({ concurrency: { group: "g", limit: 3 }, jobs: { a: waits("1m") } });
+  const { create, ends } = await setUp({ concurrency: { group: "g", limit: 3 }, jobs: { a: waits("1m") } });
   await Promise.all([..."abcdefgh"].map((name) => create(name)));
   expect(await ends()).toEqual([3, ...Array(8).fill("Succeeded")]);
 });
 
 test("with a limit, 200 instances wait, and start in the order of the matrix", async () => {
   const strategy = { matrix: { n: Array.from({ length: 200 }, (_, index) => index) } };
-  const { inTurn, plane } = await world(
+  const { createInOrder, plane } = await setUp(
     { jobs: { a: { uses: "inner", concurrency: { group: "g", limit: 4 }, strategy } } },
     { inner: { jobs: { a: waits("1m") } } },
   );
-  await inTurn("a");
+  await createInOrder("a");
   await plane.elapse(90_000);
   const members = (await plane.find(workflowRuns, "a"))?.status?.concurrency ?? [];
   expect(members.filter(({ phase }) => phase !== "Pending").map(({ job }) => job)).toEqual([
@@ -294,15 +299,15 @@ test("with a limit, 200 instances wait, and start in the order of the matrix", a
 });
 
 test("a waiting member names the limit that applies, until the members with that limit have ended", async () => {
-  const { plane, all } = await world({ jobs: { a: waits("1m") } });
+  const { plane, listRuns } = await setUp({ jobs: { a: waits("1m") } });
   for (const [index, limit] of [1, 1, 2, 2, 2].entries()) {
     const jobs = { a: waits("1m", { concurrency: { group: "g", limit } }) };
     await plane.create(workflowRuns, { metadata: { name: `run-${index}`, namespace }, spec: { jobs } });
     await plane.elapse(1000);
   }
-  const lastMessage = async () => (await all())[4]?.status?.waiting?.message;
+  const lastMessage = async () => (await listRuns())[4]?.status?.waiting?.message;
   expect(await lastMessage()).toContain("(limit: 1, set by job a of WorkflowRun run-1); to use a limit of 2, stop");
-  await plane.until(async () => (await all())[3]?.status?.concurrency?.[0]?.phase === "InProgress");
+  await plane.until(async () => (await listRuns())[3]?.status?.concurrency?.[0]?.phase === "InProgress");
   expect(await lastMessage()).toContain("(limit: 2); to change the limit, edit concurrency.limit");
 });
 
@@ -314,7 +319,7 @@ test.each([
   ["cancel-in-progress stops all", [shared, shared, { "cancel-in-progress": true }], ["Superseded", "Superseded", 0]],
   ["an invalid limit fails only its job", [{ limit: "${{ 0 }}" }, shared], ["ExpressionFailed", 0]],
 ])("in a group with different settings, %s", async (_, policies, startMinutes) => {
-  const { plane, ends, all } = await world({ jobs: { a: waits("1m") } });
+  const { plane, ends, listRuns } = await setUp({ jobs: { a: waits("1m") } });
   const start = plane.clock.now();
   for (const [index, policy] of policies.entries()) {
     const jobs = { a: waits("1m", { concurrency: { group: "g", ...policy } }) };
@@ -323,7 +328,7 @@ test.each([
   }
   await ends();
   const minuteOf = (time = "") => Math.round((Date.parse(time) - start) / 60_000);
-  expect((await all()).map(({ status }) => status?.reason ?? minuteOf(status?.jobs?.a?.startTime))).toEqual(
+  expect((await listRuns()).map(({ status }) => status?.reason ?? minuteOf(status?.jobs?.a?.startTime))).toEqual(
     startMinutes,
   );
 });
@@ -333,7 +338,8 @@ test.each([
   ["a holder outside the cycle", ["ab", "ab2", "ba", "bc"], []],
   ["cancelling only the newest member", ["ab", "ab2", "ba", "ba2"], [3]],
 ])("a cycle of groups with a limit is resolved by %s", async (_, pairs, failed) => {
-  const [first, second] = [outer, inner].map((group) => ({ group, limit: 2 }));
+  const first = { group: outer, limit: 2 };
+  const second = { group: inner, limit: 2 };
   for (const ci of [
     { concurrency: first, jobs: later(waits("1s", { concurrency: second })) },
     { jobs: { a: { ...call("middle"), concurrency: first } } },
@@ -345,7 +351,7 @@ test.each([
 
 test("the conditions that lint suggests keep a job from running after its gate was replaced", async () => {
   const after = (check: string) => waits("1s", { needs: "ask", if: `!failure() && !cancelled() && ${check}` });
-  const { inTurn, all } = await world({
+  const { createInOrder, listRuns } = await setUp({
     jobs: {
       ask: job([{ suspend: {} }], { concurrency: { group: "g", "cancel-in-progress": true } }),
       unchecked: after("true"),
@@ -353,8 +359,8 @@ test("the conditions that lint suggests keep a job from running after its gate w
       indirect: after("run.reason == ''"),
     },
   });
-  await inTurn("older", "newer");
-  expect((await all()).find(({ metadata }) => metadata.name === "older")?.status?.jobs).toMatchObject({
+  await createInOrder("older", "newer");
+  expect((await listRuns()).find(({ metadata }) => metadata.name === "older")?.status?.jobs).toMatchObject({
     ask: { phase: "Cancelled", reason: "Superseded" },
     unchecked: { startTime: expect.any(String) },
     direct: { phase: "Skipped" },

@@ -71,9 +71,9 @@ export function watchGroups(
   });
 
   function wakeMembers(key: string): void {
-    const line = lineOf(membersIn(key));
-    if (line.members.length === 0) reserved.delete(key);
-    for (const member of line.members) if (!isUnaffected(member, line)) wake(member.run);
+    const queue = queueOf(membersIn(key));
+    if (queue.members.length === 0) reserved.delete(key);
+    for (const member of queue.members) if (!isUnaffected(member, queue)) wake(member.run);
   }
 
   /** Wakes the runs that wait for a GitHub run which joined their group under its earlier name. */
@@ -85,7 +85,8 @@ export function watchGroups(
 
   /** Yields each call above a run as the caller and the called run, from the inside out. */
   function* callsAbove(run: WorkflowRun): Generator<[WorkflowRun, WorkflowRun]> {
-    for (let [level, called] = [1, run]; level < maxLevels; level++) {
+    let called = run;
+    for (let level = 1; level < maxLevels; level++) {
       const caller = family.parentOf(called);
       if (caller === undefined) return;
       yield [caller, called];
@@ -151,20 +152,20 @@ export function watchGroups(
     return membersIn(groupKeyOf({ run, group: name })).find((member) => member.run.status?.trigger !== undefined);
   }
 
-  function reserve(key: string): Line {
-    const line = lineOf(membersIn(key));
-    if (line.admitted.size > 0) reserved.set(key, line.admitted);
-    return line;
+  function reserve(key: string): GroupQueue {
+    const queue = queueOf(membersIn(key));
+    if (queue.admitted.size > 0) reserved.set(key, queue.admitted);
+    return queue;
   }
 
   function observeGroup(
     own: Member,
-    line: Line,
+    queue: GroupQueue,
     cycle: Waiter[] | undefined,
     time: ReconcileTime,
   ): ObservedGroup | undefined {
-    if (cycle === undefined && isUnaffected(own, line)) return undefined;
-    const { members, admitted } = line;
+    if (cycle === undefined && isUnaffected(own, queue)) return undefined;
+    const { members, admitted } = queue;
     const enclosing = enclosingGroups(own);
     // An empty group means that the cache no longer has this member, so the group could not be reserved for it.
     if (members.length === 0 && !isDeadlocked(own, enclosing)) return undefined;
@@ -184,13 +185,13 @@ export function watchGroups(
   return (run, time) => {
     const members = membersOf(run);
     const cycles = members.some(({ phase }) => phase === "Pending") ? deadlocksAround(run) : undefined;
-    const lines = memoize(reserve);
-    return members.flatMap((own) => observeGroup(own, lines(groupKeyOf(own)), cycles?.get(idOf(own)), time) ?? []);
+    const queues = memoize(reserve);
+    return members.flatMap((own) => observeGroup(own, queues(groupKeyOf(own)), cycles?.get(idOf(own)), time) ?? []);
   };
 }
 
 /** The members of one group, oldest first. */
-interface Line {
+interface GroupQueue {
   readonly members: readonly Member[];
   /** The IDs of the members that hold the group, or are next to hold it. */
   readonly admitted: ReadonlySet<string>;
@@ -199,7 +200,7 @@ interface Line {
   readonly hasCancelInProgress: boolean;
 }
 
-const lineOf = (members: readonly Member[]): Line => ({
+const queueOf = (members: readonly Member[]): GroupQueue => ({
   members,
   admitted: new Set(admittedOf(members).map(idOf)),
   limiters: new Map([...limitersOf(members)].map(([member, limiter]) => [idOf(member), limiter])),
@@ -208,9 +209,9 @@ const lineOf = (members: readonly Member[]): Line => ({
 
 /**
  * Whether a member with a limit is in progress, or is not next and reports the limit that applies. No event can be due for such a
- * member, and its line can be too long to observe every member whenever the line moves.
+ * member, and its queue can be too long to observe every member whenever the queue moves.
  */
-function isUnaffected(member: Member, { admitted, limiters, hasCancelInProgress }: Line): boolean {
+function isUnaffected(member: Member, { admitted, limiters, hasCancelInProgress }: GroupQueue): boolean {
   if (member.limit === undefined || hasCancelInProgress) return false;
   if (member.phase !== "Pending") return true;
   if (admitted.has(idOf(member))) return false;

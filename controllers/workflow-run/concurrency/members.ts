@@ -22,13 +22,15 @@ export function membersOf(run: WorkflowRun): Member[] {
 
 /** Returns the groups in which the children of a job execute: the groups of the job, its run and the run's callers. */
 export function groupsAround({ metadata, status }: WorkflowRun, job?: string): string[] {
-  const joined = status?.concurrency?.filter((one) => one.job === undefined || one.job === job) ?? [];
+  const joined =
+    status?.concurrency?.filter((membership) => membership.job === undefined || membership.job === job) ?? [];
   return [...inheritedGroups(metadata), ...joined.map(({ group }) => group)];
 }
 
 /** Returns the member that a child object works for, at any depth of calls. */
 export function memberAbove(object: KubeObject, members: readonly Member[], family: Family): Member | undefined {
-  for (let [level, child] = [0, object]; level < maxLevels; level++) {
+  let child = object;
+  for (let level = 0; level < maxLevels; level++) {
     const parent = family.parentOf(child);
     if (parent === undefined) break;
     const member = memberAround(parent, child.metadata.labels?.[labels.job], members);

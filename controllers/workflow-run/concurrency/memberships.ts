@@ -68,7 +68,7 @@ export class GroupMemberships {
       reject(policy.problem);
       return;
     }
-    // A member with a limit waits in line, so a backfill displaces neither the scheduled run nor its own runs.
+    // A member with a limit is queued, so a backfill displaces neither the scheduled run nor its own runs.
     const applied = this.#isBackfill ? ({ limit: policy.limit ?? 1, queue: "max" } as const) : policy;
     this.#all.set(job, newMembership({ ...base, group: groupName(group, plan.repository?.(values)), ...applied }));
   }

@@ -8,22 +8,22 @@ const policies = { queue: { queue: "max" }, cancel: { "cancel-in-progress": true
 test.each(["queue", "cancel", "replace"] as const)(
   "the policy %s selects which jobs run, and affects no other job",
   (policy) =>
-    forAllInWorld(fc.integer({ min: 2, max: 4 }), 2, async (length, world) => {
-      await world.start();
+    forAllInWorld(fc.integer({ min: 2, max: 4 }), 2, async (length, fixture) => {
+      await fixture.start();
       const names = Array.from({ length }, (_, n) => `run-${n}`);
       for (const name of names) {
         const concurrency = { group: "deploy", ...policies[policy] };
-        await world.run(name, { member: job(["one"], { concurrency }), other: job(["one"]) });
-        await world.plane.elapse(1000);
+        await fixture.run(name, { member: job(["one"], { concurrency }), other: job(["one"]) });
+        await fixture.plane.elapse(1000);
       }
       for (const [index, name] of names.entries()) {
-        await world.finish(name, "other", "one");
-        const child = await world.child(name, "member", "one");
+        await fixture.finish(name, "other", "one");
+        const child = await fixture.child(name, "member", "one");
         if (child !== undefined)
-          await world.finish(name, "member", "one", child.spec.termination ? "Cancelled" : "Succeeded");
-        await world.plane.elapse(1000);
+          await fixture.finish(name, "member", "one", child.spec.termination ? "Cancelled" : "Succeeded");
+        await fixture.plane.elapse(1000);
         const succeeds = policy === "queue" || index === length - 1 || (policy === "replace" && index === 0);
-        expect((await world.status(name)).jobs).toMatchObject({
+        expect((await fixture.status(name)).jobs).toMatchObject({
           member: succeeds ? { phase: "Succeeded" } : { reason: "Superseded" },
           other: { phase: "Succeeded" },
         });

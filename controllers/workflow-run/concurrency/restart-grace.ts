@@ -66,16 +66,16 @@ function runtimesOf(
 ): (string | undefined)[] {
   const { workspaces, batches, workflowRuns } = informers;
   const isSelected = (id: string | undefined) => job === undefined || id === job;
-  const own = [...workspaces.byIndex("owner", metadata.uid), ...batches.byIndex("owner", metadata.uid)];
+  const children = [...workspaces.byIndex("owner", metadata.uid), ...batches.byIndex("owner", metadata.uid)];
   const called = workflowRuns.byIndex("owner", metadata.uid);
-  const names = new Set([...own, ...called].map((child) => child.metadata.name));
+  const names = new Set([...children, ...called].map((child) => child.metadata.name));
   const hasLostChild = Object.entries(status?.jobs ?? {}).some(([id, { phase, batchName, workflowRunName }]) => {
     const child = batchName ?? workflowRunName;
     return isSelected(id) && phase !== "Succeeded" && child !== undefined && !names.has(child);
   });
   if (hasLostChild || status?.jobDetails !== undefined || level > maxLevels) return [undefined];
   return [
-    ...own.filter((child) => isSelected(child.metadata.labels?.[labels.job])).map(({ spec }) => spec.runtime),
+    ...children.filter((child) => isSelected(child.metadata.labels?.[labels.job])).map(({ spec }) => spec.runtime),
     ...called
       .filter((child) => isSelected(child.metadata.labels?.[labels.job]))
       .flatMap((child) => runtimesOf(informers, child, undefined, level + 1)),

@@ -7,25 +7,25 @@ import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const retry = { attempts: 2, backoff: "30s" };
-const jobStatus = async (run = "ci") => (await world.status(run)).jobs?.a;
+const jobStatus = async (run = "ci") => (await fixture.status(run)).jobs?.a;
 
 /** Starts a job behind some levels of calls, and returns the name of its run. With a selection, only the top level has `retry`. */
 async function startBelow(depth: number, innermost: JobSpec, selection?: Selection): Promise<string> {
   const inner = selection ? {} : { retry };
   let a: JobSpec = { ...innermost, ...inner };
   for (let level = 0; level < depth; level++) {
-    await world.plane.create(workflows, { metadata: { name: `level${level}`, namespace }, spec: { jobs: { a } } });
+    await fixture.plane.create(workflows, { metadata: { name: `level${level}`, namespace }, spec: { jobs: { a } } });
     a = { uses: `level${level}`, ...inner };
   }
-  await world.run("ci", { a: { ...a, retry: { ...retry, ...selection } } });
-  await world.plane.elapse(2000);
+  await fixture.run("ci", { a: { ...a, retry: { ...retry, ...selection } } });
+  await fixture.plane.elapse(2000);
   let name = "ci";
   for (let level = 0; level < depth; level++) name = (await jobStatus(name))?.workflowRunName ?? "";
   return name;
@@ -33,50 +33,50 @@ async function startBelow(depth: number, innermost: JobSpec, selection?: Selecti
 
 const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "gate", suspend: { duration: "1m" } }] };
 const exclusive: JobSpec = { ...gate, concurrency: { group: "prod", "cancel-in-progress": true } };
-const reject = (run: string) => world.ask(run, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
-const cancelStep = (run: string) => world.finish(run, "a", "s", "Cancelled");
+const reject = (run: string) => fixture.ask(run, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+const cancelStep = (run: string) => fixture.finish(run, "a", "s", "Cancelled");
 
 test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
   ["a rejected gate", 0, gate, reject],
   ["a rejected gate", 2, gate, reject],
   ["a cancelled step", 0, job(["s"]), cancelStep],
   ["a cancelled step", 1, job(["s"]), cancelStep],
-  ["a stopped run", 2, gate, (run) => world.ask(run, "Stop")],
-  ["a terminated run", 1, gate, (run) => world.ask(run, "Terminate")],
-  ["a deleted run", 2, gate, (name) => world.plane.client.of(workflowRuns).delete({ name, namespace })],
-  ["a replaced job", 2, exclusive, () => world.run("newer", { a: exclusive })],
+  ["a stopped run", 2, gate, (run) => fixture.ask(run, "Stop")],
+  ["a terminated run", 1, gate, (run) => fixture.ask(run, "Terminate")],
+  ["a deleted run", 2, gate, (name) => fixture.plane.client.of(workflowRuns).delete({ name, namespace })],
+  ["a replaced job", 2, exclusive, () => fixture.run("newer", { a: exclusive })],
 ])("%s behind %i calls is not retried", async (_, depth, innermost, decide) => {
   await decide(await startBelow(depth, innermost));
-  await world.plane.elapse(5000);
+  await fixture.plane.elapse(5000);
   expect(await jobStatus()).toMatchObject({ phase: "Failed", attempt: 1 });
 });
 
 test("an ordinary failure is retried at every level", async () => {
   const inner = await startBelow(1, job(["s"]));
-  await world.finish(inner, "a", "s", "Failed");
-  await world.plane.elapse(31_000);
-  await world.finish(inner, "a", "s", "Failed");
+  await fixture.finish(inner, "a", "s", "Failed");
+  await fixture.plane.elapse(31_000);
+  await fixture.finish(inner, "a", "s", "Failed");
   expect(await jobStatus()).toMatchObject({ phase: "Queued", attempt: 2 });
 });
 
 test.each([
-  ["Stopped", () => world.ask("ci", "Stop")],
-  ["Terminated", () => world.ask("ci", "Terminate")],
-  ["Superseded", () => world.run("newer", { a: exclusive })],
+  ["Stopped", () => fixture.ask("ci", "Stop")],
+  ["Terminated", () => fixture.ask("ci", "Terminate")],
+  ["Superseded", () => fixture.run("newer", { a: exclusive })],
 ])("a job that is %s between two attempts is cancelled at once", async (reason, end) => {
   await startBelow(0, { ...exclusive, steps: [step("s")] });
-  await world.finish("ci", "a", "s", "Failed");
+  await fixture.finish("ci", "a", "s", "Failed");
   await end();
-  await world.plane.elapse(1000);
+  await fixture.plane.elapse(1000);
   expect(await jobStatus()).toMatchObject({ phase: "Cancelled", reason });
   expect(await jobStatus()).not.toHaveProperty("nextAttemptTime");
 });
 
 test.each([0, 1])("a job starts again if its Pod is lost between the attempts of step %i", async (index) => {
   await startBelow(0, { "runs-on": "bash", steps: ["s0", "s1"].map((name) => ({ ...step(name), retry })) });
-  if (index === 1) await world.finish("ci", "a", "s0");
-  const { client } = world.plane;
-  let run = await world.child("ci", "a", `s${index}`);
+  if (index === 1) await fixture.finish("ci", "a", "s0");
+  const { client } = fixture.plane;
+  let run = await fixture.child("ci", "a", `s${index}`);
   let [workspace] = (await client.of(persistentWorkspaces).list({ namespace })).items;
   if (run === undefined || workspace === undefined) throw new Error("the step has not started");
   const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
@@ -90,7 +90,7 @@ test.each([0, 1])("a job starts again if its Pod is lost between the attempts of
     const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
     workspace = await client.of(persistentWorkspaces).update({ ...workspace, status }, "status");
   }
-  await world.plane.elapse(1000);
+  await fixture.plane.elapse(1000);
   expect(await jobStatus()).toMatchObject({ attempt: 2, attempts: [{ reason: "WorkspaceLost" }] });
   expect((await client.of(runs).get(run.metadata)).spec.termination).toMatchObject({ mode: "Immediate" });
 });
@@ -106,25 +106,25 @@ test.each<[Selection, Partial<RunStatus>, number, boolean]>([
   [{ exitCodes: [75] }, { reason: "PodDeleted" }, 0, false],
 ])("with %j, the failure %j behind %i calls is retried: %s", async (selection, failure, depth, isRetried) => {
   const inner = await startBelow(depth, job(["s"]), selection);
-  await world.finish(inner, "a", "s", "Failed", failure);
-  await world.plane.elapse(1000);
+  await fixture.finish(inner, "a", "s", "Failed", failure);
+  await fixture.plane.elapse(1000);
   expect(await jobStatus()).toMatchObject({ phase: isRetried ? "Queued" : "Failed" });
 });
 
 test("a job has no workspace until the last minute of a long backoff", async () => {
   const attemptsWithWorkspace = async () =>
-    (await world.plane.client.of(persistentWorkspaces).list({ namespace })).items.length;
-  await world.run("ci", { a: job(["s"], { retry: { attempts: 3, backoff: "2m", maxBackoff: "3m" } }) });
+    (await fixture.plane.client.of(persistentWorkspaces).list({ namespace })).items.length;
+  await fixture.run("ci", { a: job(["s"], { retry: { attempts: 3, backoff: "2m", maxBackoff: "3m" } }) });
   for (const [attempt, delayMs] of [
     [1, 120_000],
     [2, 180_000],
   ] as const) {
-    await world.finish("ci", "a", "s", "Failed");
-    await world.plane.elapse(delayMs - 65_000);
+    await fixture.finish("ci", "a", "s", "Failed");
+    await fixture.plane.elapse(delayMs - 65_000);
     expect(await attemptsWithWorkspace()).toBe(attempt);
-    await world.plane.elapse(10_000);
+    await fixture.plane.elapse(10_000);
     expect([await attemptsWithWorkspace(), (await jobStatus())?.phase]).toEqual([attempt + 1, "Queued"]);
-    await world.plane.elapse(60_000);
+    await fixture.plane.elapse(60_000);
     expect(await jobStatus()).toMatchObject({ phase: "Running", attempt: attempt + 1 });
   }
 });

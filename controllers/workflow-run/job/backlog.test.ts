@@ -6,11 +6,11 @@ import { maxBacklog } from "#machines/job/setup.ts";
 import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
 import { timestamp } from "#util/time.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const total = maxBacklog + 3;
 const strategy = { matrix: { n: Array.from({ length: total }, (_, n) => n) } };
@@ -18,72 +18,72 @@ const wide = job(["one", "two"], { strategy });
 const subresource = "status";
 
 async function started(): Promise<number> {
-  await world.plane.elapse(2000);
-  return (await world.plane.client.of(persistentWorkspaces).list({ namespace })).items.length;
+  await fixture.plane.elapse(2000);
+  return (await fixture.plane.client.of(persistentWorkspaces).list({ namespace })).items.length;
 }
 
 async function setRuns(...statuses: RunStatus[]): Promise<void> {
-  const client = world.plane.client.of(runs);
+  const client = fixture.plane.client.of(runs);
   for (const { metadata } of (await client.list({ namespace })).items)
     for (const status of statuses) await client.patch(metadata, { status }, { subresource });
 }
 
 async function setWorkspaces(status: object): Promise<void> {
-  const client = world.plane.client.of(persistentWorkspaces);
+  const client = fixture.plane.client.of(persistentWorkspaces);
   for (const { metadata } of (await client.list({ namespace })).items)
     await client.patch(metadata, { status }, { subresource });
 }
 
 test("with short steps, another job starts only when a started job has finished", async () => {
-  await world.run("ci", { wide });
-  await world.finish("ci", "wide.0", "one");
+  await fixture.run("ci", { wide });
+  await fixture.finish("ci", "wide.0", "one");
   expect(await started()).toBe(maxBacklog);
-  expect((await world.child("ci", "wide.0", "two"))?.metadata.annotations?.[annotations.sequence]).toBe("1");
-  await world.finish("ci", "wide.0", "two");
+  expect((await fixture.child("ci", "wide.0", "two"))?.metadata.annotations?.[annotations.sequence]).toBe("1");
+  await fixture.finish("ci", "wide.0", "two");
   expect(await started()).toBe(maxBacklog + 1);
 });
 
 test("jobs and instances that start together queue in their order, however their Runs arrive", async () => {
   const matrix = job(["one"], { strategy: { matrix: { n: [1, 2, 3] } } });
-  await world.run("ci", { a: job(["one"]), b: matrix, c: job(["one"]) });
+  await fixture.run("ci", { a: job(["one"]), b: matrix, c: job(["one"]) });
   const times: (string | undefined)[] = [];
   for (const id of ["a", "b.0", "b.1", "b.2", "c"])
-    times.push((await world.child("ci", id, "one"))?.metadata.annotations?.[annotations.queueTime]);
+    times.push((await fixture.child("ci", id, "one"))?.metadata.annotations?.[annotations.queueTime]);
   expect(new Set(times).size).toBe(5);
   expect(times).toEqual(times.toSorted());
 });
 
 test.each([0, 3600_000])("long steps do not hold back other jobs, with a node's clock %i ms ahead", async (skew) => {
-  await world.run("ci", { wide });
+  await fixture.run("ci", { wide });
   expect(await started()).toBe(maxBacklog);
   await setRuns(
     { phase: "Scheduled", assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 },
-    { phase: "Running", attempt: 1, startTime: timestamp(world.plane.clock.now() + skew) },
+    { phase: "Running", attempt: 1, startTime: timestamp(fixture.plane.clock.now() + skew) },
   );
   expect(await started()).toBe(total);
 });
 
 test("gates do not hold back other jobs", async () => {
-  await world.run("ci", { wide: { ...wide, steps: [{ name: "gate", suspend: {} }] } });
+  await fixture.run("ci", { wide: { ...wide, steps: [{ name: "gate", suspend: {} }] } });
   expect(await started()).toBe(total);
 });
 
 test("jobs that are waiting for Pods do not hide the other jobs from autoscaling", async () => {
-  await world.run("ci", { wide });
+  await fixture.run("ci", { wide });
   await setWorkspaces({ reason: "NoReadyRuntimePods" });
   await setRuns({ phase: "Pending", reason: "NoReadyPods" });
   expect(await started()).toBe(total);
 });
 
 test("a full Runtime holds back only its own jobs", async () => {
-  await world.run("ci", { wide, zed: job(["one"], { "runs-on": "other" }) });
+  await fixture.run("ci", { wide, zed: job(["one"], { "runs-on": "other" }) });
   expect(await started()).toBe(maxBacklog + 1);
 });
 
 test("a Runtime that can grow holds back no jobs", async () => {
-  await world.plane.client
+  await fixture.plane.client
     .of(runtimes)
     .patch({ name: "bash", namespace }, { spec: { autoscaling: { maxReplicas: 99 } } });
-  await world.run("ci", { wide });
+  await fixture.run("ci", { wide });
   expect(await started()).toBe(total);
 });

@@ -41,8 +41,8 @@ export const batchChild: ChildKind<Batch> = {
 function waitOfBatch({ metadata, spec, status }: Batch, context: JobContext): ChildProgress["wait"] {
   const reason = status?.phase === "Running" ? status.reason : undefined;
   if (reason === undefined || reason === "BackingOff") return undefined;
-  const impossible = whyNeverFits(spec, context.runtimeOf(spec.runtime));
-  if (impossible !== undefined) return { reason: "InsufficientCapacity", message: impossible };
+  const neverFitsReason = whyNeverFits(spec, context.runtimeOf(spec.runtime));
+  if (neverFitsReason !== undefined) return { reason: "InsufficientCapacity", message: neverFitsReason };
   return { reason, message: `Batch ${metadata.name} is waiting for Runtime ${spec.runtime} (${reason})` };
 }
 
@@ -72,8 +72,8 @@ function buildBatch(
   const values = jobValuesOf(context);
   const runtime = runtimeName(work.runsOn, values);
   if (!runtime.ok) return { ok: false, message: `runs-on: ${runtime.message}` };
-  const sized = batchResources(context, work, runtime.value);
-  if (!sized.ok) return sized;
+  const resolvedResources = batchResources(context, work, runtime.value);
+  if (!resolvedResources.ok) return resolvedResources;
   const list = itemsOf(context, work);
   if (!list.ok) return list;
   const { items } = list;
@@ -97,12 +97,12 @@ function buildBatch(
   const embedded = embeddedValues(environment.variables, () => [values, ...inputSources(context)]);
   const variables = [...environment.variables, ...embedded];
   const owner = context.run;
-  const belonging = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
+  const identity = { owner, job: context.job.id, jobAttempt: attempt, runtime: runtime.value };
   const batch = {
-    metadata: { ...childMeta(batchName, "workflow-job", belonging), annotations: shareAnnotations(owner) },
+    metadata: { ...childMeta(batchName, "workflow-job", identity), annotations: shareAnnotations(owner) },
     spec: {
       ...work.settings,
-      ...(sized.resources && { resources: sized.resources }),
+      ...(resolvedResources.resources && { resources: resolvedResources.resources }),
       runtime: runtime.value,
       source: { inline: canImportSource ? withWorkingDirectoryInPath(script) : script },
       ...(artifactInputs.length > 0 && { artifactInputs }),

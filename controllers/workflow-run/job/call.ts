@@ -22,17 +22,20 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
   find: (context, name) => context.children.get(name),
   nameField: (workflowRunName) => ({ workflowRunName }),
   build(context, { workflow }: WorkflowWork, { attempt = 1, collision = 0 }) {
-    const given = inputsOf(context);
-    if (!given.ok) return given;
+    const callInputs = inputsOf(context);
+    if (!callInputs.ok) return callInputs;
     const identity = { owner: context.run, job: context.job.id, jobAttempt: attempt, collision };
-    return { ok: true, child: childWorkflowRun({ ...identity, workflow, inputs: given.inputs, caller: given.caller }) };
+    return {
+      ok: true,
+      child: childWorkflowRun({ ...identity, workflow, inputs: callInputs.inputs, caller: callInputs.caller }),
+    };
   },
   failures: (child, { relatives }) => failuresIn(child, relatives?.() ?? []),
   earlierChild(context) {
     const child = ifOwned(context.children.get(calledRunName(context.jobStatus) ?? ""));
     if (child === undefined || child.metadata.deletionTimestamp !== undefined) return undefined;
-    const given = inputsOf(context);
-    return given.ok && jsonEqual(given.inputs, child.spec.inputs ?? {}) ? child.metadata.name : undefined;
+    const callInputs = inputsOf(context);
+    return callInputs.ok && jsonEqual(callInputs.inputs, child.spec.inputs ?? {}) ? child.metadata.name : undefined;
   },
   result(child, job, isStopping) {
     const { status } = child;
@@ -55,10 +58,10 @@ function failuresIn({ status }: WorkflowRun, relatives: readonly WorkflowRun[]):
   });
 }
 
-type Given = ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">) | NotBuilt;
+type CallInputs = ({ readonly ok: true } & Pick<ChildWorkflowRunInput, "inputs" | "caller">) | NotBuilt;
 
 /** Returns the values that the job passes to the Workflow. */
-function inputsOf(context: JobContext): Given {
+function inputsOf(context: JobContext): CallInputs {
   const { dialect } = context.values;
   try {
     if (dialect !== undefined) return { ok: true, ...dialect.callArguments(context.job, jobValuesOf(context)) };

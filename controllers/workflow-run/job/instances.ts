@@ -23,7 +23,10 @@ export function newInstance({ attempt = 1, opened, former }: JobStatus, values: 
 }
 
 /** Returns the former instances that have not returned to the matrix. */
-export function stillFormer(former: readonly FormerInstance[], instances: readonly { readonly values: Values }[]) {
+export function remainingFormerInstances(
+  former: readonly FormerInstance[],
+  instances: readonly { readonly values: Values }[],
+) {
   return former.filter(({ matrix }) => !instances.some(({ values }) => jsonEqual(values, matrix)));
 }
 

@@ -11,27 +11,27 @@ test.each(["Terminated", "TimedOut"])(
   async (reason) => {
     const jobs = { a: job([step("s")], { outputs: { v: "made" } }), b: job([step("s")], { needs: "a" }) };
     const workflows = { w: { jobs, outputs: { v: { value: "${{ jobs.a.outputs.v }}" } } } };
-    const stage = new WorkflowStage(
+    const fixture = new WorkflowStage(
       { spec: { workflowRef: { name: "w" }, timeout: "1m" }, workflows },
       ({ status }) => status?.phase,
     );
-    onTestFinished(() => stage.stop());
-    await stage.start();
-    await stage.exists();
-    await stage.hasChild("a", "s");
-    await stage.ask("Suspend");
-    await stage.until(async () => (await stage.state()) === "Suspended");
-    for (const phase of ["Scheduled", "Running", "Succeeded"] as const) await stage.setRun("a", "s", { phase });
-    await stage.until(async () => (await stage.job("a")).phase === "Succeeded");
-    if (reason === "Terminated") await stage.ask("Terminate");
-    await stage.until(async () => (await stage.state()) === "Failed");
-    expect((await stage.subject()).status).toMatchObject({ reason, outputs: { v: "made" } });
+    onTestFinished(() => fixture.stop());
+    await fixture.start();
+    await fixture.exists();
+    await fixture.hasChild("a", "s");
+    await fixture.ask("Suspend");
+    await fixture.until(async () => (await fixture.state()) === "Suspended");
+    for (const phase of ["Scheduled", "Running", "Succeeded"] as const) await fixture.setRun("a", "s", { phase });
+    await fixture.until(async () => (await fixture.job("a")).phase === "Succeeded");
+    if (reason === "Terminated") await fixture.ask("Terminate");
+    await fixture.until(async () => (await fixture.state()) === "Failed");
+    expect((await fixture.subject()).status).toMatchObject({ reason, outputs: { v: "made" } });
   },
 );
 
 test("long rejection messages for many children fit in the status", async () => {
-  const refusal = { message: "語".repeat(5000), code: 403 as const };
-  const plane = new ControlPlane([({ kind }) => (kind === "PersistentWorkspace" ? [refusal] : [])]);
+  const rejection = { message: "語".repeat(5000), code: 403 as const };
+  const plane = new ControlPlane([({ kind }) => (kind === "PersistentWorkspace" ? [rejection] : [])]);
   onTestFinished(() => plane.stop());
   await plane.start((...deps) => [createWorkflowRunController(...deps, { workspaceTtlSeconds: 1 })]);
   const strategy = { matrix: { n: Array.from({ length: 256 }, (_, n) => n) }, "fail-fast": false };

@@ -6,7 +6,7 @@ import { timestamp } from "#util/time.ts";
 import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
 import {
   observeMissing,
-  observeRefusal,
+  observeRejection,
   observeTaken,
   ownedObject,
   type Requested,
@@ -54,10 +54,10 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     const { result, object } = child;
     const { fits, end } = collect(context, child);
     if (result.succeeded && fits) return undefined;
-    const what = `${kindOf(context).resource.kind} ${object.metadata.name}`;
+    const subject = `${kindOf(context).resource.kind} ${object.metadata.name}`;
     const message = result.succeeded
-      ? `the outputs of ${what} would exceed the size limit of the calling WorkflowRun's status`
-      : notSucceeded(what, result);
+      ? `the outputs of ${subject} would exceed the size limit of the calling WorkflowRun's status`
+      : notSucceeded(subject, result);
     const reason = instanceFailedReasons.find((each) => each === result.reason) ?? "JobFailed";
     const { retry } = context.job;
     const childFailures = (retry?.reasons ?? retry?.exitCodes) && kindOf(context).failures?.(object, context);
@@ -78,7 +78,7 @@ export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobConte
     const taken = observeTaken(context, kindOf(context).resource.kind, requested(context));
     return taken && { ...taken, ...nameOf(context, (job.collision ?? 0) + 1) };
   },
-  CHILD_REFUSED: (context) => observeRefusal(context, requested(context)),
+  CHILD_REFUSED: (context) => observeRejection(context, requested(context)),
   CHILD_MISSING: (context) => observeMissing(context, requested(context)),
   CHILD_SEEN(context, job) {
     const child = ownedObject(requested(context));

@@ -8,7 +8,7 @@ import { sizeLimitError, stepCount } from "#workflows/run-size.ts";
 import { limitsOf, memberOf } from "#workflows/values.ts";
 import { bytesOf, jobBytes, outputsFit, stepBytes } from "../status/budget.ts";
 import { budgetOf, type JobContext, jobValuesOf } from "./context.ts";
-import { instancesIn, stillFormer } from "./instances.ts";
+import { instancesIn, remainingFormerInstances } from "./instances.ts";
 import { needsObservers, observeIf, observeStartError, type StartError, whyLeftOut } from "./observe-start.ts";
 import { cancelFacts } from "./observe-stop.ts";
 
@@ -27,15 +27,19 @@ export const jobMatrixObservers: Observers<typeof jobMatrixMachine, JobContext> 
     const { now } = context;
     const known = matrixOf(context);
     if (!known.ok) return undefined;
-    return { instances: known.instances.length, ...(former && { former: stillFormer(former, known.instances) }), now };
+    return {
+      instances: known.instances.length,
+      ...(former && { former: remainingFormerInstances(former, known.instances) }),
+      now,
+    };
   },
   INSTANCES_SEEN(context, status) {
     const { job, jobs, values, now } = context;
     const instances = instancesIn(jobs, job.id, status.instances ?? 0);
     // The instances are listed only after the transition that determines their number.
     if (instances.length === 0) return undefined;
-    const all = instances.map(([, instance]) => instance);
-    const outputs = sumOfJobs(all) === "Open" ? undefined : mergedOutputs(all);
+    const statuses = instances.map(([, instance]) => instance);
+    const outputs = sumOfJobs(statuses) === "Open" ? undefined : mergedOutputs(statuses);
     const request = requestOnceReady(cancelFacts(context));
     return {
       instances,

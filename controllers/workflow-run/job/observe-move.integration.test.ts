@@ -28,7 +28,7 @@ test.each([
   ["has space records", 0, [1, "no space"]],
   ["is full omits", maxStatusBytes, [undefined, undefined]],
 ])("a status that %s the details of a move, and keeps the archive", (_, bytes, details) => {
-  const moved = jobAfter({ archive }, bytes);
-  expect(moved?.savedFiles).toBe(archive);
-  expect([moved?.moves?.length, jobAfter({ error: "no space" }, bytes)?.cannotMove]).toEqual(details);
+  const movedJob = jobAfter({ archive }, bytes);
+  expect(movedJob?.savedFiles).toBe(archive);
+  expect([movedJob?.moves?.length, jobAfter({ error: "no space" }, bytes)?.cannotMove]).toEqual(details);
 });

@@ -84,7 +84,7 @@ const createdAt = (context: JobContext, run: Run): number =>
   Math.min(firstSeen(context, run), (parseTime(run.metadata.creationTimestamp) ?? context.now) + recordChildAfterMs);
 
 /** The reasons that a Run has on its way to a Pod. The scheduler reports a full pool only after half a minute. */
-const passingReasons: readonly (string | undefined)[] = [undefined, "WorkspaceNotBound", "WorkspaceNotFound"];
+const transientReasons: readonly (string | undefined)[] = [undefined, "WorkspaceNotBound", "WorkspaceNotFound"];
 
 function waitOf(context: JobContext, { spec, status }: Run): QueueFacts["waitsFor"] {
   const runtime = context.runtimeOf(spec.runtime);
@@ -97,5 +97,5 @@ function waitOf(context: JobContext, { spec, status }: Run): QueueFacts["waitsFo
     return workspace.status?.reason === "InsufficientCapacity" ? "OtherWork" : "PodStart";
   if (status?.reason === "InsufficientCapacity") return "OtherWork";
   const hasPods = (runtime.status?.readyReplicas ?? 0) > 0;
-  return hasPods && passingReasons.includes(status?.reason) ? "OtherWork" : "PodStart";
+  return hasPods && transientReasons.includes(status?.reason) ? "OtherWork" : "PodStart";
 }

@@ -11,7 +11,7 @@ import { checkStores, resolveArtifacts } from "#workflows/artifacts.ts";
 import { gateOf, stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { checkSourceStore } from "#workflows/source.ts";
-import { observeRefusal, observeTaken, type Requested } from "../children/observe.ts";
+import { observeRejection, observeTaken, type Requested } from "../children/observe.ts";
 import { stepBytes } from "../status/budget.ts";
 import { observeStopping, observeSuspension } from "../step/cleanup.ts";
 import { observeEnded, observeFinished, partialResult, type Sequence } from "../step/observe-end.ts";
@@ -100,20 +100,20 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
       return {
         reason: "PodStartFailed",
         message: budgetOf(context).clip(failure),
-        ...(haveOwnStepsBegun(context, job) && { duringOwnSteps: true }),
+        ...(haveOwnStepsStarted(context, job) && { duringOwnSteps: true }),
         ...continuedMarker(context),
         now: context.now,
       };
-    const refusal = observeRefusal(context, workspace);
-    return refusal && { ...refusal, reason: "ChildRefused", ...continuedMarker(context) };
+    const rejection = observeRejection(context, workspace);
+    return rejection && { ...rejection, reason: "ChildRefused", ...continuedMarker(context) };
   },
 };
 
 function queueKeyOf(context: JobContext): string | undefined {
   const runtime = runtimeNameOf(context);
   if (!runtime.ok || isIsolatedOn(context, runtime.value)) return undefined;
-  const sized = stepResources(context, runtime.value);
-  return sized.ok ? queueKey(runtime.value, sized.resources) : undefined;
+  const resolvedResources = stepResources(context, runtime.value);
+  return resolvedResources.ok ? queueKey(runtime.value, resolvedResources.resources) : undefined;
 }
 
 /** Finds a missing prerequisite of a due job: the name of its Runtime, its services, its artifacts, or a store shared with their producers. */
@@ -161,7 +161,7 @@ function unusedWorkspace(context: JobContext, job: JobFields): Requested<Persist
 }
 
 /** The steps that set up the job's services do not count. */
-function haveOwnStepsBegun(context: JobContext, { steps = [] }: JobFields): boolean {
+function haveOwnStepsStarted(context: JobContext, { steps = [] }: JobFields): boolean {
   const setup = stepsOf(context.job).filter(({ work }) => stepRunners[work.kind]?.startsServices(context, work));
   return steps.some((step) => !setup.some(({ name }) => name === step.name) && wasUsed(context, step));
 }

@@ -41,7 +41,7 @@ async function start(rejection = "") {
     const settings = { image: "i", clusterUid: "c", cluster };
     return [
       workspaces,
-      createRuntimePool({ ...deps, client: { ...client, of } }, informers, settings, workspaces.onPodRefused),
+      createRuntimePool({ ...deps, client: { ...client, of } }, informers, settings, workspaces.onPodRejected),
       createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 3600, hasContainers: true }),
     ];
   });

@@ -18,36 +18,42 @@ type ResourcesResult =
 /** The steps of an isolated job request nothing, because the job's requests have already sized its Pod. */
 export function stepResources(context: JobContext, runtimeName: string): ResourcesResult {
   const plan = chainOf(context.job)?.resources;
-  const own = evaluateRequests(plan, () => jobValuesOf(context));
-  if (!own.ok) return own;
+  const declaredRequests = evaluateRequests(plan, () => jobValuesOf(context));
+  if (!declaredRequests.ok) return declaredRequests;
   const runtime = context.runtimeOf(runtimeName);
   const workspace = ownWorkspace(context);
   const { savedFiles, steps = [] } = context.jobStatus;
   if (workspace ? isDedicated(workspace) : savedFiles === undefined && isIsolatedOn(context, runtimeName))
-    return toResult({}, limitsFor(own.requests, plan?.limits, runtime));
+    return toResult({}, limitsFor(declaredRequests.requests, plan?.limits, runtime));
   // New defaults might never fit on the Pod that a job already has.
   const wasPlaced = workspace?.status?.boundPod !== undefined || savedFiles !== undefined || !noStepEnded(steps);
   const defaults = wasPlaced
     ? context.earlierRequests?.(workspaceNameOf(context.run, context.job.id, context.jobStatus))
     : runtime?.spec.defaultJobRequests;
-  const requests = { ...defaults, ...own.requests };
+  const requests = { ...defaults, ...declaredRequests.requests };
   return toResult(requests, limitsFor(requests, plan?.limits, runtime));
 }
 
 export function batchResources(context: JobContext, { resources }: BatchWork, runtimeName: string): ResourcesResult {
-  const own = evaluateRequests(resources, () => jobValuesOf(context));
-  if (!own.ok) return own;
+  const declaredRequests = evaluateRequests(resources, () => jobValuesOf(context));
+  if (!declaredRequests.ok) return declaredRequests;
   const runtime = context.runtimeOf(runtimeName);
-  const requests = { ...runtime?.spec.defaultJobRequests, ...own.requests };
+  const requests = { ...runtime?.spec.defaultJobRequests, ...declaredRequests.requests };
   return toResult(requests, limitsFor(requests, resources?.limits, runtime));
 }
 
 /** The Runtime's default limit must not fail a job for using the memory that it has requested. */
-function limitsFor(requests: Quantities, own: Limits | undefined, runtime: Runtime | undefined): Limits | undefined {
+function limitsFor(
+  requests: Quantities,
+  declaredLimits: Limits | undefined,
+  runtime: Runtime | undefined,
+): Limits | undefined {
   const defaultLimit = runtime?.spec.defaultLimits?.memory;
-  if (requests.memory === undefined || defaultLimit === undefined) return own;
+  if (requests.memory === undefined || defaultLimit === undefined) return declaredLimits;
   const bytes = amountOf("memory", requests.memory) ?? 0;
-  return bytes > (amountOf("memory", defaultLimit) ?? 0) ? { memory: String(bytes), ...own } : own;
+  return bytes > (amountOf("memory", defaultLimit) ?? 0)
+    ? { memory: String(bytes), ...declaredLimits }
+    : declaredLimits;
 }
 
 function toResult(requests: Quantities, limits: Limits | undefined): ResourcesResult {

@@ -13,12 +13,14 @@ import { createWorkflowRunController } from "../index.ts";
 const isolations = fc.record({ defaultForJobs: fc.boolean(), asks: fc.boolean(), isTolerated: fc.boolean() });
 
 test("a job gets a dedicated Pod if the job or its Runtime asks for one, and fails if that Pod cannot start", () =>
-  forAllInWorld(isolations, 10, async ({ defaultForJobs, asks, isTolerated }, world) => {
-    const { plane } = await world.start();
+  forAllInWorld(isolations, 10, async ({ defaultForJobs, asks, isTolerated }, fixture) => {
+    const { plane } = await fixture.start();
     await plane.client
       .of(runtimes)
       .patch({ name: "bash", namespace }, { spec: { isolatedPods: { max: 2, defaultForJobs } } });
-    await world.run("ci", { a: job(["one"], { ...(asks && { isolation: "Pod" }), "continue-on-error": isTolerated }) });
+    await fixture.run("ci", {
+      a: job(["one"], { ...(asks && { isolation: "Pod" }), "continue-on-error": isTolerated }),
+    });
     const client = plane.client.of(persistentWorkspaces);
     const { items } = await client.list({ namespace });
     expect(items.map(isDedicated)).toEqual([asks || defaultForJobs]);
@@ -26,8 +28,8 @@ test("a job gets a dedicated Pod if the job or its Runtime asks for one, and fai
       const failure = { reason: "PodStartFailed", message: "the image does not exist" };
       await client.patch(metadata, { status: { phase: "Lost", ...failure } }, { subresource: "status" });
       await plane.settle();
-      await world.finish("ci", "a", "one", "Cancelled");
-      expect(await world.status("ci")).toMatchObject({
+      await fixture.finish("ci", "a", "one", "Cancelled");
+      expect(await fixture.status("ci")).toMatchObject({
         phase: isTolerated ? "Succeeded" : "Failed",
         jobs: { a: failure },
       });
@@ -40,15 +42,15 @@ test("an invalid variable at any level fails the job before it starts any work",
   forAllInWorld(
     fc.tuple(envs, envs, fc.constantFrom("steps", "steps", "batch")),
     20,
-    async ([ofJob, ofStep, kind], world) => {
-      await world.start();
+    async ([jobEnv, stepEnv, kind], fixture) => {
+      await fixture.start();
       const work =
-        kind === "batch" ? { batch: { completions: 1, run: "true" } } : { steps: [{ ...step("one"), ...ofStep }] };
-      const spec: JobSpec = { "runs-on": "bash", ...ofJob, ...work };
-      await world.run("ci", { a: spec });
+        kind === "batch" ? { batch: { completions: 1, run: "true" } } : { steps: [{ ...step("one"), ...stepEnv }] };
+      const spec: JobSpec = { "runs-on": "bash", ...jobEnv, ...work };
+      await fixture.run("ci", { a: spec });
       const isInvalid = JSON.stringify(spec).includes("${{");
-      expect((await world.status("ci")).jobs?.a?.phase).toBe(isInvalid ? "Failed" : "Running");
-      if (isInvalid) expect(await world.child("ci", "a", "one")).toBeUndefined();
+      expect((await fixture.status("ci")).jobs?.a?.phase).toBe(isInvalid ? "Failed" : "Running");
+      if (isInvalid) expect(await fixture.child("ci", "a", "one")).toBeUndefined();
     },
   ));
 
@@ -60,21 +62,21 @@ const defaults = fc.record({ before: fc.boolean(), after: fc.boolean(), end: fc.
 test.each<Pick<JobSpec, "isolation">>([{}, { isolation: "Pod" }, { isolation: "None" }])(
   "a job with %j is isolated as requested when its first step starts, and releases a dedicated Pod when it ends",
   (more) =>
-    forAllInWorld(defaults, more.isolation ? 3 : 8, async ({ before, after, end }, world) => {
-      const { plane } = await world.start();
+    forAllInWorld(defaults, more.isolation ? 3 : 8, async ({ before, after, end }, fixture) => {
+      const { plane } = await fixture.start();
       const setDefault = (defaultForJobs: boolean) =>
         plane.client
           .of(runtimes)
           .patch({ name: "bash", namespace }, { spec: { isolatedPods: { max: 2, defaultForJobs } } });
       await setDefault(before);
-      await world.run("ci", { a: job(["one"], more) });
+      await fixture.run("ci", { a: job(["one"], more) });
       await setDefault(after);
       await plane.elapse(2000);
-      const name = (await world.child("ci", "a", "one"))?.spec.workspace?.name ?? "";
+      const name = (await fixture.child("ci", "a", "one"))?.spec.workspace?.name ?? "";
       const read = () => plane.client.of(persistentWorkspaces).get({ name, namespace });
       const isIsolated = more.isolation ? more.isolation === "Pod" : before || after;
       expect(isDedicated(await read())).toBe(isIsolated);
-      await world.finish("ci", "a", "one", end);
+      await fixture.finish("ci", "a", "one", end);
       const { metadata, spec } = await read();
       expect([metadata.deletionTimestamp !== undefined, spec.ttlSecondsAfterUnused]).toEqual(
         isIsolated ? [true, undefined] : [false, 60],
@@ -90,20 +92,20 @@ const containers = fc.record({
 test.each([true, false])(
   "a dedicated Pod has the job's container and services if their ports are free (cluster with containers: %s)",
   (hasContainers) =>
-    forAllInWorld(containers, hasContainers ? 20 : 3, async ({ image, ports }, world) => {
-      const { plane } = world;
+    forAllInWorld(containers, hasContainers ? 20 : 3, async ({ image, ports }, fixture) => {
+      const { plane } = fixture;
       await plane.start((deps, informers) => [
         createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 60, hasContainers }),
       ]);
       const services = Object.fromEntries(ports.map((port, n) => [`db${n}`, { image: "redis", ports: [port] }]));
-      await world.run("ci", {
+      await fixture.run("ci", {
         a: job(["one"], {
           isolation: "Pod",
           ...(image && { container: image }),
           ...(ports.length > 0 && { services }),
         }),
       });
-      const pods = (await workspacesIn(world)).map(({ spec: { pod } }) => ({
+      const pods = (await workspacesIn(fixture)).map(({ spec: { pod } }) => ({
         image: pod?.image,
         services: pod?.services?.map(({ name }) => name),
       }));
@@ -112,7 +114,7 @@ test.each([true, false])(
       else if (taken === undefined)
         expect(pods).toEqual([{ image, ...(ports.length > 0 && { services: Object.keys(services) }) }]);
       else
-        expect([pods, (await world.status("ci")).jobs?.a]).toMatchObject([
+        expect([pods, (await fixture.status("ci")).jobs?.a]).toMatchObject([
           [],
           { phase: "Failed", message: containing(`port ${taken}`) },
         ]);
@@ -125,23 +127,23 @@ const stepLists = fc.record({
 });
 
 test("a job starts its next step at once after any number of skipped steps, and reports why that step waits", () =>
-  forAllInWorld(stepLists, 3, async ({ skipped, reason }, world) => {
-    const { plane } = await world.start();
+  forAllInWorld(stepLists, 3, async ({ skipped, reason }, fixture) => {
+    const { plane } = await fixture.start();
     const steps = skipped.flatMap((length, n) => [
       ...Array.from({ length }, (_, index) => ({ ...step(`skip-${n}-${index}`), if: "false" })),
       step(`step-${n}`),
     ]);
-    await world.run("ci", { a: job([], { steps }) });
+    await fixture.run("ci", { a: job([], { steps }) });
     for (const n of skipped.keys()) {
-      const { metadata } = (await world.child("ci", "a", `step-${n}`)) ?? expect.unreachable();
-      expect((await world.status("ci")).jobs?.a?.message).toBeUndefined();
+      const { metadata } = (await fixture.child("ci", "a", `step-${n}`)) ?? expect.unreachable();
+      expect((await fixture.status("ci")).jobs?.a?.message).toBeUndefined();
       const wait = { reason, message: `step ${n} has to wait` };
       await plane.client.of(runs).patch(metadata, { status: { phase: "Pending", ...wait } }, { subresource: "status" });
       await plane.settle();
-      expect((await world.status("ci")).jobs?.a).toMatchObject(
+      expect((await fixture.status("ci")).jobs?.a).toMatchObject(
         reason === "InsufficientCapacity" ? { reason, message: "the job's Pod is full" } : wait,
       );
-      await world.finish("ci", "a", `step-${n}`);
+      await fixture.finish("ci", "a", `step-${n}`);
     }
-    expect((await world.status("ci")).phase).toBe("Succeeded");
+    expect((await fixture.status("ci")).phase).toBe("Succeeded");
   }));

@@ -111,8 +111,8 @@ export function whyFilesLost(context: JobContext, job: JobFields = context.jobSt
   if (job.savedFiles === undefined || found.kind === "owned")
     return survivesPod(ifOwned(found)) ? undefined : whyUnavailable(found);
   if (found.kind === "foreign") return `${notRestored}: a workspace with a different owner has taken their name`;
-  const refusal = context.refused.get(workspaceNameOf(context.run, context.job.id, job));
-  return refusal && `${notRestored}: ${refusal}`;
+  const rejection = context.refused.get(workspaceNameOf(context.run, context.job.id, job));
+  return rejection && `${notRestored}: ${rejection}`;
 }
 
 /** Returns how a service has exited, if it keeps crashing in the Pod of the workspace. */

@@ -48,7 +48,7 @@ function artifact(name: string, run = "r"): ArtifactRef {
 }
 
 /** A cluster that contains only one WorkflowRun and its children, and in which effects happen immediately. */
-class World {
+class Fixture {
   now = start;
   run: WorkflowRun;
   readonly runs = new Map<string, Found<Run>>();
@@ -75,7 +75,7 @@ class World {
     });
   }
 
-  seen(): ObservedState {
+  observe(): ObservedState {
     const compiled = compileWorkflow({ jobs: this.run.spec.jobs ?? {} });
     return {
       run: this.run,
@@ -94,8 +94,8 @@ class World {
 
   /** Runs one pass and returns its effects. */
   pass(): readonly Effect[] {
-    const seen = this.seen();
-    const { status, changed, effects } = advance(seen, this.now);
+    const observed = this.observe();
+    const { status, changed, effects } = advance(observed, this.now);
     if (changed) {
       this.writes++;
       // Copying the job from fillStatus would take too long.
@@ -111,7 +111,7 @@ class World {
 
   private perform(effect: Effect): void {
     if (effect.type === "createSnapshot") throw new Error("inline jobs need no snapshot");
-    const context = storedJobContext({ ...this.seen(), ...reconcileTime(this.now) }, effect.job);
+    const context = storedJobContext({ ...this.observe(), ...reconcileTime(this.now) }, effect.job);
     if (context === undefined) throw new Error(`no job ${effect.job}`);
     switch (effect.type) {
       case "createWorkspace": {
@@ -198,7 +198,7 @@ class World {
 }
 
 const demo = () =>
-  new World({
+  new Fixture({
     build: job([step("checkout"), step("test"), step("package")], {
       outputs: { tests: "${{ steps.test.outputs.tests }}" },
     }),
@@ -214,129 +214,129 @@ const bound: PersistentWorkspaceStatus = { phase: "Bound", boundPod: "p", boundP
 const lost: PersistentWorkspaceStatus = { ...bound, phase: "Lost" };
 
 test("a workflow with two jobs completes with one write per step", () => {
-  const world = demo();
-  world.pass();
-  expect(world.phases()).toBe("Running, build Running(Running Waiting Waiting), deploy Waiting");
-  world.succeeds("build/checkout");
-  world.succeeds("build/test", { outputs: { tests: "passed" } });
-  expect(world.phases()).toBe("Running, build Running(Succeeded Succeeded Running), deploy Waiting");
-  world.succeeds("build/package", { artifactRefs: [artifact("dist.tgz")] });
-  expect(world.phases()).toBe("Running, build Succeeded(Succeeded Succeeded Succeeded), deploy Running(Running)");
-  expect(world.run.status?.jobs?.build).toMatchObject({
+  const fixture = demo();
+  fixture.pass();
+  expect(fixture.phases()).toBe("Running, build Running(Running Waiting Waiting), deploy Waiting");
+  fixture.succeeds("build/checkout");
+  fixture.succeeds("build/test", { outputs: { tests: "passed" } });
+  expect(fixture.phases()).toBe("Running, build Running(Succeeded Succeeded Running), deploy Waiting");
+  fixture.succeeds("build/package", { artifactRefs: [artifact("dist.tgz")] });
+  expect(fixture.phases()).toBe("Running, build Succeeded(Succeeded Succeeded Succeeded), deploy Running(Running)");
+  expect(fixture.run.status?.jobs?.build).toMatchObject({
     outputs: { tests: "passed" },
     artifacts: { "dist.tgz": { name: "dist.tgz" } },
   });
-  expect(world.child("deploy/verify").spec.artifactInputs).toEqual([{ ref: artifact("dist.tgz"), path: "dist.tgz" }]);
-  world.succeeds("deploy/verify");
-  expect(world.run.status).toMatchObject({ phase: "Succeeded", progress: "2/2" });
-  expect(world.writes).toBe(5);
+  expect(fixture.child("deploy/verify").spec.artifactInputs).toEqual([{ ref: artifact("dist.tgz"), path: "dist.tgz" }]);
+  fixture.succeeds("deploy/verify");
+  expect(fixture.run.status).toMatchObject({ phase: "Succeeded", progress: "2/2" });
+  expect(fixture.writes).toBe(5);
 });
 
 test("a job's steps share one workspace, each job has its own, and neither has a TTL while running", () => {
-  const world = demo();
-  world.pass();
-  const first = world.child("build/checkout").spec.workspace?.name;
-  world.succeeds("build/checkout");
-  expect(world.child("build/test").spec.workspace?.name).toBe(first);
-  world.succeeds("build/test", { outputs: { tests: "passed" } });
-  world.succeeds("build/package", { artifactRefs: [artifact("dist.tgz")] });
-  expect(world.child("deploy/verify").spec.workspace?.name).not.toBe(first);
-  expect([...world.workspaces.values()].map((found) => found.kind === "owned" && found.object.spec)).toEqual([
+  const fixture = demo();
+  fixture.pass();
+  const first = fixture.child("build/checkout").spec.workspace?.name;
+  fixture.succeeds("build/checkout");
+  expect(fixture.child("build/test").spec.workspace?.name).toBe(first);
+  fixture.succeeds("build/test", { outputs: { tests: "passed" } });
+  fixture.succeeds("build/package", { artifactRefs: [artifact("dist.tgz")] });
+  expect(fixture.child("deploy/verify").spec.workspace?.name).not.toBe(first);
+  expect([...fixture.workspaces.values()].map((found) => found.kind === "owned" && found.object.spec)).toEqual([
     { runtime: "bash", mode: "RuntimePodLocal", bindingMode: "WaitForFirstRun", cleanupPolicy: "DeleteAfterTTL" },
     { runtime: "bash", mode: "RuntimePodLocal", bindingMode: "WaitForFirstRun", cleanupPolicy: "DeleteAfterTTL" },
   ]);
 });
 
 test("a workspace gets its TTL when its job ends, not before", () => {
-  const world = demo();
-  world.pass();
-  const unneeded = () => followUps(world.seen(), world.run.status ?? { phase: "Pending" }).unneeded.length;
+  const fixture = demo();
+  fixture.pass();
+  const unneeded = () => followUps(fixture.observe(), fixture.run.status ?? { phase: "Pending" }).unneeded.length;
   expect(unneeded()).toBe(0);
-  world.becomes("build/checkout", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1" });
+  fixture.becomes("build/checkout", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1" });
   expect(unneeded()).toBe(1);
 });
 
 test("a new attempt gets a separate workspace, and the previous workspace gets its TTL", () => {
-  const world = new World({ a: job([step("one")], { retry: { attempts: 2 } }) });
-  world.pass();
-  const first = world.child("a/one").spec.workspace?.name;
-  world.becomes("a/one", { phase: "Failed", attempt: 1, reason: "ExitNonZero", message: "exit code 1" });
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Queued", attempt: 2, reason: "BackingOff" });
-  const unneeded = followUps(world.seen(), world.run.status ?? { phase: "Pending" }).unneeded;
+  const fixture = new Fixture({ a: job([step("one")], { retry: { attempts: 2 } }) });
+  fixture.pass();
+  const first = fixture.child("a/one").spec.workspace?.name;
+  fixture.becomes("a/one", { phase: "Failed", attempt: 1, reason: "ExitNonZero", message: "exit code 1" });
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Queued", attempt: 2, reason: "BackingOff" });
+  const unneeded = followUps(fixture.observe(), fixture.run.status ?? { phase: "Pending" }).unneeded;
   expect(unneeded.map(({ metadata }) => metadata.name)).toEqual([first]);
-  world.now += 60_000;
-  world.pass();
-  expect(world.child("a/one").spec.workspace?.name).not.toBe(first);
+  fixture.now += 60_000;
+  fixture.pass();
+  expect(fixture.child("a/one").spec.workspace?.name).not.toBe(first);
 });
 
 test("a missing artifact fails the job immediately, and the message lists the available artifacts", () => {
-  const world = demo();
-  world.pass();
-  world.succeeds("build/checkout");
-  world.succeeds("build/test", { outputs: { tests: "passed" } });
-  world.succeeds("build/package", { artifactRefs: [artifact("other.tgz"), artifact("report.xml")] });
-  const { deploy } = world.run.status?.jobs ?? {};
+  const fixture = demo();
+  fixture.pass();
+  fixture.succeeds("build/checkout");
+  fixture.succeeds("build/test", { outputs: { tests: "passed" } });
+  fixture.succeeds("build/package", { artifactRefs: [artifact("other.tgz"), artifact("report.xml")] });
+  const { deploy } = fixture.run.status?.jobs ?? {};
   expect(deploy).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
   expect(deploy?.message).toContain("other.tgz and report.xml");
-  expect(world.run.status).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
+  expect(fixture.run.status).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
 });
 
 test("if several steps write an artifact with the same name, the last one wins", () => {
-  const world = new World({ build: job([step("a"), step("b")]) });
-  world.pass();
-  world.succeeds("build/a", { artifactRefs: [artifact("x", "first")] });
-  world.succeeds("build/b", { artifactRefs: [artifact("x", "second")] });
-  expect(world.run.status?.jobs?.build?.artifacts?.x?.location.filesystem?.path).toBe("runs/second/artifacts/x");
+  const fixture = new Fixture({ build: job([step("a"), step("b")]) });
+  fixture.pass();
+  fixture.succeeds("build/a", { artifactRefs: [artifact("x", "first")] });
+  fixture.succeeds("build/b", { artifactRefs: [artifact("x", "second")] });
+  expect(fixture.run.status?.jobs?.build?.artifacts?.x?.location.filesystem?.path).toBe("runs/second/artifacts/x");
 });
 
 test("Runtimes without a shared store fail the consumer before its Run is created", () => {
-  const world = new World({
+  const fixture = new Fixture({
     build: job([step("a")]),
     deploy: job([step("b", "true", { artifacts: [{ from: "jobs.build.artifacts.x", path: "x" }] })], {
       needs: ["build"],
       "runs-on": "other",
     }),
   });
-  world.addRuntime("other");
-  world.pass();
-  world.succeeds("build/a", { artifactRefs: [artifact("x")] });
-  expect(world.run.status?.jobs?.deploy).toMatchObject({ phase: "Failed", reason: "ArtifactStoreMismatch" });
+  fixture.addRuntime("other");
+  fixture.pass();
+  fixture.succeeds("build/a", { artifactRefs: [artifact("x")] });
+  expect(fixture.run.status?.jobs?.deploy).toMatchObject({ phase: "Failed", reason: "ArtifactStoreMismatch" });
 });
 
 test("a failed step ends its job and skips its dependents, while independent jobs continue", () => {
-  const world = new World({
+  const fixture = new Fixture({
     a: job([step("one"), step("two")]),
     b: job([step("one")], { needs: ["a"] }),
     c: job([step("one")], { needs: ["b"] }),
     d: job([step("one")]),
   });
-  world.pass();
-  world.becomes("a/one", { phase: "Failed", reason: "ExitNonZero", message: "exit code 7", exitCode: 7 });
-  expect(world.phases()).toBe("Running, a Failed(Failed Skipped), b Skipped, c Skipped, d Running(Running)");
-  world.succeeds("d/one");
-  expect(world.run.status).toMatchObject({ phase: "Failed", reason: "JobFailed" });
-  expect(world.run.status?.jobs?.a).toMatchObject({ reason: "StepFailed" });
-  expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ reason: "ExitNonZero", exitCode: 7 });
+  fixture.pass();
+  fixture.becomes("a/one", { phase: "Failed", reason: "ExitNonZero", message: "exit code 7", exitCode: 7 });
+  expect(fixture.phases()).toBe("Running, a Failed(Failed Skipped), b Skipped, c Skipped, d Running(Running)");
+  fixture.succeeds("d/one");
+  expect(fixture.run.status).toMatchObject({ phase: "Failed", reason: "JobFailed" });
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ reason: "StepFailed" });
+  expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ reason: "ExitNonZero", exitCode: 7 });
 });
 
 test("a job is evaluated only after all of its dependencies have ended, so cleanup jobs run last", () => {
-  const world = new World({
+  const fixture = new Fixture({
     unit: job([step("one")]),
     e2e: job([step("one")]),
     report: job([step("one")], { needs: ["unit", "e2e"] }),
     teardown: job([step("one")], { needs: ["report"], if: "always()" }),
   });
-  world.pass();
-  world.becomes("unit/one", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1", exitCode: 1 });
-  expect(world.phases()).toBe("Running, unit Failed(Failed), e2e Running(Running), report Waiting, teardown Waiting");
-  world.succeeds("e2e/one");
-  expect(world.phases()).toBe(
+  fixture.pass();
+  fixture.becomes("unit/one", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1", exitCode: 1 });
+  expect(fixture.phases()).toBe("Running, unit Failed(Failed), e2e Running(Running), report Waiting, teardown Waiting");
+  fixture.succeeds("e2e/one");
+  expect(fixture.phases()).toBe(
     "Running, unit Failed(Failed), e2e Succeeded(Succeeded), report Skipped, teardown Running(Running)",
   );
 });
 
 test("continue-on-error covers an expression that has no value", () => {
-  const world = new World({
+  const fixture = new Fixture({
     a: job([
       step("one"),
       step("two", "echo ${{ steps.one.outputs.tag }}", { "continue-on-error": true }),
@@ -347,36 +347,36 @@ test("continue-on-error covers an expression that has no value", () => {
       step("four"),
     ]),
   });
-  world.pass();
-  world.succeeds("a/one");
-  expect(world.phases()).toBe("Running, a Running(Succeeded Failed Failed Running)");
-  world.succeeds("a/four");
-  expect(world.run.status?.phase).toBe("Succeeded");
+  fixture.pass();
+  fixture.succeeds("a/one");
+  expect(fixture.phases()).toBe("Running, a Running(Succeeded Failed Failed Running)");
+  fixture.succeeds("a/four");
+  expect(fixture.run.status?.phase).toBe("Succeeded");
 });
 
 test("an output that a skipped or failed step may never have written is an empty string", () => {
-  const world = new World({
+  const fixture = new Fixture({
     a: job([step("one", "true", { if: "false" }), step("two", "false", { "continue-on-error": true })], {
       outputs: { tag: "<${{ steps.one.outputs.tag }}>", id: "${{ steps.two.outputs.id }}" },
     }),
     b: job([step("show", "echo ${{ needs.a.outputs.tag }}")], { needs: ["a"] }),
   });
-  world.pass();
-  world.becomes("a/two", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1", exitCode: 1 });
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Succeeded", outputs: { tag: "<>", id: "" } });
-  expect(world.child("b/show").spec.env?.map(({ value }) => value)).toEqual(["<>"]);
+  fixture.pass();
+  fixture.becomes("a/two", { phase: "Failed", reason: "ExitNonZero", message: "exit code 1", exitCode: 1 });
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Succeeded", outputs: { tag: "<>", id: "" } });
+  expect(fixture.child("b/show").spec.env?.map(({ value }) => value)).toEqual(["<>"]);
 });
 
 test("a final job can see why the run did not succeed", () => {
-  const world = new World({
+  const fixture = new Fixture({
     a: job([step("one")]),
     b: job([step("one")]),
     tell: job([step("say", 'echo "${{ run.reason }}: ${{ run.message }}"')], { needs: ["a", "b"], if: "always()" }),
   });
-  world.pass();
-  world.becomes("a/one", { phase: "Failed", reason: "ExitNonZero", message: "exit code 7", exitCode: 7 });
-  world.succeeds("b/one");
-  expect(world.child("tell/say").spec.env?.map(({ value }) => value)).toEqual([
+  fixture.pass();
+  fixture.becomes("a/one", { phase: "Failed", reason: "ExitNonZero", message: "exit code 7", exitCode: 7 });
+  fixture.succeeds("b/one");
+  expect(fixture.child("tell/say").spec.env?.map(({ value }) => value)).toEqual([
     "JobFailed",
     "job a did not succeed (StepFailed: step one did not succeed (ExitNonZero: exit code 7))",
   ]);
@@ -384,7 +384,7 @@ test("a final job can see why the run did not succeed", () => {
 
 test("an artifact's name may depend on the matrix", () => {
   const store = { strategy: { matrix: { os: ["linux", "mac"] } } };
-  const world = new World({
+  const fixture = new Fixture({
     build: job([step("one")], store),
     test: job(
       [step("one", "true", { artifacts: [{ from: "jobs.build.artifacts.app-${{ matrix.os }}", path: "app" }] })],
@@ -394,87 +394,87 @@ test("an artifact's name may depend on the matrix", () => {
       },
     ),
   });
-  world.pass();
-  world.succeeds("build.0/one", { artifactRefs: [artifact("app-linux")] });
-  world.succeeds("build.1/one", { artifactRefs: [artifact("app-mac")] });
-  const taken = ["test.0/one", "test.1/one"].map((path) => world.child(path).spec.artifactInputs?.[0]?.ref.name);
+  fixture.pass();
+  fixture.succeeds("build.0/one", { artifactRefs: [artifact("app-linux")] });
+  fixture.succeeds("build.1/one", { artifactRefs: [artifact("app-mac")] });
+  const taken = ["test.0/one", "test.1/one"].map((path) => fixture.child(path).spec.artifactInputs?.[0]?.ref.name);
   expect(taken).toEqual(["app-linux", "app-mac"]);
 });
 
 test("a value that only some matrix combinations have is otherwise an empty string", () => {
   const matrix = { os: ["a", "b"], include: [{ os: "a", flags: "-x", deep: { one: 1 } }] };
-  const world = new World({
+  const fixture = new Fixture({
     t: job([step("one", 'echo "<${{ matrix.flags }}>" "<${{ matrix.deep.one }}>"')], { strategy: { matrix } }),
   });
-  world.pass();
-  const given = ["t.0/one", "t.1/one"].map((path) => world.child(path).spec.env?.map(({ value }) => value));
-  expect(given).toEqual([
+  fixture.pass();
+  const envValues = ["t.0/one", "t.1/one"].map((path) => fixture.child(path).spec.env?.map(({ value }) => value));
+  expect(envValues).toEqual([
     ["-x", "1"],
     ["", ""],
   ]);
 });
 
 test("values from earlier steps and jobs reach a script as environment variables, never as text", () => {
-  const world = new World({
+  const fixture = new Fixture({
     a: job([step("one"), step("two", 'echo "${{ steps.one.outputs.tag }}"')], {
       outputs: { tag: "${{ steps.one.outputs.tag }}" },
     }),
     b: job([step("show", "echo ${{ needs.a.outputs.tag }}")], { needs: ["a"] }),
   });
-  world.pass();
-  const evil = "v1; rm -rf / $(reboot)";
-  world.succeeds("a/one", { outputs: { tag: evil } });
-  const two = world.child("a/two").spec;
+  fixture.pass();
+  const injection = "v1; rm -rf / $(reboot)";
+  fixture.succeeds("a/one", { outputs: { tag: injection } });
+  const two = fixture.child("a/two").spec;
   expect(two.source?.inline).not.toContain("rm -rf");
-  expect(two.env?.map(({ value }) => value)).toEqual([evil]);
-  world.succeeds("a/two");
-  expect(world.child("b/show").spec.env?.map(({ value }) => value)).toEqual([evil]);
+  expect(two.env?.map(({ value }) => value)).toEqual([injection]);
+  fixture.succeeds("a/two");
+  expect(fixture.child("b/show").spec.env?.map(({ value }) => value)).toEqual([injection]);
 });
 
 test("a missing output fails the step that needs it, and the message names the output", () => {
-  const world = new World({ a: job([step("one"), step("two", "echo ${{ steps.one.outputs.tag }}")]) });
-  world.pass();
-  world.succeeds("a/one");
-  expect(world.run.status?.jobs?.a?.steps?.[1]).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
+  const fixture = new Fixture({ a: job([step("one"), step("two", "echo ${{ steps.one.outputs.tag }}")]) });
+  fixture.pass();
+  fixture.succeeds("a/one");
+  expect(fixture.run.status?.jobs?.a?.steps?.[1]).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
 });
 
 test("a crash before the children were created is repaired by the next pass", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.crashBeforeEffects = true;
-  world.pass();
-  expect(world.created).toEqual([]);
-  world.crashBeforeEffects = false;
-  world.pass();
-  expect(world.created).toHaveLength(2);
-  world.succeeds("a/one");
-  expect(world.run.status?.phase).toBe("Succeeded");
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.crashBeforeEffects = true;
+  fixture.pass();
+  expect(fixture.created).toEqual([]);
+  fixture.crashBeforeEffects = false;
+  fixture.pass();
+  expect(fixture.created).toHaveLength(2);
+  fixture.succeeds("a/one");
+  expect(fixture.run.status?.phase).toBe("Succeeded");
 });
 
 test("a pass that finds nothing new writes nothing and does nothing", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.pass();
-  const { writes } = world;
-  expect(world.pass()).toEqual([]);
-  expect(world.writes).toBe(writes);
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.pass();
+  const { writes } = fixture;
+  expect(fixture.pass()).toEqual([]);
+  expect(fixture.writes).toBe(writes);
 });
 
 test("deleting an observed child Run fails its step instead of hanging", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.pass();
-  const run = world.child("a/one");
-  world.firstSeenTimes.set(run.metadata.uid, start);
-  world.now = start + 2000;
-  world.becomes("a/one", { phase: "Running", attempt: 1, startTime: timestamp(start) });
-  expect(world.run.status?.jobs?.a?.steps?.[0]?.startTime).toBe(timestamp(start));
-  world.runs.delete(run.metadata.name);
-  world.pass();
-  expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "ChildDeleted" });
-  expect(world.run.status?.phase).toBe("Failed");
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.pass();
+  const run = fixture.child("a/one");
+  fixture.firstSeenTimes.set(run.metadata.uid, start);
+  fixture.now = start + 2000;
+  fixture.becomes("a/one", { phase: "Running", attempt: 1, startTime: timestamp(start) });
+  expect(fixture.run.status?.jobs?.a?.steps?.[0]?.startTime).toBe(timestamp(start));
+  fixture.runs.delete(run.metadata.name);
+  fixture.pass();
+  expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "ChildDeleted" });
+  expect(fixture.run.status?.phase).toBe("Failed");
 });
 
 const waits: Record<string, { readonly status: Partial<RunStatus>; readonly expectedMessage: string }> = {
-  "a place for its Runtime": {
+  "capacity on its Runtime": {
     status: { reason: "NoReadyPods", message: "Runtime bash has no ready Pod" },
     expectedMessage: "Runtime bash has no ready Pod",
   },
@@ -495,10 +495,10 @@ const waits: Record<string, { readonly status: Partial<RunStatus>; readonly expe
 test.each(Object.entries(waits))(
   "a step that waits for %s reports that, and names neither Pod nor workspace",
   (_, { status, expectedMessage }) => {
-    const world = new World({ a: job([step("one")]) });
-    world.pass();
-    world.becomes("a/one", { phase: "Pending", ...status });
-    expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({
+    const fixture = new Fixture({ a: job([step("one")]) });
+    fixture.pass();
+    fixture.becomes("a/one", { phase: "Pending", ...status });
+    expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({
       phase: "Running",
       reason: status.reason,
       message: expectedMessage,
@@ -507,11 +507,11 @@ test.each(Object.entries(waits))(
 );
 
 test("a step whose Run lost its workspace reports that, and names neither Pod nor workspace", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.pass();
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.pass();
   const message = "workspace w is not bound to this Pod; its files are gone";
-  world.becomes("a/one", { phase: "Failed", attempt: 1, reason: "WorkspaceLost", message });
-  expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({
+  fixture.becomes("a/one", { phase: "Failed", attempt: 1, reason: "WorkspaceLost", message });
+  expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({
     phase: "Failed",
     reason: "WorkspaceLost",
     message: "the job's workspace is unavailable",
@@ -532,200 +532,203 @@ const losses: Record<string, Partial<RunStatus> & { phase: "Pending" | "Failed" 
 test.each(Object.entries(losses))(
   "a job whose Pod %s reports that, and names neither Pod nor workspace",
   (_, status) => {
-    const world = new World({ a: job([step("one"), step("two")]) });
-    world.pass();
-    world.workspaceBecomes("a", bound);
-    const workspace = world.child("a/one").spec.workspace?.name ?? "";
-    world.becomes("a/one", { attempt: 1, ...status, message: String(status.message).replace("W", workspace) });
-    const statusJson = JSON.stringify(world.run.status);
-    expect(world.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the job's Pod (was|is|has)/);
+    const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+    fixture.pass();
+    fixture.workspaceBecomes("a", bound);
+    const workspace = fixture.child("a/one").spec.workspace?.name ?? "";
+    fixture.becomes("a/one", { attempt: 1, ...status, message: String(status.message).replace("W", workspace) });
+    const statusJson = JSON.stringify(fixture.run.status);
+    expect(fixture.run.status?.jobs?.a?.steps?.[0]?.message).toMatch(/^the job's Pod (was|is|has)/);
     expect(statusJson).not.toMatch(/Pod p\b/);
     expect(statusJson).not.toContain(workspace);
   },
 );
 
 test("no Run of a job starts if a later step needs a missing artifact", () => {
-  const world = new World({
+  const fixture = new Fixture({
     build: job([step("a")]),
     deploy: job([step("first"), step("then", "true", { artifacts: [{ from: "jobs.build.artifacts.x", path: "x" }] })], {
       needs: ["build"],
     }),
   });
-  world.pass();
-  world.succeeds("build/a", { artifactRefs: [artifact("y")] });
-  expect(world.run.status?.jobs?.deploy).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
-  expect(world.run.status?.jobs?.deploy?.message).toContain(
+  fixture.pass();
+  fixture.succeeds("build/a", { artifactRefs: [artifact("y")] });
+  expect(fixture.run.status?.jobs?.deploy).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
+  expect(fixture.run.status?.jobs?.deploy?.message).toContain(
     'step "then" needs artifact "x" from job "build", which did not produce it (available artifacts: y)',
   );
-  expect([...world.runs.keys()].filter((name) => name.includes("-deploy-"))).toEqual([]);
+  expect([...fixture.runs.keys()].filter((name) => name.includes("-deploy-"))).toEqual([]);
 });
 
 test("a Run with the same name and another owner is never adopted, and the next name is tried", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.crashBeforeEffects = true;
-  world.pass();
-  world.crashBeforeEffects = false;
-  const taken = world.run.status?.jobs?.a?.steps?.[0]?.runName ?? "";
-  world.runs.set(taken, { kind: "foreign" });
-  world.pass();
-  const step0 = world.run.status?.jobs?.a?.steps?.[0];
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.crashBeforeEffects = true;
+  fixture.pass();
+  fixture.crashBeforeEffects = false;
+  const taken = fixture.run.status?.jobs?.a?.steps?.[0]?.runName ?? "";
+  fixture.runs.set(taken, { kind: "foreign" });
+  fixture.pass();
+  const step0 = fixture.run.status?.jobs?.a?.steps?.[0];
   expect(step0).toMatchObject({ phase: "Running", collision: 1 });
   expect(step0?.runName).not.toBe(taken);
-  world.succeeds("a/one");
-  expect(world.run.status?.phase).toBe("Succeeded");
+  fixture.succeeds("a/one");
+  expect(fixture.run.status?.phase).toBe("Succeeded");
 });
 
 test("a workspace with the same name and another owner is never adopted either", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.crashBeforeEffects = true;
-  world.pass();
-  world.crashBeforeEffects = false;
-  const probe = new World({ a: job([step("one")]) });
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.crashBeforeEffects = true;
+  fixture.pass();
+  fixture.crashBeforeEffects = false;
+  const probe = new Fixture({ a: job([step("one")]) });
   probe.pass();
   const [name = ""] = probe.workspaces.keys();
-  world.workspaces.set(name, { kind: "foreign" });
-  world.pass();
-  expect(world.run.status?.jobs?.a?.collision).toBe(1);
-  expect(world.child("a/one").spec.workspace?.name).not.toBe(name);
+  fixture.workspaces.set(name, { kind: "foreign" });
+  fixture.pass();
+  expect(fixture.run.status?.jobs?.a?.collision).toBe(1);
+  expect(fixture.child("a/one").spec.workspace?.name).not.toBe(name);
 });
 
 test.each(["absent", "foreign"] as const)("a used workspace that is now %s ends the job as lost", (kind) => {
-  const world = new World({ a: job([step("one"), step("two")]) });
-  world.pass();
-  world.becomes("a/one", { phase: "Running", attempt: 1 });
-  const [name = ""] = world.workspaces.keys();
-  world.workspaces.set(name, { kind });
-  world.pass();
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Running" });
-  expect(world.run.status?.jobs?.a?.collision).toBeUndefined();
-  expect(world.created.filter((each) => each === name)).toHaveLength(1);
-  world.succeeds("a/one");
-  world.pass();
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+  fixture.pass();
+  fixture.becomes("a/one", { phase: "Running", attempt: 1 });
+  const [name = ""] = fixture.workspaces.keys();
+  fixture.workspaces.set(name, { kind });
+  fixture.pass();
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Running" });
+  expect(fixture.run.status?.jobs?.a?.collision).toBeUndefined();
+  expect(fixture.created.filter((each) => each === name)).toHaveLength(1);
+  fixture.succeeds("a/one");
+  fixture.pass();
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("exceeding a job's artifact limit fails the step that produced them, and reports the count", () => {
-  const world = new World({ a: job([step("one"), step("two"), step("three"), step("four")]) });
-  world.pass();
+  const fixture = new Fixture({ a: job([step("one"), step("two"), step("three"), step("four")]) });
+  fixture.pass();
   const refs = (from: number) => Array.from({ length: 32 }, (_, n) => artifact(`f${from + n}`));
-  world.succeeds("a/one", { artifactRefs: refs(0) });
-  world.succeeds("a/two", { artifactRefs: refs(32) });
-  world.succeeds("a/three", { artifactRefs: refs(16) });
-  expect(Object.keys(world.run.status?.jobs?.a?.artifacts ?? {})).toHaveLength(64);
-  world.succeeds("a/four", { artifactRefs: [artifact("one-more")] });
-  const failed = world.run.status?.jobs?.a?.steps?.[3];
+  fixture.succeeds("a/one", { artifactRefs: refs(0) });
+  fixture.succeeds("a/two", { artifactRefs: refs(32) });
+  fixture.succeeds("a/three", { artifactRefs: refs(16) });
+  expect(Object.keys(fixture.run.status?.jobs?.a?.artifacts ?? {})).toHaveLength(64);
+  fixture.succeeds("a/four", { artifactRefs: [artifact("one-more")] });
+  const failed = fixture.run.status?.jobs?.a?.steps?.[3];
   expect(failed).toMatchObject({ phase: "Failed", reason: "ArtifactInvalid" });
   expect(failed?.message).toContain("65 distinct artifacts");
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "StepFailed" });
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "StepFailed" });
 });
 
 test("a child that the API server rejects fails its step with the server's response", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.crashBeforeEffects = true;
-  world.pass();
-  world.refused.set(world.run.status?.jobs?.a?.steps?.[0]?.runName ?? "", "exceeded quota");
-  world.pass();
-  expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ reason: "ChildRefused", message: "exceeded quota" });
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.crashBeforeEffects = true;
+  fixture.pass();
+  fixture.refused.set(fixture.run.status?.jobs?.a?.steps?.[0]?.runName ?? "", "exceeded quota");
+  fixture.pass();
+  expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ reason: "ChildRefused", message: "exceeded quota" });
 });
 
 test("a workspace that is lost before the first claim is replaced, and no attempt is spent", () => {
-  const world = new World({ a: job([step("one"), step("two")]) });
-  world.pass();
-  const before = world.child("a/one");
-  const effects = world.workspaceBecomes("a", lost);
+  const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+  fixture.pass();
+  const before = fixture.child("a/one");
+  const effects = fixture.workspaceBecomes("a", lost);
   expect(effects.map(({ type }) => type)).toEqual(["createWorkspace", "deleteRun", "createRun"]);
-  const after = world.child("a/one");
+  const after = fixture.child("a/one");
   expect(after.metadata.name).not.toBe(before.metadata.name);
   expect(after.spec.workspace?.name).not.toBe(before.spec.workspace?.name);
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Running", attempt: 1 });
-  expect(world.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ attempt: 1 });
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Running", attempt: 1 });
+  expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ attempt: 1 });
 });
 
-const gone: Record<string, Found<PersistentWorkspace> | PersistentWorkspaceStatus> = {
+const unavailable: Record<string, Found<PersistentWorkspace> | PersistentWorkspaceStatus> = {
   "is being deleted": { ...bound, phase: "Released" },
   "has another owner now": { kind: "foreign" },
 };
 
-function makeGone(world: World, what: Found<PersistentWorkspace> | PersistentWorkspaceStatus): readonly Effect[] {
-  if ("phase" in what) return world.workspaceBecomes("a", what);
-  for (const name of world.workspaces.keys()) world.workspaces.set(name, what);
-  return world.pass();
+function makeUnavailable(
+  fixture: Fixture,
+  state: Found<PersistentWorkspace> | PersistentWorkspaceStatus,
+): readonly Effect[] {
+  if ("phase" in state) return fixture.workspaceBecomes("a", state);
+  for (const name of fixture.workspaces.keys()) fixture.workspaces.set(name, state);
+  return fixture.pass();
 }
 
-test.each(Object.entries(gone))(
+test.each(Object.entries(unavailable))(
   "a workspace that %s before the first claim is replaced together with its Run",
-  (_, what) => {
-    const world = new World({ a: job([step("one"), step("two")]) });
-    world.pass();
-    const before = world.child("a/one");
-    makeGone(world, what);
-    const after = world.child("a/one");
+  (_, state) => {
+    const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+    fixture.pass();
+    const before = fixture.child("a/one");
+    makeUnavailable(fixture, state);
+    const after = fixture.child("a/one");
     expect(after.metadata.name).not.toBe(before.metadata.name);
     expect(after.spec.workspace?.name).not.toBe(before.spec.workspace?.name);
-    expect([...world.runs.keys()]).toEqual([after.metadata.name]);
-    expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Running", attempt: 1 });
+    expect([...fixture.runs.keys()]).toEqual([after.metadata.name]);
+    expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Running", attempt: 1 });
   },
 );
 
-test.each(Object.entries({ ...gone, "was deleted": { kind: "absent" } as const }))(
+test.each(Object.entries({ ...unavailable, "was deleted": { kind: "absent" } as const }))(
   "a later step does not wait forever for a workspace that %s",
-  (_, what) => {
-    const world = new World({ a: job([step("one"), step("two")]) });
-    world.pass();
-    world.succeeds("a/one");
-    makeGone(world, what);
-    expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  (_, state) => {
+    const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+    fixture.pass();
+    fixture.succeeds("a/one");
+    makeUnavailable(fixture, state);
+    expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
   },
 );
 
 test("a step whose job has no name left for a workspace gets no further Run", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.pass();
-  const run = world.child("a/one").metadata.name;
-  const { a } = world.run.status?.jobs ?? {};
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.pass();
+  const run = fixture.child("a/one").metadata.name;
+  const { a } = fixture.run.status?.jobs ?? {};
   if (a === undefined) throw new Error("no job");
   a.collision = 100;
   const workspace = childWorkspace({
-    owner: world.run,
+    owner: fixture.run,
     job: { id: "a", runsOn: "bash" },
     jobAttempt: 1,
     collision: 100,
   });
-  world.workspaces.set(workspace.metadata.name, { kind: "owned", object: { ...withUid(workspace), status: lost } });
-  world.pass();
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Stopping", reason: "WorkspaceLost" });
-  expect([...world.runs.keys()]).toEqual([run]);
-  expect(world.cancelled).toEqual([run]);
+  fixture.workspaces.set(workspace.metadata.name, { kind: "owned", object: { ...withUid(workspace), status: lost } });
+  fixture.pass();
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Stopping", reason: "WorkspaceLost" });
+  expect([...fixture.runs.keys()]).toEqual([run]);
+  expect(fixture.cancelled).toEqual([run]);
 });
 
 test("a workspace lost between two steps fails the job", () => {
-  const world = new World({ a: job([step("one"), step("two")]) });
-  world.pass();
-  world.becomes("a/one", { phase: "Running", attempt: 1 });
-  world.workspaceBecomes("a", lost);
-  expect(world.phases()).toBe("Running, a Running(Running Waiting)");
-  world.succeeds("a/one");
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
-  expect(world.run.status).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+  fixture.pass();
+  fixture.becomes("a/one", { phase: "Running", attempt: 1 });
+  fixture.workspaceBecomes("a", lost);
+  expect(fixture.phases()).toBe("Running, a Running(Running Waiting)");
+  fixture.succeeds("a/one");
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(fixture.run.status).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("losing the workspace while a later step waits for capacity fails the job and ends its Run", () => {
-  const world = new World({ a: job([step("one"), step("two")]) });
-  world.pass();
-  world.succeeds("a/one");
-  const waiting = world.child("a/two").metadata.name;
-  world.workspaceBecomes("a", lost);
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
-  const { abandoned } = followUps(world.seen(), world.run.status ?? { phase: "Pending" });
+  const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+  fixture.pass();
+  fixture.succeeds("a/one");
+  const waiting = fixture.child("a/two").metadata.name;
+  fixture.workspaceBecomes("a", lost);
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  const { abandoned } = followUps(fixture.observe(), fixture.run.status ?? { phase: "Pending" });
   expect(abandoned.map(({ metadata }) => metadata.name)).toEqual([waiting]);
 });
 
 test("a gate whose message cannot be evaluated fails instead of prompting", () => {
-  const ask = { name: "ask", suspend: { message: "is ${{ steps.one.outputs.tag }} good?" } };
-  const world = new World({ a: job([step("one"), ask]) });
-  world.pass();
-  world.succeeds("a/one");
-  expect(world.run.status?.jobs?.a?.steps?.[1]).toMatchObject({
+  const gate = { name: "ask", suspend: { message: "is ${{ steps.one.outputs.tag }} good?" } };
+  const fixture = new Fixture({ a: job([step("one"), gate]) });
+  fixture.pass();
+  fixture.succeeds("a/one");
+  expect(fixture.run.status?.jobs?.a?.steps?.[1]).toMatchObject({
     phase: "Failed",
     reason: "ExpressionFailed",
     message: expect.stringMatching(/^message: .*has no "tag"/),
@@ -733,112 +736,115 @@ test("a gate whose message cannot be evaluated fails instead of prompting", () =
 });
 
 test("losing the workspace at a gate fails the job and closes the gate", () => {
-  const world = new World({ a: job([step("one"), { name: "ask", suspend: {} }, step("two")]) });
-  world.pass();
-  world.succeeds("a/one");
-  expect(world.phases()).toBe("Running, a Suspended(Succeeded Suspended Waiting)");
-  world.workspaceBecomes("a", lost);
-  expect(world.phases()).toBe("Failed, a Failed(Succeeded Cancelled Skipped)");
+  const fixture = new Fixture({ a: job([step("one"), { name: "ask", suspend: {} }, step("two")]) });
+  fixture.pass();
+  fixture.succeeds("a/one");
+  expect(fixture.phases()).toBe("Running, a Suspended(Succeeded Suspended Waiting)");
+  fixture.workspaceBecomes("a", lost);
+  expect(fixture.phases()).toBe("Failed, a Failed(Succeeded Cancelled Skipped)");
   const why = { reason: "WorkspaceLost", message: "the job's Pod was lost, along with its files" };
-  expect(world.run.status?.jobs?.a).toMatchObject(why);
-  expect(world.run.status?.reason).toBe("WorkspaceLost");
+  expect(fixture.run.status?.jobs?.a).toMatchObject(why);
+  expect(fixture.run.status?.reason).toBe("WorkspaceLost");
 });
 
 test.each([
   ["nothing has written files", [{ name: "ask", suspend: {} }, step("two")]],
   ["nothing needs them", [step("one"), { name: "ask", suspend: {} }]],
 ])("a gate keeps waiting when the job's files are lost and %s", (_, steps) => {
-  const world = new World({ a: { "runs-on": "bash", steps } });
-  world.pass();
-  if (steps[0]?.name === "one") world.succeeds("a/one");
-  world.workspaceBecomes("a", lost);
-  expect(world.run.status?.jobs?.a?.phase).toBe("Suspended");
+  const fixture = new Fixture({ a: { "runs-on": "bash", steps } });
+  fixture.pass();
+  if (steps[0]?.name === "one") fixture.succeeds("a/one");
+  fixture.workspaceBecomes("a", lost);
+  expect(fixture.run.status?.jobs?.a?.phase).toBe("Suspended");
 });
 
 test("the last step may finish although its workspace is lost", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.pass();
-  world.becomes("a/one", { phase: "Running", attempt: 1 });
-  world.workspaceBecomes("a", lost);
-  world.succeeds("a/one");
-  expect(world.run.status?.phase).toBe("Succeeded");
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.pass();
+  fixture.becomes("a/one", { phase: "Running", attempt: 1 });
+  fixture.workspaceBecomes("a", lost);
+  fixture.succeeds("a/one");
+  expect(fixture.run.status?.phase).toBe("Succeeded");
 });
 
 test("a job that is waiting for its workspace appears as a condition without binding details", () => {
-  const world = new World({ a: job([step("one")]) });
-  world.pass();
-  world.workspaceBecomes("a", {
+  const fixture = new Fixture({ a: job([step("one")]) });
+  fixture.pass();
+  fixture.workspaceBecomes("a", {
     phase: "Pending",
     reason: "NoReadyRuntimePods",
     message: "Runtime bash has no ready Pod",
   });
-  expect(world.run.status?.conditions).toMatchObject([
+  expect(fixture.run.status?.conditions).toMatchObject([
     { type: "WorkspaceReady", status: "False", reason: "WorkspaceCapacity" },
   ]);
-  world.workspaceBecomes("a", { phase: "Pending", reason: "RuntimeNotFound", message: "there is no Runtime bash" });
-  expect(world.run.status).toMatchObject({
+  fixture.workspaceBecomes("a", { phase: "Pending", reason: "RuntimeNotFound", message: "there is no Runtime bash" });
+  expect(fixture.run.status).toMatchObject({
     conditions: [{ type: "WorkspaceReady", status: "False", reason: "RuntimeNotFound" }],
     waiting: { reason: "RuntimeNotFound", message: "job a is waiting for a workspace: there is no Runtime bash" },
   });
-  world.workspaceBecomes("a", bound);
-  expect(world.run.status?.waiting).toBeUndefined();
-  expect(world.run.status?.conditions).toMatchObject([{ type: "WorkspaceReady", status: "True" }]);
-  expect(JSON.stringify(world.run.status)).not.toMatch(/boundPod|workspace\/persistent/);
+  fixture.workspaceBecomes("a", bound);
+  expect(fixture.run.status?.waiting).toBeUndefined();
+  expect(fixture.run.status?.conditions).toMatchObject([{ type: "WorkspaceReady", status: "True" }]);
+  expect(JSON.stringify(fixture.run.status)).not.toMatch(/boundPod|workspace\/persistent/);
 });
 
 test("parallelism limits the running jobs, and a freed slot is reused in the same pass", () => {
-  const world = new World({ a: job([step("one")]), b: job([step("one")]), c: job([step("one")]) }, { parallelism: 2 });
-  world.pass();
-  expect(world.phases()).toBe("Running, a Running(Running), b Running(Running), c Queued(Waiting)");
-  world.succeeds("a/one");
-  expect(world.phases()).toBe("Running, a Succeeded(Succeeded), b Running(Running), c Running(Running)");
+  const fixture = new Fixture(
+    { a: job([step("one")]), b: job([step("one")]), c: job([step("one")]) },
+    { parallelism: 2 },
+  );
+  fixture.pass();
+  expect(fixture.phases()).toBe("Running, a Running(Running), b Running(Running), c Queued(Waiting)");
+  fixture.succeeds("a/one");
+  expect(fixture.phases()).toBe("Running, a Succeeded(Succeeded), b Running(Running), c Running(Running)");
 });
 
 test("a timed-out run stops running jobs, skips the rest, and ends when nothing is running", () => {
-  const world = new World(
+  const fixture = new Fixture(
     { a: job([step("one"), step("two")]), b: job([step("x")], { needs: ["a"] }) },
     { timeout: "10s" },
   );
-  world.pass();
-  world.now = start + 10_000;
-  world.pass();
-  expect(world.phases()).toBe("Stopping, a Stopping(Stopping Waiting), b Skipped");
-  expect(world.cancelled).toEqual([world.child("a/one").metadata.name]);
-  world.becomes("a/one", { phase: "Cancelled", reason: "Cancelled", message: "cancelled" });
-  expect(world.phases()).toBe("Failed, a Cancelled(Cancelled Skipped), b Skipped");
-  expect(world.run.status).toMatchObject({ reason: "TimedOut" });
+  fixture.pass();
+  fixture.now = start + 10_000;
+  fixture.pass();
+  expect(fixture.phases()).toBe("Stopping, a Stopping(Stopping Waiting), b Skipped");
+  expect(fixture.cancelled).toEqual([fixture.child("a/one").metadata.name]);
+  fixture.becomes("a/one", { phase: "Cancelled", reason: "Cancelled", message: "cancelled" });
+  expect(fixture.phases()).toBe("Failed, a Cancelled(Cancelled Skipped), b Skipped");
+  expect(fixture.run.status).toMatchObject({ reason: "TimedOut" });
 });
 
 /** Adds a finished job that leaves 768 KiB of the status. */
-function fillStatus(world: World): void {
+function fillStatus(fixture: Fixture): void {
   const filler = { phase: "Succeeded", matrix: { text: "x".repeat(maxStatusBytes - 768 * 1024) } } as const;
-  const { status = expect.unreachable() } = world.run;
-  world.run = { ...world.run, status: { ...status, jobs: { ...status.jobs, filler } } };
+  const { status = expect.unreachable() } = fixture.run;
+  fixture.run = { ...fixture.run, status: { ...status, jobs: { ...status.jobs, filler } } };
 }
 
 test("outputs that would overflow the status fail the step", () => {
   const jobs = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])]));
-  const world = new World(jobs);
-  world.pass();
-  fillStatus(world);
+  const fixture = new Fixture(jobs);
+  fixture.pass();
+  fillStatus(fixture);
   const outputs = Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`k${n}`, "x".repeat(1000)]));
-  for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs });
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes);
-  expect(world.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
-  expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
+  for (let n = 0; n < 20; n++) fixture.succeeds(`j${n}/s`, { outputs });
+  expect(JSON.stringify(fixture.run.status).length).toBeLessThan(maxStatusBytes);
+  expect(fixture.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
+  expect(fixture.run.status?.jobs?.j0?.phase).toBe("Succeeded");
 });
 
 test("oversized outputs of a failed Run are omitted and mentioned, and its failure stays the reason", () => {
   const jobs = Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])]));
-  const world = new World(jobs);
-  world.pass();
-  fillStatus(world);
+  const fixture = new Fixture(jobs);
+  fixture.pass();
+  fillStatus(fixture);
   const outputs = Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`k${n}`, "x".repeat(1000)]));
   const failed = { phase: "Failed", reason: "ExitNonZero", message: "exit code 1", exitCode: 1, outputs } as const;
-  for (let n = 0; n < 20; n++) world.becomes(`j${n}/s`, failed);
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes);
-  expect(world.run.status?.jobs?.j0?.steps?.[0]).toMatchObject({ phase: "Failed", message: "exit code 1", outputs });
-  const last = world.run.status?.jobs?.j19?.steps?.[0];
+  for (let n = 0; n < 20; n++) fixture.becomes(`j${n}/s`, failed);
+  expect(JSON.stringify(fixture.run.status).length).toBeLessThan(maxStatusBytes);
+  expect(fixture.run.status?.jobs?.j0?.steps?.[0]).toMatchObject({ phase: "Failed", message: "exit code 1", outputs });
+  const last = fixture.run.status?.jobs?.j19?.steps?.[0];
   expect(last).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 1 });
   expect(last).not.toHaveProperty("outputs");
   expect(last?.message).toMatch(
@@ -848,69 +854,69 @@ test("oversized outputs of a failed Run are omitted and mentioned, and its failu
 
 test("the failure messages of hundreds of steps do not overflow the status", () => {
   const steps = Array.from({ length: 8 }, (_, n) => step(`s${n}`, "false", { "continue-on-error": true }));
-  const world = new World(Object.fromEntries(Array.from({ length: 40 }, (_, n) => [`j${n}`, job(steps)])));
-  world.pass();
+  const fixture = new Fixture(Object.fromEntries(Array.from({ length: 40 }, (_, n) => [`j${n}`, job(steps)])));
+  fixture.pass();
   const message = `exit code 1: ${"no such file\n".repeat(300)}`;
   for (const { name } of steps) {
-    for (const id of Object.keys(world.run.spec.jobs ?? {})) {
+    for (const id of Object.keys(fixture.run.spec.jobs ?? {})) {
       const failed = { phase: "Failed", reason: "ExitNonZero", message, exitCode: 1 } as const;
-      world.change(world.child(`${id}/${name}`).metadata.name, (run) => ({ ...run, status: failed }));
+      fixture.change(fixture.child(`${id}/${name}`).metadata.name, (run) => ({ ...run, status: failed }));
     }
-    world.pass();
+    fixture.pass();
   }
-  expect(world.run.status?.phase).toBe("Succeeded");
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(780 * 1024);
-  expect(world.run.status?.jobs?.j0?.steps?.[0]?.message).toBe(message);
-  expect(world.run.status?.jobs?.j39?.steps?.[7]?.message).toBe("exit code 1: no such file");
+  expect(fixture.run.status?.phase).toBe("Succeeded");
+  expect(JSON.stringify(fixture.run.status).length).toBeLessThan(780 * 1024);
+  expect(fixture.run.status?.jobs?.j0?.steps?.[0]?.message).toBe(message);
+  expect(fixture.run.status?.jobs?.j39?.steps?.[7]?.message).toBe("exit code 1: no such file");
 });
 
 const bytesOf = (value: unknown) => Buffer.byteLength(JSON.stringify(value));
 
 test("outputs are measured in bytes, as the API server stores them", () => {
-  const world = new World(Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])])));
-  world.pass();
-  fillStatus(world);
+  const fixture = new Fixture(Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")])])));
+  fixture.pass();
+  fillStatus(fixture);
   const outputs = Object.fromEntries(Array.from({ length: 64 }, (_, n) => [`k${n}`, "語".repeat(330)]));
-  for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs });
-  expect(bytesOf(world.run.status)).toBeLessThan(maxStatusBytes + 12 * 1024);
-  expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
-  expect(world.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
+  for (let n = 0; n < 20; n++) fixture.succeeds(`j${n}/s`, { outputs });
+  expect(bytesOf(fixture.run.status)).toBeLessThan(maxStatusBytes + 12 * 1024);
+  expect(fixture.run.status?.jobs?.j0?.phase).toBe("Succeeded");
+  expect(fixture.run.status?.jobs?.j19?.steps?.[0]).toMatchObject({ phase: "Failed", reason: "OutputsTooLarge" });
 });
 
 test("the full stop message appears in the status only once, however many steps there are", () => {
   const steps = Array.from({ length: 40 }, (_, n) => step(`s${n}`));
-  const world = new World(Object.fromEntries(Array.from({ length: 25 }, (_, n) => [`j${n}`, job(steps)])));
-  world.pass();
+  const fixture = new Fixture(Object.fromEntries(Array.from({ length: 25 }, (_, n) => [`j${n}`, job(steps)])));
+  fixture.pass();
   const message = `stopped by WorkflowAction stop-1: ${"理由".repeat(512)}`;
-  world.run = { ...world.run, status: { ...world.run.status, phase: "Stopping", reason: "Stopped", message } };
-  world.pass();
-  for (const found of [...world.runs.values()]) {
+  fixture.run = { ...fixture.run, status: { ...fixture.run.status, phase: "Stopping", reason: "Stopped", message } };
+  fixture.pass();
+  for (const found of [...fixture.runs.values()]) {
     if (found.kind !== "owned") continue;
     const cancelled = { phase: "Cancelled", reason: "Cancelled", message: "cancelled" } as const;
-    world.change(found.object.metadata.name, (run) => ({ ...run, status: cancelled }));
+    fixture.change(found.object.metadata.name, (run) => ({ ...run, status: cancelled }));
   }
-  world.pass();
-  expect(world.run.status).toMatchObject({ phase: "Failed", reason: "Stopped", message });
-  expect(world.run.status?.jobs?.j0?.message).toMatch(/^stopped by WorkflowAction stop-1: 理由.*…$/);
-  expect(world.run.status?.jobs?.j0?.steps?.[1]?.message).toMatch(/^stopped by WorkflowAction stop-1: 理由.*…$/);
-  expect(bytesOf(world.run.status)).toBeLessThan(650 * 1024);
+  fixture.pass();
+  expect(fixture.run.status).toMatchObject({ phase: "Failed", reason: "Stopped", message });
+  expect(fixture.run.status?.jobs?.j0?.message).toMatch(/^stopped by WorkflowAction stop-1: 理由.*…$/);
+  expect(fixture.run.status?.jobs?.j0?.steps?.[1]?.message).toMatch(/^stopped by WorkflowAction stop-1: 理由.*…$/);
+  expect(bytesOf(fixture.run.status)).toBeLessThan(650 * 1024);
 });
 
 /** Jobs with one small step, whose own outputs have the maximum size. */
-const manifold = (more: Partial<JobSpec> = {}) => {
+const jobsWithLargeOutputs = (more: Partial<JobSpec> = {}) => {
   const outputs = Object.fromEntries(Array.from({ length: 63 }, (_, n) => [`o${n}`, "${{ steps.s.outputs.k }}"]));
   return Object.fromEntries(Array.from({ length: 20 }, (_, n) => [`j${n}`, job([step("s")], { outputs, ...more })]));
 };
 
 test("job outputs that would overflow the status fail the job", () => {
-  const world = new World(manifold());
-  world.pass();
-  fillStatus(world);
-  for (let n = 0; n < 20; n++) world.succeeds(`j${n}/s`, { outputs: { k: "x".repeat(1000) } });
+  const fixture = new Fixture(jobsWithLargeOutputs());
+  fixture.pass();
+  fillStatus(fixture);
+  for (let n = 0; n < 20; n++) fixture.succeeds(`j${n}/s`, { outputs: { k: "x".repeat(1000) } });
   // No space is reserved for reasons and messages.
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes + 12 * 1024);
-  expect(world.run.status?.jobs?.j0?.phase).toBe("Succeeded");
-  const statusJson = Object.values(world.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
+  expect(JSON.stringify(fixture.run.status).length).toBeLessThan(maxStatusBytes + 12 * 1024);
+  expect(fixture.run.status?.jobs?.j0?.phase).toBe("Succeeded");
+  const statusJson = Object.values(fixture.run.status?.jobs ?? {}).find(({ reason }) => reason === "OutputsTooLarge");
   expect(statusJson).toMatchObject({
     phase: "Failed",
     message: "the outputs would exceed the size limit of the WorkflowRun's status",
@@ -918,61 +924,66 @@ test("job outputs that would overflow the status fail the job", () => {
 });
 
 test("oversized outputs of a failed job are omitted", () => {
-  const world = new World(manifold());
-  world.pass();
-  fillStatus(world);
+  const fixture = new Fixture(jobsWithLargeOutputs());
+  fixture.pass();
+  fillStatus(fixture);
   for (let n = 0; n < 20; n++)
-    world.becomes(`j${n}/s`, { phase: "Failed", reason: "ExitNonZero", exitCode: 1, outputs: { k: "x".repeat(1000) } });
+    fixture.becomes(`j${n}/s`, {
+      phase: "Failed",
+      reason: "ExitNonZero",
+      exitCode: 1,
+      outputs: { k: "x".repeat(1000) },
+    });
   // No space is reserved for reasons and messages.
-  expect(JSON.stringify(world.run.status).length).toBeLessThan(maxStatusBytes + 12 * 1024);
-  expect(world.run.status?.jobs?.j0?.outputs?.o0).toHaveLength(1000);
-  expect(world.run.status?.jobs?.j19).toMatchObject({ phase: "Failed", reason: "StepFailed" });
-  expect(world.run.status?.jobs?.j19).not.toHaveProperty("outputs");
+  expect(JSON.stringify(fixture.run.status).length).toBeLessThan(maxStatusBytes + 12 * 1024);
+  expect(fixture.run.status?.jobs?.j0?.outputs?.o0).toHaveLength(1000);
+  expect(fixture.run.status?.jobs?.j19).toMatchObject({ phase: "Failed", reason: "StepFailed" });
+  expect(fixture.run.status?.jobs?.j19).not.toHaveProperty("outputs");
 });
 
 test("an invalid graph fails the run with the path of the field", () => {
-  const world = new World({ a: job([step("one")], { needs: ["b"] }) });
-  world.pass();
-  expect(world.run.status).toMatchObject({ phase: "Failed", reason: "InvalidWorkflow" });
-  expect(world.run.status?.message).toContain("spec.jobs.a.needs[0]");
+  const fixture = new Fixture({ a: job([step("one")], { needs: ["b"] }) });
+  fixture.pass();
+  expect(fixture.run.status).toMatchObject({ phase: "Failed", reason: "InvalidWorkflow" });
+  expect(fixture.run.status?.message).toContain("spec.jobs.a.needs[0]");
 });
 
 test("a job that must end does not wait for a Run that cannot be created", () => {
-  const world = new World({ a: job([step("one"), step("two")]) }, { timeout: "1m" });
-  world.crashBeforeEffects = true;
-  world.pass();
-  world.runtimes.clear();
-  world.now = start + 61_000;
-  const effects = world.pass();
+  const fixture = new Fixture({ a: job([step("one"), step("two")]) }, { timeout: "1m" });
+  fixture.crashBeforeEffects = true;
+  fixture.pass();
+  fixture.runtimes.clear();
+  fixture.now = start + 61_000;
+  const effects = fixture.pass();
   expect(effects.map(({ type }) => type)).not.toContain("createRun");
-  world.pass();
-  expect(world.run.status).toMatchObject({ phase: "Failed", reason: "TimedOut" });
-  expect(world.phases()).toBe("Failed, a Cancelled(Cancelled Skipped)");
+  fixture.pass();
+  expect(fixture.run.status).toMatchObject({ phase: "Failed", reason: "TimedOut" });
+  expect(fixture.phases()).toBe("Failed, a Cancelled(Cancelled Skipped)");
 });
 
 test("a step whose Run was never created does not wait for a Runtime that was deleted with the files", () => {
-  const world = new World({ a: job([step("one"), step("two")]) });
-  world.pass();
-  world.crashBeforeEffects = true;
-  world.succeeds("a/one");
-  world.runtimes.clear();
-  world.workspaceBecomes("a", lost);
-  expect(world.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  const fixture = new Fixture({ a: job([step("one"), step("two")]) });
+  fixture.pass();
+  fixture.crashBeforeEffects = true;
+  fixture.succeeds("a/one");
+  fixture.runtimes.clear();
+  fixture.workspaceBecomes("a", lost);
+  expect(fixture.run.status?.jobs?.a).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test.each(["while it waits", "after it", "before the next Run is created"])(
   "a gate leaves no files, so a workspace that is lost %s is replaced for the first script",
   (when) => {
-    const world = new World({ a: job([{ name: "ask", suspend: { duration: "1h" } }, step("one")]) });
-    world.pass();
-    const [first] = world.workspaces.keys();
-    if (when === "while it waits") world.workspaceBecomes("a", lost);
-    world.now += 3_600_000;
-    world.crashBeforeEffects = when === "before the next Run is created";
-    world.pass();
-    world.crashBeforeEffects = false;
-    if (when !== "while it waits") world.workspaceBecomes("a", lost);
-    expect(world.phases()).toBe("Running, a Running(Succeeded Running)");
-    expect(world.child("a/one").spec.workspace?.name).not.toBe(first);
+    const fixture = new Fixture({ a: job([{ name: "ask", suspend: { duration: "1h" } }, step("one")]) });
+    fixture.pass();
+    const [first] = fixture.workspaces.keys();
+    if (when === "while it waits") fixture.workspaceBecomes("a", lost);
+    fixture.now += 3_600_000;
+    fixture.crashBeforeEffects = when === "before the next Run is created";
+    fixture.pass();
+    fixture.crashBeforeEffects = false;
+    if (when !== "while it waits") fixture.workspaceBecomes("a", lost);
+    expect(fixture.phases()).toBe("Running, a Running(Succeeded Running)");
+    expect(fixture.child("a/one").spec.workspace?.name).not.toBe(first);
   },
 );

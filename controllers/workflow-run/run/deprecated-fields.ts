@@ -2,9 +2,9 @@ import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 
 /** Returns the deprecated fields that a reconcile has honored. Starting suspended is not deprecated. */
 export function deprecatedUse(old: WorkflowRunStatus | undefined, next: WorkflowRunStatus): ("suspend" | "shutdown")[] {
-  const began = old !== undefined && old.phase !== "Pending";
+  const hadStarted = old !== undefined && old.phase !== "Pending";
   return [
-    ...(began && next.observedSpecSuspend !== old.observedSpecSuspend ? (["suspend"] as const) : []),
+    ...(hadStarted && next.observedSpecSuspend !== old.observedSpecSuspend ? (["suspend"] as const) : []),
     ...(next.observedSpecShutdown !== old?.observedSpecShutdown && next.observedSpecShutdown !== undefined
       ? (["shutdown"] as const)
       : []),

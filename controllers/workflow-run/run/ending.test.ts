@@ -115,14 +115,14 @@ async function endedRun(child: Partial<RunStatus> | undefined, message = "job a 
 
 test("finished runs cost a starting controller only its initial lists", async () => {
   await endedRun({ completionTime: timestamp(plane.clock.now()) });
-  const asked = new Set<string>();
+  const requested = new Set<string>();
   plane.api.faults.onRequest = ({ verb }) => {
-    asked.add(verb);
+    requested.add(verb);
     return undefined;
   };
   await start();
   await plane.elapse(60_000);
-  expect([...asked].sort()).toEqual(["list", "watch"]);
+  expect([...requested].sort()).toEqual(["list", "watch"]);
 });
 
 test("a running Run of a finished WorkflowRun is asked to terminate, however long the reason is", async () => {

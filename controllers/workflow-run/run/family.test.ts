@@ -9,7 +9,7 @@ import { familyOf } from "./family.ts";
  * run.
  */
 function holderAmong(...chain: readonly (readonly [phase: string, isNeeded?: boolean])[]): string | undefined {
-  const all = chain.map(([phase, isNeeded = true], level) => ({
+  const runs = chain.map(([phase, isNeeded = true], level) => ({
     metadata: {
       name: `run-${level}`,
       namespace: "default",
@@ -22,9 +22,9 @@ function holderAmong(...chain: readonly (readonly [phase: string, isNeeded?: boo
       jobs: { call: { phase: isNeeded ? "Running" : "Stopping", workflowRunName: `run-${level + 1}` } },
     },
   })) as unknown as WorkflowRun[];
-  const get = (key: string) => all.find(({ metadata }) => key === `default/${metadata.name}`);
+  const get = (key: string) => runs.find(({ metadata }) => key === `default/${metadata.name}`);
   const family = familyOf({ workflowRuns: { get } } as unknown as Informers);
-  return family.holderOf(all.at(-1) as WorkflowRun)?.metadata.name;
+  return family.holderOf(runs.at(-1) as WorkflowRun)?.metadata.name;
 }
 
 test("the nearest suspended ancestor holds a run, unless a run in between is ending", () => {

@@ -19,42 +19,42 @@ const artifact: ArtifactRef = {
   digest: `sha256:${"0".repeat(64)}`,
 };
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = new ActionWorld();
-  await world.plane.create(runtimes, {
+  fixture = new ActionWorld();
+  await fixture.plane.create(runtimes, {
     ...named("bash"),
     spec: {
       template: { spec: { containers: [{ name: "runtime", image: "x" }] } },
       artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "store" } },
     },
   });
-  await world.start();
+  await fixture.start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
-const define = (name: string, spec: WorkflowSpec) => world.plane.create(workflows, { ...named(name), spec });
-const jobsOf = async (run: string) => (await world.status(run)).jobs ?? {};
+const define = (name: string, spec: WorkflowSpec) => fixture.plane.create(workflows, { ...named(name), spec });
+const jobsOf = async (run: string) => (await fixture.status(run)).jobs ?? {};
 const calledBy = async (id: string) => (await jobsOf("ci"))[id]?.workflowRunName ?? "";
-const requestedRef = async (run: string) => (await world.child(run, "source", "fetch"))?.spec.source?.commitSHA;
+const requestedRef = async (run: string) => (await fixture.child(run, "source", "fetch"))?.spec.source?.commitSHA;
 const finishFetch = (run: string, commit: string) =>
-  world.finish(run, "source", "fetch", "Succeeded", { outputs: { commit }, artifactRefs: [artifact] });
+  fixture.finish(run, "source", "fetch", "Succeeded", { outputs: { commit }, artifactRefs: [artifact] });
 
 async function start(spec: WorkflowSpec): Promise<void> {
   await define("ci", spec);
-  await world.plane.create(workflowRuns, { ...named("ci"), spec: { workflowRef: { name: "ci" } } });
-  await world.plane.settle();
+  await fixture.plane.create(workflowRuns, { ...named("ci"), spec: { workflowRef: { name: "ci" } } });
+  await fixture.plane.settle();
 }
 
 async function passBackoff(): Promise<void> {
-  await world.plane.clock.advance(5000);
-  await world.plane.settle();
+  await fixture.plane.clock.advance(5000);
+  await fixture.plane.settle();
 }
 
 async function startWithFailedFetch(jobs: WorkflowSpec["jobs"]): Promise<void> {
   await start({ source: { git }, jobs });
   for (let attempt = 1; attempt <= 3; attempt++) {
-    await world.finish("ci", "source", "fetch", "Failed");
+    await fixture.finish("ci", "source", "fetch", "Failed");
     await passBackoff();
   }
 }
@@ -81,8 +81,8 @@ test("an approval from before the run had a commit does not count for the commit
     approve: { "runs-on": "bash", source: "none", steps: [{ id: "gate", suspend: {} }] },
     publish: job(["one"], { needs: "approve" }),
   });
-  await world.ask("ci", "Resume", { resume: { nodeFieldSelector: "name=approve/gate" } });
-  expect(await world.ask("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
+  await fixture.ask("ci", "Resume", { resume: { nodeFieldSelector: "name=approve/gate" } });
+  expect(await fixture.ask("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
   await finishFetch("ci", newCommit);
   expect(await jobsOf("ci")).toMatchObject({ approve: { phase: "Suspended" }, publish: { phase: "Waiting" } });
 });
@@ -90,9 +90,9 @@ test("an approval from before the run had a commit does not count for the commit
 test("a Retry does not keep the steps that have read the empty commit", async () => {
   const env = { COMMIT: "${{ run.commit }}" };
   await startWithFailedFetch({ report: job(["one", "two"], { if: "always()", source: "none", env }) });
-  await world.finish("ci", "report", "one");
-  await world.finish("ci", "report", "two", "Failed");
-  const { message } = await world.ask("ci", "Retry", { retry: { fromFailedStep: true } });
+  await fixture.finish("ci", "report", "one");
+  await fixture.finish("ci", "report", "two", "Failed");
+  const { message } = await fixture.ask("ci", "Retry", { retry: { fromFailedStep: true } });
   expect(message).toContain('needs job "source", which runs again');
 });
 
@@ -110,7 +110,7 @@ test("if a branch moves between two parallel fetches, the second fetches the fir
   await passBackoff();
   expect(await requestedRef(server)).toBe(oldCommit);
   await finishFetch(server, oldCommit);
-  expect(await world.status(server)).toMatchObject({ commit: oldCommit, jobs: { build: { phase: "Running" } } });
+  expect(await fixture.status(server)).toMatchObject({ commit: oldCommit, jobs: { build: { phase: "Running" } } });
 });
 
 test("if two fetches end at once with different commits, one call fails, and a Retry gives it the other commit", async () => {
@@ -118,7 +118,7 @@ test("if two fetches end at once with different commits, one call fails, and a R
   await Promise.all([finishFetch(client, oldCommit), finishFetch(server, newCommit)]);
   await passBackoff();
   expect(await jobsOf(server)).toMatchObject({ source: { phase: "Succeeded" }, build: { reason: "SourceFailed" } });
-  await world.finish(client, "build", "one");
-  await world.ask("ci", "Retry");
+  await fixture.finish(client, "build", "one");
+  await fixture.ask("ci", "Retry");
   expect(await requestedRef(server)).toBe(oldCommit);
 });

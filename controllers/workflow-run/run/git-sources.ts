@@ -31,11 +31,11 @@ export function observeGitSources(
         ...offered,
         ...(relatives?.() ?? []).flatMap((run) => run.status?.gitSources ?? []),
       ]);
-  const own = git && findFetched(decided, git);
-  const ofCalledRun = own ? [own] : offered;
-  const gitSources = root ? ofCalledRun : decided;
-  if (own?.commit === status.commit && jsonEqual(gitSources, status.gitSources ?? [])) return undefined;
-  return { ...(own && { commit: own.commit }), ...(gitSources.length > 0 && { gitSources }) };
+  const ownSource = git && findFetched(decided, git);
+  const calledRunSources = ownSource ? [ownSource] : offered;
+  const gitSources = root ? calledRunSources : decided;
+  if (ownSource?.commit === status.commit && jsonEqual(gitSources, status.gitSources ?? [])) return undefined;
+  return { ...(ownSource && { commit: ownSource.commit }), ...(gitSources.length > 0 && { gitSources }) };
 }
 
 /** Whether the source job has fetched the source, or has found that the top-level run already has it. */
@@ -72,12 +72,12 @@ function withNewSources(
   known: readonly FetchedSource[] | undefined,
   offered: readonly FetchedSource[],
 ): FetchedSource[] {
-  const all = [...(known ?? [])];
+  const merged = [...(known ?? [])];
   for (const source of offered) {
-    const isNew = findFetched(all, source.git) === undefined;
-    if (isNew && all.length < maxGitSources && commitConflict(all, source) === undefined) all.push(source);
+    const isNew = findFetched(merged, source.git) === undefined;
+    if (isNew && merged.length < maxGitSources && commitConflict(merged, source) === undefined) merged.push(source);
   }
-  return all;
+  return merged;
 }
 
 const knownPlans = new WeakMap<WorkflowPlan, boolean>();

@@ -3,18 +3,18 @@ import { actions, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
   const spec = { jobs: { a: job(["s"]) }, outputs: { version: { value: "1" } } };
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
+  await fixture.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 test("a run whose snapshot was deleted ends, and stops its steps and called runs", async () => {
-  const { plane } = world;
+  const { plane } = fixture;
   await plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: [step("a"), step("b")] } });
-  await world.run("ci", {
+  await fixture.run("ci", {
     call: { uses: "inner" },
     gate: job([], { steps: [{ suspend: {} }] }),
     work: job([], { steps: [{ uses: "two" }], strategy: { matrix: { n: [1] } } }),
@@ -22,34 +22,34 @@ test("a run whose snapshot was deleted ends, and stops its steps and called runs
   });
   await plane.elapse(2000);
   plane.stopControllers();
-  const name = (await world.status("ci")).snapshotRef?.name ?? "";
+  const name = (await fixture.status("ci")).snapshotRef?.name ?? "";
   await plane.client.of(controllerRevisions).delete({ name, namespace });
-  await world.start();
+  await fixture.start();
   await plane.elapse(2000);
-  const status = await world.status("ci");
+  const status = await fixture.status("ci");
   expect(status).toMatchObject({
     phase: "Failed",
     reason: "Terminated",
     message: expect.stringContaining(name),
     jobs: { work: { phase: "Cancelled" }, later: { phase: "Skipped" } },
   });
-  expect(await world.status(status.jobs?.call?.workflowRunName ?? "")).toMatchObject({ phase: "Failed" });
+  expect(await fixture.status(status.jobs?.call?.workflowRunName ?? "")).toMatchObject({ phase: "Failed" });
   const { items } = await plane.client.of(runs).list({ namespace });
   expect(items.map(({ spec }) => spec.termination?.mode)).toEqual(["Immediate", "Immediate"]);
 });
 
 test("a run whose snapshot is unreadable for a while succeeds with its outputs", async () => {
-  const { plane } = world;
+  const { plane } = fixture;
   await plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: { workflowRef: { name: "inner" } } });
   await plane.elapse(2000);
-  await world.ask("ci", "Suspend");
-  await world.finish("ci", "a", "s");
+  await fixture.ask("ci", "Suspend");
+  await fixture.finish("ci", "a", "s");
   plane.stopControllers();
   plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("controllerrevisions") ? { kind: "internal" } : undefined;
-  await world.start();
-  await world.ask("ci", "Resume");
+  await fixture.start();
+  await fixture.ask("ci", "Resume");
   plane.api.faults.onRequest = undefined;
   await plane.elapse(60_000);
-  expect(await world.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { version: "1" } });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { version: "1" } });
 });

@@ -18,12 +18,12 @@ const { specs } = importGithub("on: push\njobs: {a: {runs-on: bash, steps: [{run
 
 async function start(spec: Partial<WorkflowRunSpec> = {}) {
   const native = { jobs: { call: { uses: "ci" } } };
-  const stage = new WorkflowStage({ spec: { workflowRef, ...spec }, workflows: { ...specs, native } }, () => "");
-  onTestFinished(() => stage.stop());
-  await stage.start();
-  const { plane } = stage;
+  const fixture = new WorkflowStage({ spec: { workflowRef, ...spec }, workflows: { ...specs, native } }, () => "");
+  onTestFinished(() => fixture.stop());
+  await fixture.start();
+  const { plane } = fixture;
   return {
-    stage,
+    fixture,
     plane,
     create: (name: string) => plane.create(workflowRuns, { metadata: { name, namespace }, spec: { workflowRef } }),
     /** Waits until all runs have started, and returns their numbers. */
@@ -36,14 +36,14 @@ async function start(spec: Partial<WorkflowRunSpec> = {}) {
       return (await read()).toSorted((a, b) => a - b);
     },
     async github() {
-      await stage.hasChild("a", "set-up-job");
-      return requestIn((await stage.child("a", "set-up-job")).spec.source?.inline ?? "").contexts.github;
+      await fixture.hasChild("a", "set-up-job");
+      return requestIn((await fixture.child("a", "set-up-job")).spec.source?.inline ?? "").contexts.github;
     },
     async failAndRetry(inputs = {}) {
-      await stage.fail("a", "set-up-job");
-      await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
-      await stage.ask("Retry", { retry: { inputs } });
-      await stage.until(async () => (await stage.subject()).status?.attempt === 2);
+      await fixture.fail("a", "set-up-job");
+      await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
+      await fixture.ask("Retry", { retry: { inputs } });
+      await fixture.until(async () => (await fixture.subject()).status?.attempt === 2);
     },
   };
 }
@@ -60,9 +60,9 @@ test("simultaneous runs get consecutive numbers, and a deleted run's number is n
 });
 
 test("a pass that ends between the counter and the snapshot neither skips nor repeats a number", async () => {
-  const { stage, create, numbers } = await start();
+  const { fixture, create, numbers } = await start();
   let attempts = 0;
-  stage.loses = ({ verb, resource }) =>
+  fixture.loses = ({ verb, resource }) =>
     verb === "create" && resource.startsWith("controllerrevisions") && ++attempts <= 4;
   await Promise.all(["one", "two", "three"].map(create));
   expect([await numbers(), attempts]).toEqual([[1, 2, 3], 7]);
@@ -70,15 +70,15 @@ test("a pass that ends between the counter and the snapshot neither skips nor re
 
 test("a Retry keeps the numbers and the event, and its inputs can change the commit", async () => {
   const context = { sha: "own", event_name: "release" };
-  const { stage, create, numbers, github, failAndRetry } = await start({ github: { context } });
+  const { fixture, create, numbers, github, failAndRetry } = await start({ github: { context } });
   await create("earlier");
   await numbers();
-  await stage.exists();
+  await fixture.exists();
   const first = await github();
   expect(first).toMatchObject({ ...context, run_number: "2", run_id: expect.stringMatching(/^[1-9]\d{14}$/) });
   await failAndRetry({ github_sha: "fixed" });
   expect(await github()).toEqual({ ...first, sha: "fixed", run_attempt: "2" });
-  expect((await stage.subject()).status?.trigger).toEqual({
+  expect((await fixture.subject()).status?.trigger).toEqual({
     runNumber: "2",
     event: "release",
     ref: "refs/heads/main",
@@ -89,14 +89,14 @@ test("a Retry keeps the numbers and the event, and its inputs can change the com
 
 test("an input overrides the run's context even if it equals the Workflow's default", async () => {
   const inputs = { github_sha: "abc", github_run_number: "70" };
-  const { stage, github } = await start({ github: { context: { sha: "own" } }, inputs });
-  await stage.exists();
+  const { fixture, github } = await start({ github: { context: { sha: "own" } }, inputs });
+  await fixture.exists();
   expect(await github()).toMatchObject({ sha: "abc", run_number: "70" });
 });
 
 test("the inputs of a schedule select the latest commit instead of the Workflow's commit", async () => {
-  const { stage, github } = await start({ inputs: { github_event_name: "schedule", github_sha: "" } });
-  await stage.exists();
+  const { fixture, github } = await start({ inputs: { github_event_name: "schedule", github_sha: "" } });
+  await fixture.exists();
   expect(await github()).toMatchObject({ event_name: "schedule", sha: "", ref: "refs/heads/main", run_number: "1" });
 });
 
@@ -104,23 +104,23 @@ test.each([
   [{}, "a".repeat(40)],
   [{ github_ref: "refs/heads/other" }, ""],
 ])("after a Retry with the inputs %j, a run that has looked up its commit has the commit %j", async (inputs, sha) => {
-  const { stage, plane, github } = await start({ inputs: { github_sha: "" } });
-  await stage.exists();
+  const { fixture, plane, github } = await start({ inputs: { github_sha: "" } });
+  await fixture.exists();
   await github();
   const outputs = { ref: "refs/heads/main", commit: "a".repeat(40) };
   const status = { phase: "Failed", reason: "ExitNonZero", attempt: 1, outputs } as const;
-  await plane.client.of(runs).update({ ...(await stage.child("a", "set-up-job")), status }, "status");
-  await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
-  await stage.ask("Retry", { retry: { inputs } });
-  await stage.until(async () => (await stage.subject()).status?.attempt === 2);
+  await plane.client.of(runs).update({ ...(await fixture.child("a", "set-up-job")), status }, "status");
+  await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
+  await fixture.ask("Retry", { retry: { inputs } });
+  await fixture.until(async () => (await fixture.subject()).status?.attempt === 2);
   expect(await github()).toMatchObject({ sha, run_attempt: "2" });
 });
 
 test("a run that an earlier release started keeps its ID", async () => {
-  const { stage, plane, github } = await start();
-  stage.loses = ({ verb, resource }) => verb === "update" && resource.startsWith("workflows");
-  await stage.exists();
-  const run = await stage.subject();
+  const { fixture, plane, github } = await start();
+  fixture.loses = ({ verb, resource }) => verb === "update" && resource.startsWith("workflows");
+  await fixture.exists();
+  const run = await fixture.subject();
   await plane.client.of(controllerRevisions).create(snapshotOf(run, await plane.find(workflows, "ci")));
   expect(await github()).toMatchObject({ run_id: run.metadata.uid, run_number: "1", sha: "abc" });
 });
@@ -132,8 +132,11 @@ test.each([
 ])(
   "a GitHub workflow that a kruntimes run with the context %j calls has the commit %s, and a numeric ID",
   async (context, sha) => {
-    const { stage, plane } = await start({ workflowRef: { name: "native" }, ...(context && { github: { context } }) });
-    await stage.exists();
+    const { fixture, plane } = await start({
+      workflowRef: { name: "native" },
+      ...(context && { github: { context } }),
+    });
+    await fixture.exists();
     const first = async () => (await plane.client.of(runs).list({ namespace })).items[0]?.spec.source?.inline;
     await plane.until(async () => (await first()) !== undefined);
     expect(requestIn((await first()) ?? "").contexts.github).toMatchObject({

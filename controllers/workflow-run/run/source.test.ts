@@ -4,15 +4,15 @@ import { job, step, WorkflowStage } from "#test/model/arrangements/workflow-stag
 
 test("a run uses the Workflow that was applied before it, even if the cache has the previous version", async () => {
   const ci = { jobs: { before: job([step("test")]) } };
-  const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, () => "");
-  onTestFinished(() => stage.stop());
-  await stage.start();
-  const { plane } = stage;
+  const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, () => "");
+  onTestFinished(() => fixture.stop());
+  await fixture.start();
+  const { plane } = fixture;
   await plane.settle();
   plane.api.faults.onWatchEvent = ({ resource }) => ({ drop: resource === "workflows.kruntimes.io" });
   const jobs = { before: null, after: job([step("test")]) };
   await plane.client.of(workflows).patch({ name: "ci", namespace: "default" }, { spec: { jobs } });
-  await stage.exists();
-  await stage.until(async () => (await stage.subject()).status?.phase === "Running");
-  expect(Object.keys((await stage.subject()).status?.jobs ?? {})).toEqual(["after"]);
+  await fixture.exists();
+  await fixture.until(async () => (await fixture.subject()).status?.phase === "Running");
+  expect(Object.keys((await fixture.subject()).status?.jobs ?? {})).toEqual(["after"]);
 });

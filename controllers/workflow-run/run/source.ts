@@ -53,7 +53,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
 
   async function find(run: WorkflowRun): Promise<Source> {
     const { jobs, workflowRef } = run.spec;
-    if (jobs !== undefined && usesNothing(jobs)) return compile(run, { jobs }, templatesIn(nothing));
+    if (jobs !== undefined && usesNoTemplates(jobs)) return compile(run, { jobs }, templatesIn(noTemplates));
     const wanted = workflowRef?.name ?? "";
     const root = await rootOf(run);
     if (root === undefined) return { kind: "missing", workflow: wanted };
@@ -110,7 +110,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     const { jobs, workflowRef } = run.spec;
     const workflow = workflowRef && (await finder.workflow(workflowRef.name));
     const spec = jobs === undefined ? workflow?.spec : { jobs };
-    if (spec === undefined) return { used: { ok: true, ...nothing } };
+    if (spec === undefined) return { used: { ok: true, ...noTemplates } };
     const used = await collectTemplates(spec.jobs, finder, "spec.jobs");
     return { ...(workflow === undefined ? {} : { workflow }), spec, used };
   }
@@ -160,9 +160,9 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       if (spec === undefined || !used.ok) return;
       const isNumbered = !isTrial(run) && [spec, ...used.workflows.map((each) => each.spec)].some(hasRunNumbers);
       const number = isNumbered && workflow !== undefined ? await assignRunNumber(client, workflow, run) : 1;
-      const numbered = (each: Workflow): Workflow => ({
-        ...each,
-        spec: withRunNumbers(each.spec, run.metadata.uid, number),
+      const numbered = (workflow: Workflow): Workflow => ({
+        ...workflow,
+        spec: withRunNumbers(workflow.spec, run.metadata.uid, number),
       });
       const called = used.workflows.map(numbered);
       const revision = snapshotOf(run, workflow && numbered(workflow), { ...used, workflows: called });
@@ -177,7 +177,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       const { jobs } = run.spec;
       const source = await (snapshot
         ? frozen(run, run, snapshot)
-        : jobs && compile(run, { jobs }, templatesIn(nothing)));
+        : jobs && compile(run, { jobs }, templatesIn(noTemplates)));
       return source && planIn(source);
     },
     forget(uid) {
@@ -197,9 +197,9 @@ function withInputs(source: PlanSource, run: WorkflowRun): PlanSource {
   return inputs.ok ? { ...source, inputs: inputs.values } : { ...source, compiled: inputs, inputs: {} };
 }
 
-const nothing = { workflows: [], actions: [] } satisfies Collected;
+const noTemplates = { workflows: [], actions: [] } satisfies Collected;
 
-function usesNothing(jobs: Readonly<Record<string, JobSpec>>): boolean {
+function usesNoTemplates(jobs: Readonly<Record<string, JobSpec>>): boolean {
   const { workflows: flows, actions: steps } = usedBy(jobs);
   return flows.length + steps.length === 0;
 }

@@ -4,28 +4,28 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { actions, runtimes, workflows } from "#api/resources.ts";
 import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const minute = 60_000;
 const locked: StepSpec[] = [step("work"), step("more"), { ...step("unlock"), if: "failure() && cancelled()" }];
 const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }] };
 const notify = job(["s"], { needs: ["a"], if: "always()" });
-const jobStatus = async (id: string, run = "ci") => (await world.status(run)).jobs?.[id];
+const jobStatus = async (id: string, run = "ci") => (await fixture.status(run)).jobs?.[id];
 
 const timedOut = {
   "a job": {
     spec: { steps: locked, timeout: "1m" },
     status: () => jobStatus("a"),
-    cancel: (name: string) => world.finish("ci", "a", name, "Cancelled"),
+    cancel: (name: string) => fixture.finish("ci", "a", name, "Cancelled"),
   },
   "an Action": {
     spec: { steps: [{ name: "use", uses: "locked", timeout: "1m" }] },
     status: async () => (await jobStatus("a"))?.steps?.[0],
-    cancel: (name: string) => world.finishInner("ci", "a", "use", name, "Cancelled"),
+    cancel: (name: string) => fixture.finishInner("ci", "a", "use", name, "Cancelled"),
   },
 };
 
@@ -33,16 +33,16 @@ test.each(Object.entries(timedOut))(
   "%s that times out has five minutes to clean up, not counting a suspension",
   async (_, { spec, status, cancel }) => {
     const phases = async () => (await status())?.steps?.map(({ phase }) => phase);
-    await world.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: locked } });
-    await world.run("ci", { a: { "runs-on": "bash", ...spec } });
-    await world.plane.elapse(2 * minute);
-    await world.ask("ci", "Suspend");
+    await fixture.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: locked } });
+    await fixture.run("ci", { a: { "runs-on": "bash", ...spec } });
+    await fixture.plane.elapse(2 * minute);
+    await fixture.ask("ci", "Suspend");
     await cancel("work");
-    await world.plane.elapse(10 * minute);
-    await world.ask("ci", "Resume");
-    await world.plane.elapse(4 * minute - 1000);
+    await fixture.plane.elapse(10 * minute);
+    await fixture.ask("ci", "Resume");
+    await fixture.plane.elapse(4 * minute - 1000);
     expect(await phases()).toEqual(["Cancelled", "Skipped", "Running"]);
-    await world.plane.elapse(2000);
+    await fixture.plane.elapse(2000);
     expect(await phases()).toEqual(["Cancelled", "Skipped", "Stopping"]);
     await cancel("unlock");
     expect(await status()).toMatchObject({ phase: "Failed", reason: "Timeout" });
@@ -51,33 +51,36 @@ test.each(Object.entries(timedOut))(
 
 test("after the run's timeout, a cleanup job has five minutes from the end of its last dependency", async () => {
   const jobs = { a: job(["s"]), b: job(["s"], { needs: ["a"] }), notify: { ...notify, needs: ["b"] } };
-  await world.run("ci", jobs, { timeout: "1m" });
-  await world.plane.elapse(7 * minute);
-  await world.finish("ci", "a", "s", "Cancelled");
-  await world.plane.elapse(5 * minute - 1000);
+  await fixture.run("ci", jobs, { timeout: "1m" });
+  await fixture.plane.elapse(7 * minute);
+  await fixture.finish("ci", "a", "s", "Cancelled");
+  await fixture.plane.elapse(5 * minute - 1000);
   expect(await jobStatus("notify")).toMatchObject({ phase: "Running" });
-  await world.plane.elapse(2000);
+  await fixture.plane.elapse(2000);
   expect(await jobStatus("notify")).toMatchObject({ phase: "Stopping" });
-  await world.finish("ci", "notify", "s", "Cancelled");
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
+  await fixture.finish("ci", "notify", "s", "Cancelled");
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
 });
 
 test.each([false, true])("a cleanup job sees that the run timed out (suspended: %s)", async (suspend) => {
   const jobs = { a: gate, notify: { ...notify, if: "always() && run.reason == 'TimedOut'" } };
-  await world.run("ci", jobs, { timeout: "1m", suspend });
-  await world.plane.elapse(2 * minute);
+  await fixture.run("ci", jobs, { timeout: "1m", suspend });
+  await fixture.plane.elapse(2 * minute);
   expect(await jobStatus("notify")).toMatchObject({ phase: "Running" });
 });
 
 test.each([false, true])("the timeout bounds the cleanup of a called Workflow (stopped: %s)", async (isStopped) => {
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs: { a: gate, notify } } });
-  await world.run("ci", { call: { uses: "inner" } }, { timeout: "1m" });
-  await world.plane.elapse(2000);
+  await fixture.plane.create(workflows, {
+    metadata: { name: "inner", namespace },
+    spec: { jobs: { a: gate, notify } },
+  });
+  await fixture.run("ci", { call: { uses: "inner" } }, { timeout: "1m" });
+  await fixture.plane.elapse(2000);
   const child = (await jobStatus("call"))?.workflowRunName ?? "";
-  if (isStopped) await world.ask("ci", "Stop");
-  await world.plane.elapse(5 * minute);
+  if (isStopped) await fixture.ask("ci", "Stop");
+  await fixture.plane.elapse(5 * minute);
   expect(await jobStatus("notify", child)).toMatchObject({ phase: "Running" });
-  await world.plane.elapse(minute);
+  await fixture.plane.elapse(minute);
   expect(await jobStatus("notify", child)).toMatchObject({ phase: "Stopping", reason: "TimedOut" });
 });
 
@@ -88,18 +91,18 @@ test.each(Object.entries(timedOut))(
   async (_, { spec, status, cancel }) => {
     const steps = [step("work"), always("hang"), always("late"), always("destroy", { timeout: "1h" }), always("last")];
     const phases = async () => (await status())?.steps?.slice(1).map(({ phase }) => phase);
-    await world.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps } });
-    await world.run("ci", { a: { "runs-on": "bash", ...spec, ...("timeout" in spec && { steps }) } });
-    await world.plane.elapse(2 * minute);
+    await fixture.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps } });
+    await fixture.run("ci", { a: { "runs-on": "bash", ...spec, ...("timeout" in spec && { steps }) } });
+    await fixture.plane.elapse(2 * minute);
     await cancel("work");
-    await world.plane.elapse(4 * minute + 1000);
+    await fixture.plane.elapse(4 * minute + 1000);
     expect(await phases()).toEqual(["Stopping", "Waiting", "Waiting", "Waiting"]);
     await cancel("hang");
-    await world.plane.elapse(59 * minute);
+    await fixture.plane.elapse(59 * minute);
     expect(await phases()).toEqual(["Cancelled", "Skipped", "Running", "Waiting"]);
     await cancel("destroy");
     expect((await phases())?.at(-1)).toBe("Running");
-    await world.plane.elapse(minute);
+    await fixture.plane.elapse(minute);
     expect((await phases())?.at(-1)).toBe("Stopping");
   },
 );
@@ -113,30 +116,32 @@ test.each<[string, JobSpec]>([
   ["the timeout of its called Workflow", { uses: "inner" }],
 ])("after the run's timeout, a cleanup job gets %s", async (_, work) => {
   const spec = { timeout: "1h", jobs: { a: job(["s"]) } };
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
-  await world.run("ci", { a: gate, destroy: { ...work, needs: ["a"], if: "always()" } }, { timeout: "1m" });
-  await world.plane.elapse(60 * minute);
+  await fixture.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
+  await fixture.run("ci", { a: gate, destroy: { ...work, needs: ["a"], if: "always()" } }, { timeout: "1m" });
+  await fixture.plane.elapse(60 * minute);
   expect(await jobStatus("destroy")).toMatchObject({ phase: "Running" });
-  await world.plane.elapse(7 * minute);
+  await fixture.plane.elapse(7 * minute);
   expect(await jobStatus("destroy")).toMatchObject({ phase: "Stopping" });
 });
 
 test("a cleanup job with a timeout loses no time while it waits for a slot", async () => {
   const strategy = { matrix: { n: [1, 2, 3] }, "max-parallel": 1 };
-  await world.run("ci", { a: gate, destroy: { ...notify, strategy, timeout: "10m" } }, { timeout: "1m" });
+  await fixture.run("ci", { a: gate, destroy: { ...notify, strategy, timeout: "10m" } }, { timeout: "1m" });
   for (const index of [0, 1, 2]) {
-    await world.plane.elapse(9 * minute);
-    await world.finish("ci", `destroy.${index}`, "s");
+    await fixture.plane.elapse(9 * minute);
+    await fixture.finish("ci", `destroy.${index}`, "s");
   }
   expect(await jobStatus("destroy")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a program that uses its grace period takes no time from the cleanup steps", async () => {
-  await world.plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { terminationGracePeriod: "10m" } });
-  await world.run("ci", { a: { "runs-on": "bash", steps: [step("work"), always("unlock")] } });
-  await world.ask("ci", "Stop");
-  await world.plane.elapse(10 * minute);
-  await world.finish("ci", "a", "work", "Cancelled");
-  await world.plane.elapse(4 * minute);
+  await fixture.plane.client
+    .of(runtimes)
+    .patch({ name: "bash", namespace }, { spec: { terminationGracePeriod: "10m" } });
+  await fixture.run("ci", { a: { "runs-on": "bash", steps: [step("work"), always("unlock")] } });
+  await fixture.ask("ci", "Stop");
+  await fixture.plane.elapse(10 * minute);
+  await fixture.finish("ci", "a", "work", "Cancelled");
+  await fixture.plane.elapse(4 * minute);
   expect((await jobStatus("a"))?.steps?.[1]).toMatchObject({ phase: "Running" });
 });

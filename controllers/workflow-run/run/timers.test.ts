@@ -12,12 +12,12 @@ const now = Date.parse("2026-01-01T00:10:00Z");
 /** Returns the timer that a pass over a suspended run sets. */
 function timerOf(spec: Partial<JobSpec>, jobs: Record<string, JobStatus>): number | undefined {
   const time = reconcileTime(now);
-  const seen = seenOf({
+  const observed = seenOf({
     metadata: { uid: "uid", name: "ci", namespace: "default" },
     spec: { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }], ...spec } } },
     status: { phase: "Suspended", suspended: true, jobs },
   });
-  finish(advancing(seen, time));
+  finish(advancing(observed, time));
   return time.nextDeadline();
 }
 

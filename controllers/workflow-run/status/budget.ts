@@ -53,9 +53,11 @@ export function statusBudget(run: WorkflowRun): Budget {
   const after = (used: number): Budget => ({
     fits: (bytes) => used + bytes <= free(),
     clip(message) {
-      const whole = clip(message);
-      const extra = bytesOf(whole) - shortMessage;
-      return extra <= 0 || used + extra + notForMessages <= free() ? whole : clip(summarizeExit(whole), shortMessage);
+      const clipped = clip(message);
+      const extra = bytesOf(clipped) - shortMessage;
+      return extra <= 0 || used + extra + notForMessages <= free()
+        ? clipped
+        : clip(summarizeExit(clipped), shortMessage);
     },
     minus: (bytes) => after(used + bytes),
   });

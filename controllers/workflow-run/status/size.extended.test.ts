@@ -28,17 +28,17 @@ class CountedRuns extends Map<string, Found<Run>> {
  * Measures how many Runs a pass looks up between two yields, which determines how long it blocks other work.
  */
 function effort(run: WorkflowRun, children: readonly Run[], workspaces: Parameters<typeof seenOf>[2]) {
-  const seen = seenOf(run, children, workspaces);
-  const counted = new CountedRuns(seen.runs);
+  const observed = seenOf(run, children, workspaces);
+  const counted = new CountedRuns(observed.runs);
   counted.lookups = 0;
-  const work = advancing({ ...seen, runs: counted }, reconcileTime(Date.parse("2100-01-01T00:00:00Z")));
+  const work = advancing({ ...observed, runs: counted }, reconcileTime(Date.parse("2100-01-01T00:00:00Z")));
   let breaks = 0;
-  let most = 0;
+  let maxLookups = 0;
   for (let before = 0; work.next().done !== true; before = counted.lookups) {
     breaks++;
-    most = Math.max(most, counted.lookups - before);
+    maxLookups = Math.max(maxLookups, counted.lookups - before);
   }
-  return { breaks, most };
+  return { breaks, maxLookups };
 }
 
 test.each(Object.entries(largeWorkflows))(
@@ -67,12 +67,12 @@ test.each(Object.entries(largeWorkflows))(
     const run = await read();
     const children = (await client.list({ namespace })).items;
     const workspaces = (await plane.client.of(persistentWorkspaces).list({ namespace })).items;
-    if (run === undefined) throw new Error("the run is gone");
-    const { breaks, most } = effort(run, children, workspaces);
+    if (run === undefined) throw new Error("the run was deleted");
+    const { breaks, maxLookups } = effort(run, children, workspaces);
     expect(breaks).toBeGreaterThanOrEqual(
       Object.values(run.status?.jobs ?? {}).filter(({ phase }) => phase === "Running").length,
     );
-    expect(most).toBeLessThanOrEqual(3 * stepsOfPart);
+    expect(maxLookups).toBeLessThanOrEqual(3 * stepsOfPart);
     await plane.until(async () => (await read())?.status?.phase === "Succeeded");
     const { status } = (await read()) ?? {};
     expect(JSON.stringify(status).length).toBeLessThan(maxStoredBytes);

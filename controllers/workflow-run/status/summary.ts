@@ -28,11 +28,11 @@ function summaryOf(job: JobStatus): JobStatus {
 }
 
 export function summarizeJobs(jobs: JobStatuses): JobStatuses {
-  const all = Object.entries(jobs);
+  const entries = Object.entries(jobs);
   const examples = (matches: (job: JobStatus) => boolean) =>
-    all.filter(([, job]) => matches(job)).slice(0, maxExamples);
+    entries.filter(([, job]) => matches(job)).slice(0, maxExamples);
   const listed = [
-    ...all.filter(([, { matrix }]) => matrix === undefined),
+    ...entries.filter(([, { matrix }]) => matrix === undefined),
     ...examples(({ phase }) => phase === "Failed"),
     ...examples((job) => gatesOf(job).length > 0),
     ...examples(({ phase, workflowRunName }) => workflowRunName !== undefined && !hasEnded(phase)),
@@ -45,13 +45,13 @@ export function summarizeJobs(jobs: JobStatuses): JobStatuses {
  * One reference makes the sweep keep all artifacts of its step, so the first artifact of each step takes precedence.
  */
 export function withArtifacts(summary: JobStatuses, jobs: JobStatuses, freeBytes: number): JobStatuses {
-  const all = Object.entries(jobs).flatMap(([id, job]) =>
+  const allArtifacts = Object.entries(jobs).flatMap(([id, job]) =>
     Object.entries(job.artifacts ?? {}).map(([name, ref]) => ({ id, job, name, ref })),
   );
-  const bySteps = [...Map.groupBy(all, ({ ref }) => runUidOf(ref)).values()];
+  const bySteps = [...Map.groupBy(allArtifacts, ({ ref }) => runUidOf(ref)).values()];
   const listed = new Map(Object.entries(summary));
   let free = freeBytes;
-  for (const { id, job, name, ref } of new Set([...bySteps.flatMap((refs) => refs.slice(0, 1)), ...all])) {
+  for (const { id, job, name, ref } of new Set([...bySteps.flatMap((refs) => refs.slice(0, 1)), ...allArtifacts])) {
     if (!listed.has(id) && listed.size >= maxListedJobs) continue;
     const entry = listed.get(id) ?? summaryOf(job);
     free -= bytesOf([name, ref]) + (listed.has(id) ? 0 : bytesOf([id, entry, "artifacts"]));

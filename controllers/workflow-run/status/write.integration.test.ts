@@ -100,13 +100,13 @@ const finished = (n: number): JobStatus => ({
 test("outputs and artifacts move to a few pages when they outgrow the status", async () => {
   const t = await create();
   let { run } = t;
-  const all = range(256).map((n) => [`a.${n}`, finished(n)] as const);
+  const instances = range(256).map((n) => [`a.${n}`, finished(n)] as const);
   for (const count of [10, ...range(40).map((n) => 100 + 4 * n)]) {
-    const jobs = { ...Object.fromEntries(all.slice(0, count)), ...run.status?.jobs };
+    const jobs = { ...Object.fromEntries(instances.slice(0, count)), ...run.status?.jobs };
     run = await writeStatus(t.plane.client, run, { phase: "Running", jobs });
     if (count > 120) expect(bytesOf(await t.stored())).toBeLessThan(40 * 1024);
   }
-  const status = { phase: "Running", jobs: Object.fromEntries(all) } as const;
+  const status = { phase: "Running", jobs: Object.fromEntries(instances) } as const;
   await writeStatus(t.plane.client, run, status, { hasEarlierAgents: () => true });
   const stored = await t.stored();
   expect((await t.loaded())?.jobs).toEqual(status.jobs);

@@ -33,8 +33,8 @@ function mustRunProgram({ if: condition, continueOnError, work }: StepPlan): boo
 
 function callerValues(context: StepContext): ContextValues[] {
   const outer = context.action && outerValues(context.action.scope);
-  const ofRuns = inputSources(context);
-  return outer?.ok ? [outer.values, ...ofRuns] : ofRuns;
+  const runInputs = inputSources(context);
+  return outer?.ok ? [outer.values, ...runInputs] : runInputs;
 }
 
 /** Returns the fields that determine the name of a step's child Run. */
@@ -51,13 +51,13 @@ export function buildRun(context: StepContext): ChildRunResult {
   const parent = context.action?.step;
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { ok: false, reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
-  const sized = stepResources(context, runtime.value);
-  if (!sized.ok) return { ...sized, reason: "ExpressionFailed" };
+  const resolvedResources = stepResources(context, runtime.value);
+  if (!resolvedResources.ok) return { ...resolvedResources, reason: "ExpressionFailed" };
   const sequence = (parent?.index ?? 0) + step.index;
   const child = {
     ...identityOf(context, stepStatus.collision),
     runtime: runtime.value,
-    resources: sized.resources,
+    resources: resolvedResources.resources,
     identity: chainOf(job)?.identity,
     maskedKeys: job.maskedKeys,
     sequence,

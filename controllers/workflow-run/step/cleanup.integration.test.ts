@@ -4,14 +4,14 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { actions, persistentWorkspaces, workflows } from "#api/resources.ts";
 import { ActionWorld, namespace, step } from "#test/support/action-world.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
+  fixture = await new ActionWorld().start();
 });
-afterEach(() => world.stop());
+afterEach(() => fixture.stop());
 
 const when = (name: string, condition: string): StepSpec => ({ ...step(name), if: condition });
-const all: StepSpec[] = [
+const allSteps: StepSpec[] = [
   step("work"),
   step("more"),
   when("always", "always()"),
@@ -22,7 +22,7 @@ const all: StepSpec[] = [
 ];
 const jobOf = (steps: StepSpec[], more: Partial<JobSpec> = {}): JobSpec => ({ "runs-on": "bash", steps, ...more });
 
-const jobStatus = async (id = "a", run = "ci") => (await world.status(run)).jobs?.[id];
+const jobStatus = async (id = "a", run = "ci") => (await fixture.status(run)).jobs?.[id];
 const phases = async (id = "a", run = "ci") =>
   (await jobStatus(id, run))?.steps?.map(({ name, phase }) => `${name} ${phase}`);
 
@@ -32,12 +32,12 @@ const phases = async (id = "a", run = "ci") =>
  */
 async function finishAll(id = "a", run = "ci"): Promise<string[]> {
   const cleaned: string[] = [];
-  for (let turn = 0; ; turn++) {
-    if (turn > 20) throw new Error(`${run}/${id} does not end`);
+  for (let round = 0; ; round++) {
+    if (round > 20) throw new Error(`${run}/${id} does not end`);
     const active = (await jobStatus(id, run))?.steps?.find(({ phase }) => phase === "Running" || phase === "Stopping");
     if (active === undefined) return cleaned;
     if (active.phase === "Running") cleaned.push(active.name);
-    await world.finish(run, id, active.name, active.phase === "Running" ? "Succeeded" : "Cancelled");
+    await fixture.finish(run, id, active.name, active.phase === "Running" ? "Succeeded" : "Cancelled");
   }
 }
 
@@ -52,19 +52,19 @@ interface Ending {
 
 const endings: Record<string, Ending> = {
   "the run is stopped": {
-    end: () => world.ask("ci", "Stop"),
+    end: () => fixture.ask("ci", "Stop"),
     cleans: ["always", "cancelled"],
     is: { phase: "Cancelled", reason: "Stopped" },
   },
-  "the run is out of time": {
+  "the run times out": {
     spec: { timeout: "1m" },
-    end: () => world.plane.elapse(61_000),
+    end: () => fixture.plane.elapse(61_000),
     cleans: ["always", "cancelled"],
     is: { phase: "Cancelled", reason: "TimedOut" },
   },
-  "the job is out of time, which is a failure": {
+  "the job times out, which is a failure": {
     job: { timeout: "1m" },
-    end: () => world.plane.elapse(61_000),
+    end: () => fixture.plane.elapse(61_000),
     cleans: ["always", "cancelled", "failure"],
     is: { phase: "Failed", reason: "Timeout" },
   },
@@ -72,14 +72,14 @@ const endings: Record<string, Ending> = {
     job: { strategy: { matrix: { n: [1, 2] } } },
     id: "a.1",
     async end() {
-      await world.finish("ci", "a.0", "work", "Failed");
+      await fixture.finish("ci", "a.0", "work", "Failed");
       await finishAll("a.0");
     },
     cleans: ["always", "cancelled"],
     is: { phase: "Cancelled", reason: "InstanceFailed" },
   },
   "the run is terminated": {
-    end: () => world.ask("ci", "Terminate"),
+    end: () => fixture.ask("ci", "Terminate"),
     cleans: [],
     is: { phase: "Cancelled", reason: "Terminated" },
   },
@@ -87,7 +87,7 @@ const endings: Record<string, Ending> = {
 
 test.each(Object.entries(endings))("the cleanup steps run in a job that must end because %s", async (_, ending) => {
   const { spec, job, id = "a", end, cleans, is } = ending;
-  await world.run("ci", { a: jobOf(all, job) }, spec);
+  await fixture.run("ci", { a: jobOf(allSteps, job) }, spec);
   await end();
   expect(await jobStatus(id)).toMatchObject({ phase: "Stopping" });
   expect(await finishAll(id)).toEqual(cleans);
@@ -100,88 +100,88 @@ test.each(Object.entries(endings))("the cleanup steps run in a job that must end
 test.each(Object.entries(endings))("a job's outputs see its skipped steps after %s", async (_, ending) => {
   const { spec, job, id = "a", end } = ending;
   const outputs = { more: "${{ steps.more.outcome }}" };
-  await world.run("ci", { a: jobOf(all, { ...job, outputs }) }, spec);
+  await fixture.run("ci", { a: jobOf(allSteps, { ...job, outputs }) }, spec);
   await end();
   await finishAll(id);
   expect((await jobStatus(id))?.outputs).toEqual({ more: "skipped" });
 });
 
 test("an Action's outputs see the steps that a Terminate has skipped", async () => {
-  await world.plane.create(actions, {
+  await fixture.plane.create(actions, {
     metadata: { name: "deploy", namespace },
     spec: { steps: [step("work"), step("more")], outputs: { more: { value: "${{ steps.more.outcome }}" } } },
   });
-  await world.run("ci", { a: jobOf([{ name: "first", uses: "deploy" }]) });
-  await world.ask("ci", "Terminate");
-  await world.finishInner("ci", "a", "first", "work", "Cancelled");
+  await fixture.run("ci", { a: jobOf([{ name: "first", uses: "deploy" }]) });
+  await fixture.ask("ci", "Terminate");
+  await fixture.finishInner("ci", "a", "first", "work", "Cancelled");
   expect((await jobStatus())?.steps?.[0]?.outputs).toEqual({ more: "skipped" });
 });
 
 test("a running cleanup step continues when its job is stopped, and ends on Terminate", async () => {
-  await world.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
-  await world.finish("ci", "a", "work");
-  await world.ask("ci", "Stop");
+  await fixture.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
+  await fixture.finish("ci", "a", "work");
+  await fixture.ask("ci", "Stop");
   expect(await phases()).toEqual(["work Succeeded", "clean Running", "last Waiting"]);
-  expect((await world.child("ci", "a", "clean"))?.spec.termination).toBeUndefined();
-  await world.ask("ci", "Terminate");
-  expect((await world.child("ci", "a", "clean"))?.spec.termination).toMatchObject({ mode: "Immediate" });
-  await world.finish("ci", "a", "clean", "Cancelled");
+  expect((await fixture.child("ci", "a", "clean"))?.spec.termination).toBeUndefined();
+  await fixture.ask("ci", "Terminate");
+  expect((await fixture.child("ci", "a", "clean"))?.spec.termination).toMatchObject({ mode: "Immediate" });
+  await fixture.finish("ci", "a", "clean", "Cancelled");
   expect(await phases()).toEqual(["work Succeeded", "clean Cancelled", "last Skipped"]);
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
 });
 
 test("cleanup ends five minutes after a job was asked to end", async () => {
-  await world.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
-  await world.ask("ci", "Stop");
-  await world.finish("ci", "a", "work", "Cancelled");
-  await world.plane.elapse(299_000);
+  await fixture.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("ci", "a", "work", "Cancelled");
+  await fixture.plane.elapse(299_000);
   expect(await phases()).toEqual(["work Cancelled", "clean Running", "last Waiting"]);
-  await world.plane.elapse(1_000);
+  await fixture.plane.elapse(1_000);
   expect(await phases()).toEqual(["work Cancelled", "clean Stopping", "last Waiting"]);
-  await world.finish("ci", "a", "clean", "Cancelled");
+  await fixture.finish("ci", "a", "clean", "Cancelled");
   expect(await phases()).toEqual(["work Cancelled", "clean Cancelled", "last Skipped"]);
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
 test("a job that has not started has nothing to clean up, and a gate does not prompt", async () => {
   const gate: StepSpec = { name: "gate", if: "always()", suspend: {} };
-  await world.run("ci", { a: jobOf([{ ...gate, if: "success()" }, gate, when("clean", "always()")].slice(1)) });
-  await world.ask("ci", "Stop");
+  await fixture.run("ci", { a: jobOf([{ ...gate, if: "success()" }, gate, when("clean", "always()")].slice(1)) });
+  await fixture.ask("ci", "Stop");
   expect(await finishAll()).toEqual(["clean"]);
   expect(await phases()).toEqual(["gate Cancelled", "clean Succeeded"]);
-  await world.run("idle", { a: jobOf([step("work"), when("clean", "always()")], { "runs-on": "none" }) });
-  await world.ask("idle", "Stop");
+  await fixture.run("idle", { a: jobOf([step("work"), when("clean", "always()")], { "runs-on": "none" }) });
+  await fixture.ask("idle", "Stop");
   expect(await phases("a", "idle")).toEqual(["work Skipped", "clean Skipped"]);
-  await world.run("later", { a: jobOf([step("work"), gate]) });
-  await world.ask("later", "Stop");
+  await fixture.run("later", { a: jobOf([step("work"), gate]) });
+  await fixture.ask("later", "Stop");
   await finishAll("a", "later");
   expect(await phases("a", "later")).toEqual(["work Cancelled", "gate Skipped"]);
 });
 
 test("no cleanup runs if the files are lost", async () => {
-  await world.run("ci", { a: jobOf([step("work"), when("clean", "always()")]) });
-  await world.ask("ci", "Stop");
-  const [workspace] = (await world.plane.client.of(persistentWorkspaces).list({ namespace })).items;
+  await fixture.run("ci", { a: jobOf([step("work"), when("clean", "always()")]) });
+  await fixture.ask("ci", "Stop");
+  const [workspace] = (await fixture.plane.client.of(persistentWorkspaces).list({ namespace })).items;
   if (workspace === undefined) throw new Error("the job has no workspace");
   const bound = { runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
   let object = workspace;
   for (const phase of ["Bound", "Lost"] as const) {
     const status = { ...bound, phase };
-    object = await world.plane.client.of(persistentWorkspaces).update({ ...object, status }, "status");
+    object = await fixture.plane.client.of(persistentWorkspaces).update({ ...object, status }, "status");
   }
-  await world.finish("ci", "a", "work", "Cancelled");
+  await fixture.finish("ci", "a", "work", "Cancelled");
   expect(await phases()).toEqual(["work Cancelled", "clean Skipped"]);
 });
 
 test("a timed-out job cleans up before its next attempt starts", async () => {
   const steps = [step("work"), when("clean", "failure()")];
-  await world.run("ci", { a: jobOf(steps, { timeout: "1m", retry: { attempts: 2, backoff: "1m" } }) });
-  await world.plane.elapse(61_000);
+  await fixture.run("ci", { a: jobOf(steps, { timeout: "1m", retry: { attempts: 2, backoff: "1m" } }) });
+  await fixture.plane.elapse(61_000);
   expect(await jobStatus()).toMatchObject({ phase: "Stopping", attempt: 1, stopTime: expect.any(String) });
-  await world.finish("ci", "a", "work", "Cancelled");
+  await fixture.finish("ci", "a", "work", "Cancelled");
   expect(await phases()).toEqual(["work Cancelled", "clean Running"]);
-  await world.finish("ci", "a", "clean");
-  await world.plane.elapse(60_000);
+  await fixture.finish("ci", "a", "clean");
+  await fixture.plane.elapse(60_000);
   const next = await jobStatus();
   expect(next).toMatchObject({ phase: "Running", attempt: 2 });
   expect(next).not.toHaveProperty("stopTime");
@@ -189,10 +189,10 @@ test("a timed-out job cleans up before its next attempt starts", async () => {
 
 test("a cleanup step sees how the job is ending", async () => {
   const env = { STATUS: "${{ job.status }}", OUTCOME: "${{ steps.work.outcome }}" };
-  await world.run("ci", { a: jobOf([step("work"), { ...when("clean", "always()"), env }]) });
-  await world.ask("ci", "Stop");
-  await world.finish("ci", "a", "work", "Cancelled");
-  expect((await world.child("ci", "a", "clean"))?.spec.env).toEqual(
+  await fixture.run("ci", { a: jobOf([step("work"), { ...when("clean", "always()"), env }]) });
+  await fixture.ask("ci", "Stop");
+  await fixture.finish("ci", "a", "work", "Cancelled");
+  expect((await fixture.child("ci", "a", "clean"))?.spec.env).toEqual(
     expect.arrayContaining([
       { name: "STATUS", value: "cancelled" },
       { name: "OUTCOME", value: "cancelled" },
@@ -201,7 +201,7 @@ test("a cleanup step sees how the job is ending", async () => {
 });
 
 test("the steps of an Action also clean up, and a cleanup Action runs in full", async () => {
-  await world.plane.create(actions, {
+  await fixture.plane.create(actions, {
     metadata: { name: "locked", namespace },
     spec: { steps: [step("lock"), step("work"), when("unlock", "always()")] },
   });
@@ -209,33 +209,33 @@ test("the steps of an Action also clean up, and a cleanup Action runs in full", 
     { name: "first", uses: "locked" },
     { name: "last", uses: "locked", if: "always()" },
   ];
-  await world.run("ci", { a: jobOf(steps) });
+  await fixture.run("ci", { a: jobOf(steps) });
   const inner = async (index: number) =>
     (await jobStatus())?.steps?.[index]?.steps?.map(({ name, phase }) => `${name} ${phase}`);
-  await world.finishInner("ci", "a", "first", "lock");
-  await world.ask("ci", "Stop");
-  await world.finishInner("ci", "a", "first", "work", "Cancelled");
+  await fixture.finishInner("ci", "a", "first", "lock");
+  await fixture.ask("ci", "Stop");
+  await fixture.finishInner("ci", "a", "first", "work", "Cancelled");
   expect(await inner(0)).toEqual(["lock Succeeded", "work Cancelled", "unlock Running"]);
-  await world.finishInner("ci", "a", "first", "unlock");
+  await fixture.finishInner("ci", "a", "first", "unlock");
   expect(await phases()).toEqual(["first Cancelled", "last Running"]);
-  for (const name of ["lock", "work", "unlock"]) await world.finishInner("ci", "a", "last", name);
+  for (const name of ["lock", "work", "unlock"]) await fixture.finishInner("ci", "a", "last", name);
   expect(await phases()).toEqual(["first Cancelled", "last Succeeded"]);
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
 test("the steps of an Action clean up when their job times out", async () => {
-  await world.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: all } });
-  await world.run("ci", { a: jobOf([{ name: "first", uses: "locked" }], { timeout: "1m" }) });
-  await world.finishInner("ci", "a", "first", "work");
-  await world.plane.elapse(61_000);
-  await world.finishInner("ci", "a", "first", "more", "Cancelled");
-  for (const name of ["always", "cancelled", "failure"]) await world.finishInner("ci", "a", "first", name);
+  await fixture.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: allSteps } });
+  await fixture.run("ci", { a: jobOf([{ name: "first", uses: "locked" }], { timeout: "1m" }) });
+  await fixture.finishInner("ci", "a", "first", "work");
+  await fixture.plane.elapse(61_000);
+  await fixture.finishInner("ci", "a", "first", "more", "Cancelled");
+  for (const name of ["always", "cancelled", "failure"]) await fixture.finishInner("ci", "a", "first", name);
   expect(await jobStatus()).toMatchObject({ phase: "Failed", reason: "Timeout" });
 });
 
 test("a job whose condition only checks for success is stopped like any other", async () => {
-  await world.run("ci", { a: jobOf([step("work")], { if: "success() && run.name != 'y'" }) });
-  await world.ask("ci", "Stop");
+  await fixture.run("ci", { a: jobOf([step("work")], { if: "success() && run.name != 'y'" }) });
+  await fixture.ask("ci", "Stop");
   expect(await jobStatus()).toMatchObject({ phase: "Stopping", reason: "Stopped" });
 });
 
@@ -253,7 +253,7 @@ const children: Record<
 };
 
 test.each(Object.entries(children))("a child run of another run %s", async (_, { end, cleans, reason }) => {
-  await world.plane.create(workflows, {
+  await fixture.plane.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: {
       jobs: {
@@ -262,14 +262,14 @@ test.each(Object.entries(children))("a child run of another run %s", async (_, {
       },
     },
   });
-  await world.run("ci", { a: { uses: "inner" } });
+  await fixture.run("ci", { a: { uses: "inner" } });
   const child = (await jobStatus())?.workflowRunName ?? "";
-  for (const verb of end) await world.ask("ci", verb);
+  for (const verb of end) await fixture.ask("ci", verb);
   const cleaned = [...(await finishAll("b", child)), ...(await finishAll("c", child))];
   expect(cleaned).toEqual(cleans);
-  expect(await world.status(child)).toMatchObject({ phase: "Failed", reason });
+  expect(await fixture.status(child)).toMatchObject({ phase: "Failed", reason });
   expect(await jobStatus()).toMatchObject({ phase: "Cancelled" });
-  expect(await world.status("ci")).toMatchObject({ phase: "Failed", reason });
+  expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason });
 });
 
 test.each([
@@ -280,31 +280,31 @@ test.each([
 ] as const)(
   "a %s that is seen together with a step that has %s does not let the next one begin",
   async (ending, phase, then) => {
-    await world.run("ci", { a: jobOf(all.slice(0, 3), { timeout: "1m" }) });
+    await fixture.run("ci", { a: jobOf(allSteps.slice(0, 3), { timeout: "1m" }) });
     await inOnePass(async () => {
-      await world.finish("ci", "a", "work", phase);
-      await (ending === "timeout" ? world.plane.elapse(61_000) : world.ask("ci", ending));
+      await fixture.finish("ci", "a", "work", phase);
+      await (ending === "timeout" ? fixture.plane.elapse(61_000) : fixture.ask("ci", ending));
     });
     expect(await phases()).toEqual(then);
   },
 );
 
 test("a run timeout that is seen together with a finished step starts no further step or job", async () => {
-  const jobs = { a: jobOf(all.slice(0, 2)), b: jobOf([step("work")]), c: jobOf([step("work")], { needs: ["b"] }) };
-  await world.run("ci", jobs, { timeout: "1m" });
+  const jobs = { a: jobOf(allSteps.slice(0, 2)), b: jobOf([step("work")]), c: jobOf([step("work")], { needs: ["b"] }) };
+  await fixture.run("ci", jobs, { timeout: "1m" });
   await inOnePass(async () => {
-    for (const id of ["a", "b"]) await world.finish("ci", id, "work");
-    await world.plane.elapse(61_000);
+    for (const id of ["a", "b"]) await fixture.finish("ci", id, "work");
+    await fixture.plane.elapse(61_000);
   });
   expect([await phases(), (await jobStatus("c"))?.phase]).toEqual([["work Succeeded", "more Skipped"], "Skipped"]);
 });
 
 test("an Action timeout that is seen together with a finished step starts no further step", async () => {
-  await world.plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: all.slice(0, 2) } });
-  await world.run("ci", { a: jobOf([{ name: "use", uses: "two", timeout: "1m" }]) });
+  await fixture.plane.create(actions, { metadata: { name: "two", namespace }, spec: { steps: allSteps.slice(0, 2) } });
+  await fixture.run("ci", { a: jobOf([{ name: "use", uses: "two", timeout: "1m" }]) });
   await inOnePass(async () => {
-    await world.finishInner("ci", "a", "use", "work");
-    await world.plane.elapse(61_000);
+    await fixture.finishInner("ci", "a", "use", "work");
+    await fixture.plane.elapse(61_000);
   });
   expect((await jobStatus())?.steps).toMatchObject([
     { phase: "Failed", reason: "Timeout", steps: [{ phase: "Succeeded" }, { phase: "Skipped" }] },
@@ -312,20 +312,20 @@ test("an Action timeout that is seen together with a finished step starts no fur
 });
 
 /** Blocks the controller's writes until all of the changes have happened. */
-async function inOnePass(happen: () => Promise<void>): Promise<void> {
-  const { faults } = world.plane.api;
+async function inOnePass(action: () => Promise<void>): Promise<void> {
+  const { faults } = fixture.plane.api;
   faults.onRequest = ({ resource, subresource }) =>
     resource.startsWith("workflowruns.") && subresource === "status" ? { kind: "internal" } : undefined;
-  await happen();
+  await action();
   faults.onRequest = undefined;
-  await world.plane.elapse(120_000);
+  await fixture.plane.elapse(120_000);
 }
 
 test("a job that has already failed when the Stop is observed stays failed", async () => {
-  await world.run("ci", { a: jobOf(all.slice(0, 2)) });
+  await fixture.run("ci", { a: jobOf(allSteps.slice(0, 2)) });
   await inOnePass(async () => {
-    await world.finish("ci", "a", "work", "Failed");
-    await world.ask("ci", "Stop");
+    await fixture.finish("ci", "a", "work", "Failed");
+    await fixture.ask("ci", "Stop");
   });
   expect(await jobStatus()).toMatchObject({ phase: "Failed" });
 });

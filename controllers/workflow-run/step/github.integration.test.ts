@@ -14,7 +14,7 @@ const failed = { phase: "Failed", reason: "ExitNonZero", exitCode: 1 } as const;
 const reporting = (result: StepResult) => ({ outputs: { [resultOutput]: JSON.stringify(result) } });
 const machine = { runtime: "bash", os: "linux", arch: "x64" } as const;
 
-interface Setting extends Partial<ConvertOptions> {
+interface FixtureOptions extends Partial<ConvertOptions> {
   readonly files?: Record<string, string>;
   readonly inputs?: Record<string, unknown>;
   /** How the Runs end, by `JOB/STEP`. All other Runs succeed. */
@@ -22,18 +22,18 @@ interface Setting extends Partial<ConvertOptions> {
   readonly listsSecret?: false;
 }
 
-async function run(text: string, { files, inputs = {}, ends = {}, listsSecret, ...options }: Setting = {}) {
+async function run(text: string, { files, inputs = {}, ends = {}, listsSecret, ...options }: FixtureOptions = {}) {
   const { specs, findings } = importGithub(text, files, options);
   expect(findings.filter((finding) => finding.startsWith("error"))).toEqual([]);
-  const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" }, inputs }, workflows: specs }, () => "");
-  onTestFinished(() => stage.stop());
-  await stage.start();
-  const { client } = stage.plane;
+  const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" }, inputs }, workflows: specs }, () => "");
+  onTestFinished(() => fixture.stop());
+  await fixture.start();
+  const { client } = fixture.plane;
   if (listsSecret !== false)
     await client.of(runtimes).patch({ name: "bash", namespace }, { spec: { secrets: [workflowSecrets] } });
-  await stage.exists();
+  await fixture.exists();
   const started = new Map<string, Run>();
-  await stage.until(async () => {
+  await fixture.until(async () => {
     for (const child of (await client.of(runs).list({ namespace })).items) {
       const key = `${child.metadata.labels?.[labels.job]}/${child.metadata.labels?.[labels.step]}`;
       if (child.spec.termination !== undefined && child.status?.phase === "Running")
@@ -42,10 +42,10 @@ async function run(text: string, { files, inputs = {}, ends = {}, listsSecret, .
       started.set(key, child);
       await client.of(runs).update({ ...child, status: { phase: "Succeeded", attempt: 1, ...ends[key] } }, "status");
     }
-    await stage.plane.settle();
-    return (await stage.subject()).status?.completionTime !== undefined;
+    await fixture.plane.settle();
+    return (await fixture.subject()).status?.completionTime !== undefined;
   }, 3_600_000);
-  const { status } = await stage.subject();
+  const { status } = await fixture.subject();
   const jobs = status?.jobs ?? {};
   return {
     status,
@@ -135,9 +135,9 @@ test.each([
     { settings: { context: { server_url: "https://example.com", repository: "a/b", sha: "abc", event, ...refs } } },
   );
   const scopes = [...started].map(([key, { spec }]) => [key, spec.mode?.task?.cache?.scopes]);
-  const all = expected.map((ref) => `https://example.com/a/b ${ref}`);
+  const expectedScopes = expected.map((ref) => `https://example.com/a/b ${ref}`);
   expect(scopes.filter(([, one]) => one !== undefined)).toEqual(
-    ["a/c", "a/own", "a/post-own", "a/post-c", "a/complete-job"].map((key) => [key, all]),
+    ["a/c", "a/own", "a/post-own", "a/post-c", "a/complete-job"].map((key) => [key, expectedScopes]),
   );
 });
 
@@ -361,11 +361,11 @@ ${only(undefined, "outputs: {o: x}")}`;
 
 test("a step can download the artifacts of earlier steps, of callers and of called workflows", async () => {
   const download = (id: string, keys = "") => `{id: ${id}, uses: actions/download-artifact@v4, with: {${keys}}}`;
-  const takes = `{id: s, run: x}, ${download("one", "name: inner")}, ${download("some", "pattern: 'o{wn,uter}'")},
+  const downloads = `{id: s, run: x}, ${download("one", "name: inner")}, ${download("some", "pattern: 'o{wn,uter}'")},
     ${download("late", "name: '${{ env.N }}'")}, {id: nested, uses: ./takes}`;
   const leaves = (name: string) => ({ artifactRefs: [artifact(name)] });
   const { started } = await run(
-    `jobs: {first: ${job()}, call: {needs: first, uses: ./b.yml}, last: ${job(takes, "needs: call")}}`,
+    `jobs: {first: ${job()}, call: {needs: first, uses: ./b.yml}, last: ${job(downloads, "needs: call")}}`,
     {
       files: {
         "./b.yml": `on: workflow_call\n${only(download("s"))}`,

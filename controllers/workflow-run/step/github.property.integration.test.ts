@@ -38,16 +38,16 @@ const placements = fc
   .filter(([inFile, inWorkflow]) => inFile !== invalid || inWorkflow === undefined);
 
 test("a job waits for the Runtime in its Workflow, or else for the Runtime that its file selects", () =>
-  forAllInWorld(placements, 7, async ([inFile, inWorkflow], world) => {
-    const { plane } = await world.start();
-    await submit(world, { "runs-on": inFile }, { edits: inWorkflow ? { "runs-on": inWorkflow } : {} });
+  forAllInWorld(placements, 7, async ([inFile, inWorkflow], fixture) => {
+    const { plane } = await fixture.start();
+    await submit(fixture, { "runs-on": inFile }, { edits: inWorkflow ? { "runs-on": inWorkflow } : {} });
     const name = inWorkflow ?? (inFile === invalid ? undefined : "pool");
-    expect((await world.status("ci")).phase).toBe(name ? "Running" : "Failed");
-    expect(await world.child("ci", "a", "set-up-job")).toBeUndefined();
+    expect((await fixture.status("ci")).phase).toBe(name ? "Running" : "Failed");
+    expect(await fixture.child("ci", "a", "set-up-job")).toBeUndefined();
     if (name === undefined) return;
     await plane.create(runtimes, { metadata: { name, namespace }, spec: runtime.spec });
     await plane.settle();
-    expect((await world.child("ci", "a", "set-up-job"))?.spec.runtime).toBe(name);
+    expect((await fixture.child("ci", "a", "set-up-job"))?.spec.runtime).toBe(name);
   }));
 
 const secretUses = fc.record({
@@ -56,16 +56,18 @@ const secretUses = fc.record({
 });
 
 test("a step gets the secrets that it uses if the Runtime lists their Secret, and otherwise a warning", () =>
-  forAllInWorld(secretUses, 6, async ({ listed, used }, world) => {
-    const { plane } = await world.start();
+  forAllInWorld(secretUses, 6, async ({ listed, used }, fixture) => {
+    const { plane } = await fixture.start();
     await plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { secrets: listed } });
     const env = Object.fromEntries(used.map((key) => [`MY_${key}`, `\${{ secrets.${key} }}`]));
-    await submit(world, { steps: [{ id: "one", run: "true", env }] });
-    for (const step of ["set-up-job", "one"]) await world.finish("ci", "a", step);
-    const variables = (await world.child("ci", "a", "one"))?.spec.env ?? [];
-    const [given, empty] = listed.includes(workflowSecrets) ? [used, []] : [[], used];
-    expect(variables.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef?.key ?? []).sort()).toEqual(given);
-    expect((await world.status("ci")).jobs?.a?.steps?.map(({ warnings = [] }) => warnings)).toEqual([
+    await submit(fixture, { steps: [{ id: "one", run: "true", env }] });
+    for (const step of ["set-up-job", "one"]) await fixture.finish("ci", "a", step);
+    const variables = (await fixture.child("ci", "a", "one"))?.spec.env ?? [];
+    const isListed = listed.includes(workflowSecrets);
+    const provided = isListed ? used : [];
+    const empty = isListed ? [] : used;
+    expect(variables.flatMap(({ valueFrom }) => valueFrom?.secretKeyRef?.key ?? []).sort()).toEqual(provided);
+    expect((await fixture.status("ci")).jobs?.a?.steps?.map(({ warnings = [] }) => warnings)).toEqual([
       [],
       empty.filter((key) => key !== "GITHUB_TOKEN").map((key) => containing(`secrets.${key} is empty`)),
     ]);
@@ -75,17 +77,21 @@ test("a step gets the secrets that it uses if the Runtime lists their Secret, an
 test.each(["own/repo", "other/repo", "no repository", "a native workflow"])(
   "a group is shared only within a repository and with GitHub runs that have none (holder: %s)",
   (holder) =>
-    forAllInWorld(fc.mixedCase(fc.constant("deploy")), 1, async (group, world) => {
-      await world.start();
+    forAllInWorld(fc.mixedCase(fc.constant("deploy")), 1, async (group, fixture) => {
+      await fixture.start();
       const concurrency = { group };
-      if (holder === "a native workflow") await world.run("holder", { a: job(["set-up-job"], { concurrency }) });
+      if (holder === "a native workflow") await fixture.run("holder", { a: job(["set-up-job"], { concurrency }) });
       else
-        await submit(world, { concurrency }, { name: "holder", repository: holder.includes("/") ? holder : undefined });
-      await submit(world, { concurrency: "deploy" }, { repository: "own/repo" });
-      const waits = async () => (await world.child("ci", "a", "set-up-job")) === undefined;
+        await submit(
+          fixture,
+          { concurrency },
+          { name: "holder", repository: holder.includes("/") ? holder : undefined },
+        );
+      await submit(fixture, { concurrency: "deploy" }, { repository: "own/repo" });
+      const waits = async () => (await fixture.child("ci", "a", "set-up-job")) === undefined;
       expect(await waits()).toBe(holder === "own/repo" || holder === "no repository");
-      await world.finish("holder", "a", "set-up-job", "Failed");
-      await world.plane.elapse(200);
+      await fixture.finish("holder", "a", "set-up-job", "Failed");
+      await fixture.plane.elapse(200);
       expect(await waits()).toBe(false);
     }),
 );

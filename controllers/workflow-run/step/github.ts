@@ -130,19 +130,21 @@ function succeeded<T extends { readonly ok: true }>(result: T | { readonly ok: f
   return result;
 }
 
-/** As on GitHub, a step can download every artifact of the run, including those of calling and called workflows. */
+/** As on GitHub, a step can download every artifact of the run, including the artifacts of calling and called workflows. */
 function availableArtifacts({ relatives, job, jobs, jobStatus: status, root, run, now }: JobContext) {
   const others = (relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
-  const all = artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
+  const allArtifacts = artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);
   // After a Retry, the jobs that were kept can still list artifacts that have been removed.
   const { completionTime: _, ...lifetime } = lifetimeOf(root ?? run);
-  return all.filter((ref) => ref.name !== gitSourceArtifact && artifactState(ref, lifetime, now) === "Available");
+  return allArtifacts.filter(
+    (ref) => ref.name !== gitSourceArtifact && artifactState(ref, lifetime, now) === "Available",
+  );
 }
 
 function reportOf(context: JobContext, work: GithubWork | BuiltInWork, run: Run): StepReport {
   const result = readResult(run.status?.outputs);
-  const own = result.skipped || work.kind !== "github" ? [] : controllerWarnings(context, work);
-  return { ...result, warnings: limitWarnings([...own, ...(result.warnings ?? [])]) };
+  const ownWarnings = result.skipped || work.kind !== "github" ? [] : controllerWarnings(context, work);
+  return { ...result, warnings: limitWarnings([...ownWarnings, ...(result.warnings ?? [])]) };
 }
 
 function controllerWarnings(context: JobContext, { step }: GithubWork): readonly string[] {

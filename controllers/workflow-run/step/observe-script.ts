@@ -8,7 +8,7 @@ import { noStepEnded } from "#machines/work/derive.ts";
 import { timestamp } from "#util/time.ts";
 import {
   observeMissing,
-  observeRefusal,
+  observeRejection,
   observeTaken,
   ownedObject,
   type Requested,
@@ -51,7 +51,7 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     const run = ownedObject(requested(context, status));
     return run && run.spec.termination === undefined ? {} : undefined;
   },
-  CHILD_REFUSED: (context, status) => observeRefusal(context, requested(context, status)),
+  CHILD_REFUSED: (context, status) => observeRejection(context, requested(context, status)),
   WORKSPACE_LOST: (context, status) =>
     lossBetweenAttempts(context, status) ?? (hasUsedFiles(context) ? lossBeforeClaim(context, status) : undefined),
   EMPTY_WORKSPACE_LOST(context, status) {
@@ -130,7 +130,7 @@ function observeProgress(context: StepContext, run: Run) {
   const message = runMessage(context, run);
   const waits = phase === "Pending" && reason !== undefined;
   if (!waits && !context.hasPassed(since + recordChildAfterMs)) return undefined;
-  const impossible = waits ? whyNeverFits(run.spec, context.runtimeOf(run.spec.runtime)) : undefined;
+  const neverFitsReason = waits ? whyNeverFits(run.spec, context.runtimeOf(run.spec.runtime)) : undefined;
   const failing = waits ? failingTransfer(ifOwned(workspaceOf(context))) : undefined;
   return {
     startTime: startTime ?? run.metadata.creationTimestamp ?? timestamp(since),
@@ -142,6 +142,6 @@ function observeProgress(context: StepContext, run: Run) {
     // The scheduler only sees a workspace that is lost or missing.
     ...(waits && isMoving(context) && { reason: "WorkspaceInTransfer", message: moving }),
     ...(failing !== undefined && { reason: "WorkspaceInTransfer", message: budgetOf(context).clip(failing) }),
-    ...(impossible !== undefined && { reason: "InsufficientCapacity", message: impossible }),
+    ...(neverFitsReason !== undefined && { reason: "InsufficientCapacity", message: neverFitsReason }),
   };
 }

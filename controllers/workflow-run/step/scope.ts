@@ -84,16 +84,16 @@ function scopeAtStart(scope: ExpressionScope, { jobStatus: status }: StepStatus)
   return { ...scope, values };
 }
 
-function actionValues(atStart: Values, current: Values, { plan, action, with: given }: ActionWork): Values {
+function actionValues(atStart: Values, current: Values, { plan, action, with: templates }: ActionWork): Values {
   if (!atStart.ok) return atStart;
   if (!current.ok) return current;
-  const texts: [string, string][] = [];
-  for (const [name, template] of given) {
+  const entries: [string, string][] = [];
+  for (const [name, template] of templates) {
     const result = evaluateTemplate(template, atStart.values);
     if (!result.ok) return { ok: false, message: `with "${name}": ${result.message}` };
-    texts.push([name, result.value]);
+    entries.push([name, result.value]);
   }
-  const inputs = inputValues(plan.inputs, Object.fromEntries(texts), `Action "${action}"`, "with");
+  const inputs = inputValues(plan.inputs, Object.fromEntries(entries), `Action "${action}"`, "with");
   if (!inputs.ok) return { ok: false, message: formatErrors(inputs.errors) };
   const { run, job } = current.values;
   return { ok: true, values: { inputs: inputs.values, run, job } };

@@ -9,7 +9,7 @@ export const moving = "the job's files are moving to another Pod";
 const absent = "the job's workspace is unavailable";
 
 /** Messages for a Run that is waiting for its workspace, by reason. */
-const ofWorkspace: Readonly<Record<string, string>> = {
+const workspaceMessages: Readonly<Record<string, string>> = {
   InsufficientCapacity: full,
   WorkspaceNotBound: unplaced,
   WorkspacePodNotReady: notReady,
@@ -32,7 +32,7 @@ export function messageOf({ spec, status }: Run, boundPod?: string): string | un
   // The message of a job without a Pod only counts the Pods of its Runtime. The cache may not show a new binding yet.
   const isUnplaced = boundPod === undefined && message?.includes(`any Pod of Runtime ${spec.runtime}`);
   if (reason === "InsufficientCapacity" && isUnplaced) return message;
-  if (Object.hasOwn(ofWorkspace, reason)) return ofWorkspace[reason];
+  if (Object.hasOwn(workspaceMessages, reason)) return workspaceMessages[reason];
   const podNames = new Set([boundPod, assignedPod, ...attempts.map(({ pod }) => pod)]);
   let text = message;
   for (const name of podNames) if (name) text = text?.replaceAll(`Pod ${name}`, "the job's Pod");
