@@ -111,6 +111,15 @@ function* extentsOf(native: NativeCalls, file: Handle, sizeBytes: number, path: 
   }
 }
 
+/** Identifies a file that has several hard links. */
+const sharedInodeOf = (stats: BigIntStats): bigint | undefined =>
+  stats.nlink > 1n ? (stats.dev << 64n) | BigInt.asUintN(64, stats.ino) : undefined;
+
+/** A program can remove an entry while the tree is being read. */
+function throwUnlessMissing(path: string, error: unknown): void {
+  if (errnoOf(error) !== "ENOENT") throw toFilesError(path, error);
+}
+
 async function* readTree(root: Root, disk: Disk, directory: string, withTop: boolean): AsyncGenerator<FoundEntry> {
   const top = await openTop(root, disk, directory);
   // A stack instead of recursion, because each nested generator would slow down every entry below it.
@@ -150,14 +159,14 @@ async function* readTree(root: Root, disk: Disk, directory: string, withTop: boo
           const native = isSparse ? await nativeCallsFor(disk) : undefined;
           yield {
             ...entryOf(path, "File", opened),
-            inode: opened.nlink > 1n ? (opened.dev << 64n) | BigInt.asUintN(64, opened.ino) : undefined,
+            inode: sharedInodeOf(opened),
             isSparse,
             extents: native && extentsOf(native, file, Number(opened.size), `${directory}/${path}`),
             read: reader(disk, file, `${directory}/${path}`),
           };
         }
       } catch (error) {
-        if (errnoOf(error) !== "ENOENT") throw toFilesError(`${directory}/${path}`, error);
+        throwUnlessMissing(`${directory}/${path}`, error);
         if (path === level.prefix) await leave();
       } finally {
         await file?.close();

@@ -7,7 +7,13 @@ import { packIndexes, unpackIndexes } from "#api/batches/packed-indexes.ts";
 import type { ResultsRequest } from "#api/batches/results-api.ts";
 import type { ResultsPage } from "#api/gateway/batches.ts";
 import { readAll } from "#files/bytes.ts";
-import { filesTarget, type ResultRange, resultRanges, type SegmentHeader } from "#stores/batch-results.ts";
+import {
+  filesTarget,
+  type ResultRange,
+  resultRanges,
+  type Segment,
+  type SegmentHeader,
+} from "#stores/batch-results.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import type { Clock } from "#system/ports.ts";
 import {
@@ -151,30 +157,29 @@ async function asFinished(source: Source, cursor: string | undefined): Promise<P
  */
 async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
   const { ledger, selected, hasEnded, reader } = source;
-  const [, digits, packed] = /^(\d{1,9})\.\d{1,9}(?:\.([\d,-]{1,200}))?$/.exec(cursor) ?? [];
-  if (digits === undefined) throw badCursor();
-  const next = Number(digits);
-  const searched = segmentsInCursor(packed);
+  const { next, searched } = parseOrderedCursor(cursor);
   const rest = intersect(selected, span(next, unlimited));
   const unfinished = unfinishedOf(ledger);
   const blocked = hasEnded ? unlimited : (intersect(rest, unfinished)[0] ?? unlimited);
   const ready = intersect(subtract(rest, unfinished), span(0, blocked));
   const loaded = new Map<number, ResultRange>();
+  const loadRanges = (segment: Segment, index: number): void => {
+    const wanted = intersect(intersect(source.currentIn(segment), ready), span(index, unlimited));
+    for (const range of resultRanges(segment, wanted)) loaded.set(range.start, range);
+  };
   let results = "";
   let after = next;
   pages: for (const [start, end] of rangesOf(ready)) {
     for (let index = start; index < end; index = after) {
       if (!loaded.has(index)) {
-        if (results.length > pageBytes || (results !== "" && reader.isExhausted)) break pages;
+        if (isPageFull(results, reader)) break pages;
         const search = await findSegment(source, index, index === next ? searched : []);
         if ("searched" in search) {
           // This search had only the rest of the page's time, so it may have started far from the segment.
           if (results !== "") break pages;
           return { results, cursor: `${index}.0.${formatIndexes(search.searched)}`, more: true };
         }
-        const segment = await reader.segment(search.found);
-        const wanted = intersect(intersect(source.currentIn(segment), ready), span(index, unlimited));
-        for (const range of resultRanges(segment, wanted)) loaded.set(range.start, range);
+        loadRanges(await reader.segment(search.found), index);
       }
       const range = loaded.get(index) as ResultRange;
       results += range.lines.toString();
@@ -183,3 +188,12 @@ async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
   }
   return { results, cursor: `${after}.0`, more: (ready.at(-1) ?? 0) > after };
 }
+
+function parseOrderedCursor(cursor: string): { next: number; searched: IndexSet } {
+  const [, digits, packed] = /^(\d{1,9})\.\d{1,9}(?:\.([\d,-]{1,200}))?$/.exec(cursor) ?? [];
+  if (digits === undefined) throw badCursor();
+  return { next: Number(digits), searched: segmentsInCursor(packed) };
+}
+
+const isPageFull = (results: string, reader: SegmentReader): boolean =>
+  results.length > pageBytes || (results !== "" && reader.isExhausted);

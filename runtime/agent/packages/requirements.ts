@@ -27,23 +27,34 @@ export function readRequirements({ texts }: Project): Requirements {
   for (const [file, list] of queue) {
     const text = texts.get(file);
     found.paths.add(text === undefined ? "." : file);
-    for (const line of linesOf(text ?? "")) {
-      const [, name, value = line] = option.exec(line) ?? [];
-      const beside = localPath(value, posix.dirname(file));
-      const hasSeveralOptions = name !== undefined && /\s-/.test(line);
-      if (hasSeveralOptions) found.paths.add(".");
-      else if (remote.test(value) && value.includes("git+")) list.push(withName(value));
-      else if (remote.test(value)) continue;
-      else if (name === "-r" || name === "--requirement") queue.set(beside, found.named);
-      else if (name === "-c" || name === "--constraint") queue.set(beside, found.constraints);
-      else if (name === "-f" || name === "--find-links") found.paths.add(beside).add(localPath(value));
-      else if (name === "-e" || name === "--editable") found.editable.add(localPath(value));
-      else if (name === undefined && named.test(line) && !archive.test(line)) list.push(line);
-      else if (name === undefined) found.paths.add(localPath(line));
-      else if (!readsNoFile.test(name) || /^(file:|\.)/.test(value)) found.paths.add(".");
-    }
+    for (const line of linesOf(text ?? "")) readLine(line, { file, list, queue, found });
   }
   return found;
+}
+
+interface LineContext {
+  readonly file: string;
+  /** The list that receives this file's requirements. */
+  readonly list: string[];
+  /** The files to read, each with its list. */
+  readonly queue: Map<string, string[]>;
+  readonly found: Requirements;
+}
+
+function readLine(line: string, { file, list, queue, found }: LineContext): void {
+  const [, name, value = line] = option.exec(line) ?? [];
+  const beside = localPath(value, posix.dirname(file));
+  const hasSeveralOptions = name !== undefined && /\s-/.test(line);
+  if (hasSeveralOptions) found.paths.add(".");
+  else if (remote.test(value) && value.includes("git+")) list.push(withName(value));
+  else if (remote.test(value)) return;
+  else if (name === "-r" || name === "--requirement") queue.set(beside, found.named);
+  else if (name === "-c" || name === "--constraint") queue.set(beside, found.constraints);
+  else if (name === "-f" || name === "--find-links") found.paths.add(beside).add(localPath(value));
+  else if (name === "-e" || name === "--editable") found.editable.add(localPath(value));
+  else if (name === undefined && named.test(line) && !archive.test(line)) list.push(line);
+  else if (name === undefined) found.paths.add(localPath(line));
+  else if (!readsNoFile.test(name) || /^(file:|\.)/.test(value)) found.paths.add(".");
 }
 
 /** Gives a bare Git URL the name of its repository. Messages must not show the URL, which can contain a token. */

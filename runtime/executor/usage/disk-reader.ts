@@ -1,4 +1,5 @@
 /** Adapter that measures directories and file systems. Programs change them at the same time, so unreadable entries are skipped. */
+import type { Stats } from "node:fs";
 import { readdir, readlink, realpath, stat, statfs } from "node:fs/promises";
 import { diskOf } from "#files/direct-disk.ts";
 import type { Disk } from "#files/disk.ts";
@@ -59,33 +60,42 @@ async function deletedBytes(path: string, pids: readonly number[]): Promise<numb
   return blocksByInode.values().reduce((sum, blocks) => sum + blocks * 512, 0);
 }
 
+/** Each hard link counts for its share of the file, which needs no table of inodes. */
+const bytesPerLink = (info: Stats): number =>
+  Math.round((info.blocks * 512) / (info.isDirectory() ? 1 : info.nlink || 1));
+
+async function measureDirectory(
+  path: string,
+  { skipped, recentSince, pids }: MeasureOptions,
+  startTime: number,
+): Promise<DirectorySize> {
+  const found = { bytes: 0, recentBytes: 0, entries: 0 };
+  const disk = await diskOf(path).catch(ignore);
+  const top = await disk?.find(path).catch(ignore);
+  if (disk === undefined || !top?.isDirectory()) return found;
+  const since = path === "/" ? startTime : 0;
+  // overlayfs copies all directories above a changed file, so an older directory contains nothing new.
+  const isOverlay = path === "/" && (await statfs(path)).type === overlayType;
+  const pending = [Buffer.from(path).toString("latin1")];
+  for (let directory = pending.pop(); directory !== undefined; directory = pending.pop()) {
+    for await (const entry of entriesOf(disk, directory)) {
+      found.entries++;
+      const info = skipped.has(entry) ? undefined : await disk.find(raw(entry)).catch(ignore);
+      if (info === undefined || (info.isDirectory() && info.dev !== top.dev)) continue;
+      const isNew = info.ctimeMs >= since;
+      const bytes = bytesPerLink(info);
+      if (isNew) found.bytes += bytes;
+      if (info.ctimeMs >= recentSince - timestampLagMs) found.recentBytes += bytes;
+      if (info.isDirectory() && (isNew || !isOverlay)) pending.push(entry);
+    }
+  }
+  const deleted = await deletedBytes(path, pids);
+  return { ...found, bytes: found.bytes + deleted, recentBytes: found.recentBytes + deleted };
+}
+
 /** @param startTime when the container started, in milliseconds since the epoch. Older files in `/` belong to the image. */
 export const systemDiskReader = (startTime: number): DiskReader => ({
-  async measure(path, { skipped, recentSince, pids }) {
-    const found = { bytes: 0, recentBytes: 0, entries: 0 };
-    const disk = await diskOf(path).catch(ignore);
-    const top = await disk?.find(path).catch(ignore);
-    if (disk === undefined || !top?.isDirectory()) return found;
-    const since = path === "/" ? startTime : 0;
-    // overlayfs copies all directories above a changed file, so an older directory contains nothing new.
-    const isOverlay = path === "/" && (await statfs(path)).type === overlayType;
-    const pending = [Buffer.from(path).toString("latin1")];
-    for (let directory = pending.pop(); directory !== undefined; directory = pending.pop()) {
-      for await (const entry of entriesOf(disk, directory)) {
-        found.entries++;
-        const info = skipped.has(entry) ? undefined : await disk.find(raw(entry)).catch(ignore);
-        if (info === undefined || (info.isDirectory() && info.dev !== top.dev)) continue;
-        const isNew = info.ctimeMs >= since;
-        // Each hard link counts for its share of the file, which needs no table of inodes.
-        const bytes = Math.round((info.blocks * 512) / (info.isDirectory() ? 1 : info.nlink || 1));
-        if (isNew) found.bytes += bytes;
-        if (info.ctimeMs >= recentSince - timestampLagMs) found.recentBytes += bytes;
-        if (info.isDirectory() && (isNew || !isOverlay)) pending.push(entry);
-      }
-    }
-    const deleted = await deletedBytes(path, pids);
-    return { ...found, bytes: found.bytes + deleted, recentBytes: found.recentBytes + deleted };
-  },
+  measure: (path, options) => measureDirectory(path, options, startTime),
   list: (path) =>
     diskOf(path).then(
       (disk) => Array.fromAsync(entriesOf(disk, path)),

@@ -171,7 +171,10 @@ function compile(source, filename) {
       for (const name of node.declarations.flatMap(({ id }) => namesIn(id))) names.add(name);
       return assignments(node, parent, text.slice(node.kind.length).replace(/;$/, ""));
     }
-    if (!isTopLevel) return text;
+    return isTopLevel ? rewriteTopLevel(node, text) : text;
+  }
+
+  function rewriteTopLevel(node, text) {
     switch (node.type) {
       case "FunctionDeclaration":
         // Without its name, the function calls the latest definition of itself, and other functions do too.
