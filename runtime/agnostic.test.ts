@@ -9,6 +9,6 @@ const referenceReaders = ["artifact-request", "artifact-server", "artifact-sweep
 test("the agent is unaware of workflows, jobs and steps, except where store code reads artifact references", async () => {
   const sources = await sourcesOf("runtime");
   expect(sources.size).toBeGreaterThan(60);
-  const knowing = [...sources].filter(([, text]) => /workflow|\.jobs\b|labels\.(job|step)\b/i.test(text));
-  expect(knowing.map(([file]) => file)).toEqual(referenceReaders);
+  const violations = [...sources].filter(([, text]) => /workflow|\.jobs\b|labels\.(job|step)\b/i.test(text));
+  expect(violations.map(([file]) => file)).toEqual(referenceReaders);
 });

@@ -48,13 +48,13 @@ function simulation(program: SimulatedProgram, options: Partial<SimulatedExecuto
     return request;
   };
   const follow = (id: ExecutionId) => {
-    const seen: string[] = [];
+    const received: string[] = [];
     const end = executor.watch(id, 0, (event) => {
       const what = event.kind === "output" ? Buffer.from(event.bytes).toString() : event.kind;
-      seen.push(`${clock.monotonic()} ${what}`);
+      received.push(`${clock.monotonic()} ${what}`);
     });
     end.catch(() => {});
-    return { seen, end };
+    return { received, end };
   };
   return { clock, executor, start, follow };
 }
@@ -77,13 +77,13 @@ test("a program produces its output, files and exit at the specified times", asy
     },
     { writeFile: async (path, content) => void written.push(`${path} ${content.byteLength}`) },
   );
-  const { seen, end } = follow(await start());
+  const { received, end } = follow(await start());
   await clock.elapse(3_599_999);
-  expect(seen).toEqual(["0 started", "1000 early", "60000 late"]);
+  expect(received).toEqual(["0 started", "1000 early", "60000 late"]);
   expect(written).toEqual(["/w/dist/app 1", "/w/.kruntimes/outputs 3", "/absolute 0"]);
   await clock.elapse(1);
   await end;
-  expect(seen.at(-1)).toBe("3600000 exited");
+  expect(received.at(-1)).toBe("3600000 exited");
   expect(clock.pending).toBe(0);
 });
 
@@ -133,12 +133,12 @@ test("the test controls the reported health", async () => {
 });
 
 test("the same seed gives the same boot ids", () => {
-  const one = simulation({ durationMs: 1 });
-  const two = simulation({ durationMs: 1 });
-  expect(one.executor.bootId).toBe(two.executor.bootId);
-  const before = one.executor.bootId;
-  one.executor.boot();
-  expect(one.executor.bootId).not.toBe(before);
+  const first = simulation({ durationMs: 1 });
+  const second = simulation({ durationMs: 1 });
+  expect(first.executor.bootId).toBe(second.executor.bootId);
+  const before = first.executor.bootId;
+  first.executor.boot();
+  expect(first.executor.bootId).not.toBe(before);
 });
 
 test("a program that cannot write its file prints to stderr and exits with 1, like a real program", async () => {
@@ -149,9 +149,9 @@ test("a program that cannot write its file prints to stderr and exits with 1, li
     [{}, "pass writeFile to the executor"],
   ] as const) {
     const { start, follow, executor } = simulation(program, options);
-    const { end, seen } = follow(await start());
+    const { end, received } = follow(await start());
     await end;
-    expect(seen[1]).toContain(expectedMessage);
+    expect(received[1]).toContain(expectedMessage);
     expect((await executor.list())[0]?.exit).toMatchObject({ cause: "exited", exitCode: 1 });
   }
 });

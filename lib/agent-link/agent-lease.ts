@@ -67,14 +67,14 @@ export async function publish(client: Client, { namespace, name, uid }: AgentPod
   const api = client.of(leases);
   const known = await orNothing(api.get({ namespace, name }));
   const published = JSON.stringify(entry.value);
-  const own = known?.spec?.holderIdentity === uid ? known.metadata.annotations : undefined;
-  if (own?.[entry.annotation] === published) return;
+  const ownAnnotations = known?.spec?.holderIdentity === uid ? known.metadata.annotations : undefined;
+  if (ownAnnotations?.[entry.annotation] === published) return;
   const metadata = {
     ...known?.metadata,
     namespace,
     name,
     labels: { ...known?.metadata.labels, ...entry.labels, [labels.excludeFromBackup]: "true" },
-    annotations: { ...own, [entry.annotation]: published },
+    annotations: { ...ownAnnotations, [entry.annotation]: published },
     ownerReferences: [{ apiVersion: "v1", kind: "Pod", name, uid }],
   };
   const lease = { metadata, spec: { holderIdentity: uid } };

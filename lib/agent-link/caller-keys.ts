@@ -16,7 +16,7 @@ export interface KeysDeps {
 /** An entry is renewed after half of this time, so clocks may differ by hours. Its key exists only as long as its process. */
 const validMs = 86_400_000;
 /** The minimum interval between API server lookups caused by unknown callers, in milliseconds. */
-const askAgainMs = 1000;
+const minRefreshIntervalMs = 1000;
 
 const keysOf = ({ namespace, name }: Installation, caller: CallerName) => ({
   namespace,
@@ -41,8 +41,8 @@ export async function publishKey(
   const ref = keysOf(installation, caller);
   const { data = {} } = await client.of(configMaps).get(ref);
   const now = clock.now();
-  const own = entryOf(data[replica]);
-  if (own.fingerprint === fingerprint && own.until > now + validMs / 2) return;
+  const ownEntry = entryOf(data[replica]);
+  if (ownEntry.fingerprint === fingerprint && ownEntry.until > now + validMs / 2) return;
   const expired = Object.keys(data)
     .filter((name) => !isValid(entryOf(data[name]), now))
     .map((name) => [name, null]);
@@ -59,7 +59,7 @@ export type IdentifyCaller = (fingerprint: string) => Promise<CallerName | undef
 /** Queries the API server only for unknown keys, so that an outage does not lock out known callers. */
 export function callerKeys({ client, clock, installation }: KeysDeps): IdentifyCaller {
   let known: readonly { caller: CallerName; fingerprint: string; until: number }[] = [];
-  let askedAt = Number.NEGATIVE_INFINITY;
+  let refreshedAt = Number.NEGATIVE_INFINITY;
   let next: Promise<void> | undefined;
 
   async function entriesOf(caller: CallerName) {
@@ -72,9 +72,9 @@ export function callerKeys({ client, clock, installation }: KeysDeps): IdentifyC
     }
   }
 
-  async function ask(): Promise<void> {
-    await sleep(clock, Math.max(0, askedAt + askAgainMs - clock.monotonic()));
-    askedAt = clock.monotonic();
+  async function refresh(): Promise<void> {
+    await sleep(clock, Math.max(0, refreshedAt + minRefreshIntervalMs - clock.monotonic()));
+    refreshedAt = clock.monotonic();
     next = undefined; // a caller that arrives now may have published its key after this read began
     known = (await Promise.all(callerNames.map(entriesOf))).flat();
   }
@@ -82,7 +82,7 @@ export function callerKeys({ client, clock, installation }: KeysDeps): IdentifyC
   return async (fingerprint) => {
     const find = () => known.find((one) => one.fingerprint === fingerprint && isValid(one, clock.now()))?.caller;
     if (find() !== undefined) return find();
-    next ??= ask();
+    next ??= refresh();
     await next;
     return find();
   };

@@ -31,12 +31,12 @@ const newPair = () => loopbackCertificate(clock.now(), random);
 let client: Client;
 let agent: ServicePort;
 let port: number;
-let ending: AbortController;
+let shutdown: AbortController;
 
 beforeEach(async () => {
-  ending = new AbortController();
+  shutdown = new AbortController();
   const api = createApiServer({ crds: [], clock, random });
-  ending.signal.addEventListener("abort", () => api.close());
+  shutdown.signal.addEventListener("abort", () => api.close());
   client = createClient(memoryTransport(api, clock));
   for (const caller of callerNames)
     await client.of(configMaps).create({ metadata: { namespace: "default", name: `k-${caller}-keys` } });
@@ -50,11 +50,11 @@ beforeEach(async () => {
 });
 afterEach(() => {
   agent.close();
-  ending.abort();
+  shutdown.abort();
 });
 
 const linkOf = (caller: CallerName) =>
-  tlsLink({ client, clock, random, logger, installation, caller, replica: "r", port, signal: ending.signal });
+  tlsLink({ client, clock, random, logger, installation, caller, replica: "r", port, signal: shutdown.signal });
 
 async function codeOf(connection: Duplex, path: string): Promise<number> {
   const { code, body } = await getOver(connection, path, {});
@@ -67,8 +67,8 @@ test.each([
   ["gateway", 403, 409],
 ] as const)("the %s can only access its own routes: logs %i, missing function %i", async (caller, logs, call) => {
   const link = linkOf(caller);
-  const ask = async (path: string) => codeOf(await link({ ...pod, endpoint: agent.endpoint }), path);
-  expect([await ask("/runs/u/logs/1"), await ask("/runs/u/call")]).toEqual([logs, call]);
+  const statusAt = async (path: string) => codeOf(await link({ ...pod, endpoint: agent.endpoint }), path);
+  expect([await statusAt("/runs/u/logs/1"), await statusAt("/runs/u/call")]).toEqual([logs, call]);
 });
 
 test("a caller with no key or an unpublished key gets no response", async () => {
@@ -99,10 +99,12 @@ test("the IP of the Pod is used instead of the host in its endpoint", async () =
 
 test("an agent restores its Lease after somebody deletes it, and does not rewrite an intact one", async () => {
   const spec = { containers: [{ name: "runtime", image: "a" }] };
-  const { metadata: own } = await client.of(pods).create({ metadata: { namespace: "default", name: "p" }, spec });
-  const self = { ...pod, uid: own.uid };
+  const { metadata: podMetadata } = await client
+    .of(pods)
+    .create({ metadata: { namespace: "default", name: "p" }, spec });
+  const self = { ...pod, uid: podMetadata.uid };
   const virtual = new VirtualClock();
-  void keepEndpointPublished({ client, clock: virtual, logger }, self, agent.endpoint, ending.signal);
+  void keepEndpointPublished({ client, clock: virtual, logger }, self, agent.endpoint, shutdown.signal);
   const afterCheck = async () => {
     await virtual.elapse(60_000);
     return publishedEndpoint(client, self).catch(String);
@@ -142,18 +144,18 @@ test("an expired key is rejected and removed by the next replica, and a valid ke
 });
 
 test("if the agent rejects a session, the caller gets no connection and its token is not forwarded", async () => {
-  const seen: unknown[] = [];
-  await using refusing = createServer(({ headers }, response) => {
-    seen.push(headers);
+  const received: unknown[] = [];
+  await using rejectingServer = createServer(({ headers }, response) => {
+    received.push(headers);
     response.writeHead(409).end();
   }).listen(0, "127.0.0.1");
-  await once(refusing, "listening");
+  await once(rejectingServer, "listening");
   const status = { phase: "Ready", assignedPod: "p", assignedPodUID: "p-uid", endpoint: agent.endpoint };
   const run = { metadata: { namespace: "default", uid: "u" }, spec: { mode: { session: {} } }, status };
   const runs = { of: () => ({ get: async () => run }) } as unknown as Client;
   const sessions = new SessionRelay(
     runs,
-    async () => connectPlain((refusing.address() as AddressInfo).port, "127.0.0.1"),
+    async () => connectPlain((rejectingServer.address() as AddressInfo).port, "127.0.0.1"),
     { connections: 1, share: 1 },
   );
   const headers = {
@@ -163,8 +165,8 @@ test("if the agent rejects a session, the caller gets no connection and its toke
     "sec-websocket-key": `${"a".repeat(22)}==`,
     "sec-websocket-protocol": `mine, ${sessionProtocol}`,
   };
-  const ask = () =>
+  const openSession = () =>
     sessions.relay({ namespace: "default", name: "s", headers }, () => expect.unreachable()).catch(({ code }) => code);
-  expect(await Promise.all([ask(), ask()])).toEqual([409, 429]);
-  expect([seen.length, JSON.stringify(seen).includes("mine"), sessions.connections]).toEqual([1, false, 0]);
+  expect(await Promise.all([openSession(), openSession()])).toEqual([409, 429]);
+  expect([received.length, JSON.stringify(received).includes("mine"), sessions.connections]).toEqual([1, false, 0]);
 });

@@ -14,7 +14,7 @@ import type { AgentLink, CallerName, Installation } from "./port.ts";
 
 const connectMs = 5000;
 /** How often a replica checks that its key is still published, and how soon it retries after a failure, in milliseconds. */
-const lookMs = 60_000;
+const checkIntervalMs = 60_000;
 const retryMs = 2000;
 const maxCachedAgents = 256;
 
@@ -60,7 +60,7 @@ export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
       deps.replica,
       new X509Certificate(pair.cert).fingerprint256,
     ).then(
-      () => lookMs,
+      () => checkIntervalMs,
       (error: unknown) => {
         logger.warn("could not publish this replica's key to agents; retrying", { error });
         return retryMs;

@@ -16,7 +16,7 @@ test("port URLs need a domain and a key of 32 bytes", async () => {
   await writeFile(file, Buffer.alloc(32));
   expect(siteOf("example.net:443")?.base.origin).toBe("https://example.net");
   expect(siteOf("example.net:8444")?.base.origin).toBe("https://example.net:8444");
-  for (const wrong of ["*.example.net", "https://example.net", "10.0.0.1", "example.net:99999"]) {
-    expect(() => siteOf(wrong)).toThrow("is not a domain");
+  for (const invalidDomain of ["*.example.net", "https://example.net", "10.0.0.1", "example.net:99999"]) {
+    expect(() => siteOf(invalidDomain)).toThrow("is not a domain");
   }
 });

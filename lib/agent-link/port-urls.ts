@@ -56,9 +56,12 @@ export interface PortUrlDeps {
 }
 
 /** @throws StatusError 400, 403, 404 or 409 */
-export async function issuePortUrl({ client, clock, portSite }: PortUrlDeps, asked: PortUrlRequest): Promise<PortUrl> {
-  const { namespace, name, expiresInSeconds = defaultPortUrlSeconds } = asked;
-  const port = integerOf("port", asked.port, maxPort);
+export async function issuePortUrl(
+  { client, clock, portSite }: PortUrlDeps,
+  request: PortUrlRequest,
+): Promise<PortUrl> {
+  const { namespace, name, expiresInSeconds = defaultPortUrlSeconds } = request;
+  const port = integerOf("port", request.port, maxPort);
   const seconds = integerOf("expiresInSeconds", expiresInSeconds, maxPortUrlSeconds);
   if (Object.values<number>(podPorts).includes(port)) {
     throw new StatusError(failure(403, "Forbidden", reservedPortMessage(port)));
@@ -71,7 +74,7 @@ export async function issuePortUrl({ client, clock, portSite }: PortUrlDeps, ask
   }
   const run = await client.of(runs).get({ namespace, name });
   sessionAgent(run);
-  const user = hash("sha256", asked.user, "base64url").slice(0, 12);
+  const user = hash("sha256", request.user, "base64url").slice(0, 12);
   const grant = { namespace, name, uid: run.metadata.uid, port, user, expiresAt: clock.now() + seconds * 1000 };
   const token = signGrant(portSite, grant);
   const { origin } = addressOf(portSite, grant);

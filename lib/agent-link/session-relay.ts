@@ -19,7 +19,7 @@ import { sessionAgent } from "./session-agent.ts";
 /** The connection limits per process and per user. Each connection has two sockets and their buffers. */
 const defaultLimits = { connections: 1000, share: 500 };
 /** The timeout for an agent's response, in milliseconds. */
-const answerMs = 10_000;
+const responseTimeoutMs = 10_000;
 const maxKnownPods = 1000;
 
 export interface SessionRequest {
@@ -52,10 +52,10 @@ export class SessionRelay {
    * @param takeOver hands over the caller's connection. It is called only after the agent accepts.
    * @throws StatusError 400, 404, 409, 426, 429, 503
    */
-  async relay(asked: SessionRequest, takeOver: () => Duplex): Promise<void> {
-    const leave = this.#limiter.take(asked.user);
-    const { agent, accept, protocol } = await this.#upgrade(asked).catch((error: unknown) => {
-      leave();
+  async relay(sessionRequest: SessionRequest, takeOver: () => Duplex): Promise<void> {
+    const releaseSlot = this.#limiter.take(sessionRequest.user);
+    const { agent, accept, protocol } = await this.#upgrade(sessionRequest).catch((error: unknown) => {
+      releaseSlot();
       throw error;
     });
     const caller = takeOver();
@@ -63,7 +63,7 @@ export class SessionRelay {
       agent.destroy();
       caller.destroy();
       this.#open.delete(end);
-      leave();
+      releaseSlot();
     };
     this.#open.add(end);
     if (caller.destroyed || agent.destroyed) return end();
@@ -82,7 +82,7 @@ export class SessionRelay {
     for (const end of this.#open) end();
   }
 
-  async #upgrade({ namespace, name, headers }: SessionRequest): Promise<Upgraded> {
+  async #upgrade({ namespace, name, headers }: SessionRequest): Promise<UpgradeResult> {
     const offer = offerOf(headers);
     const connect = async (pod: AgentPod, { metadata }: Run) =>
       handshake(await this.#link(pod), `/runs/${metadata.uid}/session`, offer);
@@ -91,7 +91,7 @@ export class SessionRelay {
     run = await followOpening(this.#client, run, deadline, (next) => this.#claimant(next) !== undefined);
     const claimant = this.#claimant(run);
     if (claimant !== undefined) {
-      // The agent answers as soon as it has marked the Run Ready. This fails if the agent has a new endpoint.
+      // The agent responds as soon as it has marked the Run Ready. This fails if the agent has a new endpoint.
       const early = await connect(claimant, run).catch(() => undefined);
       if (early !== undefined) return early;
       run = await followOpening(this.#client, run, deadline, () => false);
@@ -115,7 +115,7 @@ export class SessionRelay {
   }
 }
 
-interface Upgraded {
+interface UpgradeResult {
   readonly agent: Duplex;
   readonly accept: string;
   readonly protocol: string;
@@ -146,7 +146,7 @@ function offerOf(headers: IncomingHttpHeaders): Offer {
  * Forwards only the caller's key until the agent has switched protocols. While the connection still speaks HTTP, the caller
  * could use the relay's identity to request other Runs.
  */
-function handshake(connection: Duplex, path: string, { key, protocol }: Offer): Promise<Upgraded> {
+function handshake(connection: Duplex, path: string, { key, protocol }: Offer): Promise<UpgradeResult> {
   const headers = {
     host: "localhost",
     connection: "Upgrade",
@@ -156,27 +156,30 @@ function handshake(connection: Duplex, path: string, { key, protocol }: Offer): 
     "sec-websocket-protocol": protocol,
   };
   const outgoing = request({ createConnection: () => connection, path, headers });
-  const timer = setTimeout(() => outgoing.destroy(new Error(`no response within ${answerMs} ms`)), answerMs);
-  return new Promise<Upgraded>((resolve, reject) => {
+  const timer = setTimeout(
+    () => outgoing.destroy(new Error(`no response within ${responseTimeoutMs} ms`)),
+    responseTimeoutMs,
+  );
+  return new Promise<UpgradeResult>((resolve, reject) => {
     outgoing.on("error", reject);
-    outgoing.on("response", (answer) => {
-      reject(refusalOf(answer));
+    outgoing.on("response", (response) => {
+      reject(rejectionOf(response));
       connection.destroy();
     });
-    outgoing.on("upgrade", (answer, agent, head) => {
-      if (answer.headers["sec-websocket-protocol"] !== protocol) {
+    outgoing.on("upgrade", (response, agent, head) => {
+      if (response.headers["sec-websocket-protocol"] !== protocol) {
         agent.destroy();
         const message = `the session's Pod runs an older version of kruntimes without ${protocol}; open a new session`;
         return reject(new StatusError(failure(426, "UpgradeRequired", message)));
       }
       agent.unshift(head);
-      resolve({ agent, protocol, accept: String(answer.headers["sec-websocket-accept"]) });
+      resolve({ agent, protocol, accept: String(response.headers["sec-websocket-accept"]) });
     });
     outgoing.end();
   }).finally(() => clearTimeout(timer));
 }
 
-function refusalOf({ statusCode }: IncomingMessage): Error {
+function rejectionOf({ statusCode }: IncomingMessage): Error {
   if (statusCode === 409)
     return new StatusError(failure(409, "Conflict", "the session is not running on its assigned Pod"));
   return new Error(`the agent returned HTTP ${statusCode}`);

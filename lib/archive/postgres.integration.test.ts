@@ -57,12 +57,12 @@ test("a corrected password takes effect without a restart", async () => {
 
 test("a connection string for an empty database takes effect without a restart", async () => {
   const file = postgres.urlFile();
-  const moved = open(file);
-  await moved.put("ns", archiveRecord("a"));
+  const reopenedArchive = open(file);
+  await reopenedArchive.put("ns", archiveRecord("a"));
   await postgres.query("create database replacement");
   writeFileSync(file, postgres.url.replace(/postgres$/, "replacement"));
-  expect(await count(moved)).toBe(0);
-  await expect(moved.referencedEntries("default", ["x"])).rejects.toThrow("but this cluster uses archive");
+  expect(await count(reopenedArchive)).toBe(0);
+  await expect(reopenedArchive.referencedEntries("default", ["x"])).rejects.toThrow("but this cluster uses archive");
 });
 
 const urlOf = (user: string) => `postgresql://${user}:p@${new URL(postgres.url).host}/postgres`;
@@ -130,10 +130,10 @@ test("a crash of the database fails requests until it is back, and loses no reco
 
 test("a request to a database that has stopped responding fails, and later requests succeed", async () => {
   await count(archive);
-  const impatient = open(undefined, 1000);
-  await expect.poll(() => count(impatient), { timeout: 60_000 }).toBe(0);
+  const shortTimeoutArchive = open(undefined, 1000);
+  await expect.poll(() => count(shortTimeoutArchive), { timeout: 60_000 }).toBe(0);
   postgres.signal("SIGSTOP");
-  await expect(impatient.put("ns", archiveRecord("a"))).rejects.toThrow();
+  await expect(shortTimeoutArchive.put("ns", archiveRecord("a"))).rejects.toThrow();
   postgres.signal("SIGCONT");
-  await expect.poll(() => count(impatient), { timeout: 60_000 }).toBe(0);
+  await expect.poll(() => count(shortTimeoutArchive), { timeout: 60_000 }).toBe(0);
 });

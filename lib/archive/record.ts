@@ -61,11 +61,11 @@ export const membersOf = ({ workflowRun, calledRuns, runs, batches }: ArchiveRec
 /** Returns the store entries that the sweep must keep. Workflows refer to uploads by location, like any artifact. */
 export function entriesOf(record: ArchiveRecord): string[] {
   const sources = snapshotSources(record.snapshot?.data).flatMap((ref) => runUidOf(ref) ?? []);
-  const ofMembers = membersOf(record).flatMap(({ kind: { storedReferences }, object }) => {
+  const memberReferences = membersOf(record).flatMap(({ kind: { storedReferences }, object }) => {
     const { entry, artifacts = [] } = storedReferences === "none" ? {} : storedReferences(object);
     return [entry, ...artifacts.map((ref) => ref && runUidOf(ref))].filter((each) => each !== undefined);
   });
-  return [...sources, ...ofMembers];
+  return [...sources, ...memberReferences];
 }
 
 /** Returns the store entries that have artifacts which expire, or which a user has deleted. */

@@ -277,9 +277,9 @@ async function addSearchTerms(db: Database, id: number): Promise<void> {
   await insertTerms(db, id, record, searchTermsOf(row.namespace_uid, record));
 }
 
-async function insertTerms(db: Database, id: number, record: ArchiveRecord, all: Iterable<Buffer>): Promise<void> {
+async function insertTerms(db: Database, id: number, record: ArchiveRecord, newTerms: Iterable<Buffer>): Promise<void> {
   const created = Math.floor(parseTime(record.workflowRun.metadata.creationTimestamp) ?? 0);
-  for (const terms of chunks(all)) {
+  for (const terms of chunks(newTerms)) {
     await db
       .insertInto("kruntimes_terms")
       .values(terms.map((term) => ({ term, created, run_id: id })))

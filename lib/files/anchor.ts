@@ -28,7 +28,7 @@ export interface Anchor {
 export async function anchor(disk: Disk, path: string, real: string): Promise<Anchor> {
   return mapErrors(path, async () => {
     if (!linux) {
-      if ((await realpath(real)) !== real) throw await nameTheLink(path, real);
+      if ((await realpath(real)) !== real) throw await symlinkError(path, real);
       return { prefix: real, close: async () => {} };
     }
     const handle = await disk.open(real, O_PATH | O_DIRECTORY).catch(async (error: unknown) => {
@@ -36,7 +36,7 @@ export async function anchor(disk: Disk, path: string, real: string): Promise<An
     });
     const prefix = `/proc/self/fd/${handle.fd}`;
     try {
-      if ((await disk.readlink(prefix)) !== real) throw await nameTheLink(path, real);
+      if ((await disk.readlink(prefix)) !== real) throw await symlinkError(path, real);
     } catch (error) {
       await handle.close();
       throw error;
@@ -70,15 +70,15 @@ export async function mountOf(handle: Handle): Promise<string> {
 
 /** Reads synchronously, because the kernel generates the file in memory and the thread pool would take ten times as long. */
 export const mountNumberOf = (fd: number): string | undefined =>
-  linux ? /^mnt_id:\s*(\d+)$/m.exec(beginningOf(`/proc/self/fdinfo/${fd}`))?.[1] : undefined;
+  linux ? /^mnt_id:\s*(\d+)$/m.exec(readHead(`/proc/self/fdinfo/${fd}`))?.[1] : undefined;
 
 /** A buffer for the first three lines: position, flags and mount (proc_pid_fdinfo(5)). */
-const beginning = Buffer.alloc(256);
+const headBuffer = Buffer.alloc(256);
 
-function beginningOf(path: string): string {
+function readHead(path: string): string {
   const fd = openSync(path, O_RDONLY);
   try {
-    return beginning.toString("latin1", 0, readSync(fd, beginning, 0, beginning.length, 0));
+    return headBuffer.toString("latin1", 0, readSync(fd, headBuffer, 0, headBuffer.length, 0));
   } finally {
     closeSync(fd);
   }
@@ -89,7 +89,7 @@ export function handlePath(handle: Handle, fallback: string | Buffer): Buffer {
   return linux ? Buffer.from(`/proc/self/fd/${handle.fd}`) : Buffer.from(fallback);
 }
 
-async function nameTheLink(path: string, real: string): Promise<FilesError> {
+async function symlinkError(path: string, real: string): Promise<FilesError> {
   const found = await findLink(path, real);
   return found ?? new FilesError("Unsafe", path, `${path} was moved while it was being opened`);
 }

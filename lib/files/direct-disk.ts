@@ -21,17 +21,17 @@ const smallTransferBytes = 128 * 1024;
 /** A directory grows by at least two bytes per entry (Btrfs). On ext4, an empty directory takes one block. */
 export const smallDirectoryBytes = 4096;
 /** Yield to the event loop after this many calls, so that a large tree does not delay claims and probes. */
-const callsInARow = 256;
+const maxConsecutiveCalls = 256;
 let calls = 0;
-let turn: Promise<void> | undefined;
+let pendingYield: Promise<void> | undefined;
 
 async function direct<T>(call: () => T): Promise<T> {
-  if (++calls > callsInARow) {
-    turn ??= setImmediate().then(() => {
+  if (++calls > maxConsecutiveCalls) {
+    pendingYield ??= setImmediate().then(() => {
       calls = 0;
-      turn = undefined;
+      pendingYield = undefined;
     });
-    await turn;
+    await pendingYield;
   }
   return call();
 }

@@ -33,8 +33,8 @@ test.each([
 });
 
 test("a Run that touches no files only needs the fast path", async () => {
-  const refuse = () => Promise.reject(new Error("the plain way was taken"));
-  const { files, layout, root } = await prepared("quick", { ...directDisk, open: refuse });
+  const fail = () => Promise.reject(new Error("the plain way was taken"));
+  const { files, layout, root } = await prepared("quick", { ...directDisk, open: fail });
   expect(hasNoResults(files, layout)).toBe(true);
   await removeRun(files, layout);
   expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
@@ -44,40 +44,51 @@ test("the script of a step is removed on the fast path", async () => {
   const { layout, root } = await prepared("quick");
   fs.mkdirSync(layout.source);
   fs.writeFileSync(`${layout.source}/script`, "true");
-  const refuse = () => Promise.reject(new Error("the plain way was taken"));
-  await removeRun(await openSystemFiles(root, { ...directDisk, open: refuse }), layout);
+  const fail = () => Promise.reject(new Error("the plain way was taken"));
+  await removeRun(await openSystemFiles(root, { ...directDisk, open: fail }), layout);
   expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
 test("preparing again removes all earlier files", async () => {
   const { files, layout, root } = await prepared("quick");
-  const fresh = treeOf(root);
+  const initialTree = treeOf(root);
   for (const directory of [layout.workingDirectory, layout.tmp]) fs.writeFileSync(`${directory}/left`, "");
   await prepareRun(files, layout);
-  expect(treeOf(root)).toEqual(fresh);
+  expect(treeOf(root)).toEqual(initialTree);
 });
 
-const places = ["workingDirectory", "runDirectory", "attemptDirectory", "home", "tmp", "artifacts", "outputs"] as const;
+const layoutKeys = [
+  "workingDirectory",
+  "runDirectory",
+  "attemptDirectory",
+  "home",
+  "tmp",
+  "artifacts",
+  "outputs",
+] as const;
 
-test.each(places)("removes the data that a program wrote to its %s", async (place) => {
+test.each(layoutKeys)("removes the data that a program wrote to its %s", async (layoutKey) => {
   const { files, layout, root } = await prepared("quick");
-  fs.writeFileSync(place === "outputs" ? layout.outputs : `${layout[place]}/left`, "x".repeat(20_000));
-  expect(hasNoResults(files, layout)).toBe(place !== "outputs" && place !== "artifacts");
+  fs.writeFileSync(layoutKey === "outputs" ? layout.outputs : `${layout[layoutKey]}/left`, "x".repeat(20_000));
+  expect(hasNoResults(files, layout)).toBe(layoutKey !== "outputs" && layoutKey !== "artifacts");
   await removeRun(files, layout);
   expect(runParents(root).flatMap((parent) => fs.readdirSync(parent))).toEqual([]);
 });
 
-test.each(places)("does not follow a link that replaces %s, even if its target looks the same", async (place) => {
-  const { files, layout } = await prepared("quick");
-  const other = await prepared("other");
-  const before = treeOf(other.root);
-  fs.rmSync(layout[place], { recursive: true });
-  fs.symlinkSync(other.layout[place], layout[place]);
-  expect(hasNoResults(files, layout)).toBe(["workingDirectory", "home", "tmp"].includes(place));
-  await removeRun(files, layout);
-  expect(treeOf(other.root)).toEqual(before);
-  expect(fs.existsSync(layout.runDirectory) || fs.existsSync(layout.workingDirectory)).toBe(false);
-});
+test.each(layoutKeys)(
+  "does not follow a link that replaces %s, even if its target looks the same",
+  async (layoutKey) => {
+    const { files, layout } = await prepared("quick");
+    const other = await prepared("other");
+    const before = treeOf(other.root);
+    fs.rmSync(layout[layoutKey], { recursive: true });
+    fs.symlinkSync(other.layout[layoutKey], layout[layoutKey]);
+    expect(hasNoResults(files, layout)).toBe(["workingDirectory", "home", "tmp"].includes(layoutKey));
+    await removeRun(files, layout);
+    expect(treeOf(other.root)).toEqual(before);
+    expect(fs.existsSync(layout.runDirectory) || fs.existsSync(layout.workingDirectory)).toBe(false);
+  },
+);
 
 test.each(["runs", ".kruntimes/runs", ".kruntimes"])(
   "nothing is created or removed through a link at %s",

@@ -67,8 +67,10 @@ function make(at: string, { mode, entries }: Skeleton): boolean {
       return true;
     });
   }
-  const all = Object.entries(entries);
-  return all.length === 0 || within(at, (prefix) => all.every(([name, entry]) => make(`${prefix}/${name}`, entry)));
+  const children = Object.entries(entries);
+  return (
+    children.length === 0 || within(at, (prefix) => children.every(([name, entry]) => make(`${prefix}/${name}`, entry)))
+  );
 }
 
 function isEmpty(at: string, { entries }: Skeleton): boolean {
@@ -88,10 +90,10 @@ function remove(at: string, { entries }: Skeleton, isOnMount: (fd: number) => bo
     fs.unlinkSync(at);
     return true;
   }
-  const all = Object.entries(entries);
+  const children = Object.entries(entries);
   const removeAll = (prefix: string, fd: number) =>
-    isOnMount(fd) && all.every(([name, entry]) => remove(`${prefix}/${name}`, entry, isOnMount));
-  if (all.length > 0 && !within(at, removeAll)) return false;
+    isOnMount(fd) && children.every(([name, entry]) => remove(`${prefix}/${name}`, entry, isOnMount));
+  if (children.length > 0 && !within(at, removeAll)) return false;
   // If ext4 reports each freed block to the device immediately, this call waits about 0.1 ms. Only a few directories are
   // affected.
   fs.rmdirSync(at);

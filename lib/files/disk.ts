@@ -18,7 +18,7 @@ export interface Handle {
 }
 
 export interface Disk {
-  /** The kernel answers small calls from memory. */
+  /** The kernel serves small calls from memory. */
   readonly isLocal?: boolean;
   open(path: Path, flags: number, mode?: number): Promise<Handle>;
   lstat(path: Path): Promise<Stats>;

@@ -199,7 +199,7 @@ describe.each([
     expect(await files.stat(`${root}/full`)).toBeUndefined();
   });
 
-  test("a mode can be changed, but not that of a link's target", async () => {
+  test("a mode can be changed, but not the mode of a link's target", async () => {
     const { files, link } = await make();
     await files.writeFile(`${files.root}/f`, text("x"), 0o600);
     await files.setMode(`${files.root}/f`, 0o750);
@@ -209,7 +209,10 @@ describe.each([
     expect(await files.stat(`${files.root}/f`)).toMatchObject({ mode: 0o750 });
   });
 
-  const wrong: Record<string, { want: FilesErrorCode; act: (subject: Subject, root: string) => Promise<unknown> }> = {
+  const invalidCalls: Record<
+    string,
+    { want: FilesErrorCode; act: (subject: Subject, root: string) => Promise<unknown> }
+  > = {
     "a path outside the root": { want: "Unsafe", act: ({ files }) => files.stat("/etc/passwd") },
     "a path that only starts like the root": {
       want: "Unsafe",
@@ -309,7 +312,7 @@ describe.each([
     "more entries than allowed": { want: "TooMany", act: ({ files }, root) => files.list(root, 3) },
   };
 
-  test.each(Object.entries(wrong))("refused: %s", async (_, { want, act }) => {
+  test.each(Object.entries(invalidCalls))("rejected: %s", async (_, { want, act }) => {
     const subject = await make();
     const { files } = subject;
     const { root } = files;
@@ -358,8 +361,9 @@ describe.each(Object.entries({ pooledDisk, directDisk }))("the real file system,
 
   test("removes a tree deeper than the maximum path length, using few descriptors", async () => {
     const { files } = await systemSubject(disk);
-    const dig = 'const fs = require("fs"); for (let i = 0; i < 2100; i++) { fs.mkdirSync("d"); process.chdir("d"); }';
-    execFileSync(process.execPath, ["-e", dig], { cwd: files.root });
+    const nestingScript =
+      'const fs = require("fs"); for (let i = 0; i < 2100; i++) { fs.mkdirSync("d"); process.chdir("d"); }';
+    execFileSync(process.execPath, ["-e", nestingScript], { cwd: files.root });
     await files.remove(`${files.root}/d`);
     expect(await files.list(files.root, 10)).toEqual([]);
   });

@@ -50,15 +50,15 @@ test.each(disks)("%s: removes a very large directory, and very many directories"
 test("if one entry cannot be removed, waits for its siblings before closing their directory", async () => {
   mkdirSync(join(root, "tree"));
   for (const name of ["refused", "slow"]) writeFileSync(join(root, "tree", name), "");
-  const refused = Promise.withResolvers<void>();
+  const denied = Promise.withResolvers<void>();
   const disk: Disk = {
     ...directDisk,
     async unlink(path, size) {
       if (String(path).endsWith("refused")) {
-        refused.resolve();
+        denied.resolve();
         throw Object.assign(new Error("refused"), { code: "EPERM" });
       }
-      await refused.promise;
+      await denied.promise;
       await setImmediate();
       await directDisk.unlink(path, size);
     },

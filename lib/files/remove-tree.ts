@@ -13,7 +13,7 @@ const maxOpenLevels = 64;
 /** A running process can add entries during the removal. The removal fails after this many rounds. */
 const maxRounds = 5;
 /** The number of entries removed concurrently. This leaves some of the thread pool's four threads free. */
-const together = 3;
+const concurrency = 3;
 const slash = Buffer.from("/");
 
 /**
@@ -26,7 +26,7 @@ export async function removeTree(disk: Disk, prefix: string | Buffer, name: stri
   // The prefix may be a kernel link to an open directory. Its "." entry is the directory itself.
   const above = await openInode(disk, join(prefix, "."));
   try {
-    await removeFull(join(prefix, name), { disk, mount: await mountOf(above) }, 0);
+    await removeNonEmpty(join(prefix, name), { disk, mount: await mountOf(above) }, 0);
   } finally {
     await above.close();
   }
@@ -60,7 +60,7 @@ interface Tree {
 }
 
 /** Removes a directory that {@link removeLeaf} could not remove. */
-async function removeFull(at: Buffer, tree: Tree, depth: number): Promise<void> {
+async function removeNonEmpty(at: Buffer, tree: Tree, depth: number): Promise<void> {
   const { top, disk } = tree;
   for (let round = 1; ; round++) {
     try {
@@ -69,7 +69,7 @@ async function removeFull(at: Buffer, tree: Tree, depth: number): Promise<void> 
         // The listing may return the new name again. The top directory is listed until it is empty.
         return await disk.rename(at, join(top.path, `.deep-${top.moved++}`));
       }
-      const handle = await openAnyway(at, tree);
+      const handle = await forceOpen(at, tree);
       try {
         await removeEntries(handlePath(handle, at), tree, depth);
       } finally {
@@ -91,12 +91,12 @@ async function removeEntries(directory: Buffer, tree: Tree, depth: number): Prom
   // A listing may miss what is moved in while it is read, so the top is listed again until nothing was moved.
   for (let movedBefore = -1; movedBefore !== top.moved; ) {
     movedBefore = top.moved;
-    const some: Buffer[] = [];
+    const batch: Buffer[] = [];
     for await (const name of tree.disk.names(directory)) {
-      some.push(join(directory, Buffer.from(name, "latin1")));
-      if (some.length === together) await removeAll(some.splice(0), { ...tree, top }, depth + 1);
+      batch.push(join(directory, Buffer.from(name, "latin1")));
+      if (batch.length === concurrency) await removeAll(batch.splice(0), { ...tree, top }, depth + 1);
     }
-    await removeAll(some, { ...tree, top }, depth + 1);
+    await removeAll(batch, { ...tree, top }, depth + 1);
     if (tree.top !== undefined) return;
   }
 }
@@ -106,11 +106,11 @@ async function removeAll(entries: readonly Buffer[], tree: Tree, depth: number):
   const removing = entries.map(async (at) => ((await removeLeaf(tree.disk, at)) ? [] : [at]));
   // The paths go through a descriptor, whose number can be reused once a failure has closed it.
   await Promise.allSettled(removing);
-  for (const at of (await Promise.all(removing)).flat()) await removeFull(at, tree, depth);
+  for (const at of (await Promise.all(removing)).flat()) await removeNonEmpty(at, tree, depth);
 }
 
 /** Opens a directory, first changing its mode if the mode denies access to the owner. Caches are often read-only. */
-async function openAnyway(at: Buffer, tree: Tree): Promise<Handle> {
+async function forceOpen(at: Buffer, tree: Tree): Promise<Handle> {
   const { disk } = tree;
   try {
     await disk.access(at, constants.R_OK | constants.W_OK | constants.X_OK);

@@ -66,12 +66,13 @@ export async function removePausedRun(
   layout: RunLayout,
   { runUid, attempt }: RunIdentity,
 ): Promise<void> {
-  const aside = runLayout(files.root, { runUid: `${runUid}-paused-${attempt}`, attempt });
+  const trashLayout = runLayout(files.root, { runUid: `${runUid}-paused-${attempt}`, attempt });
   await files.makeDirectory(runParents(files.root)[0]);
   for (const directory of ["workingDirectory", "runDirectory"] as const) {
-    if ((await files.stat(layout[directory])) !== undefined) await files.rename(layout[directory], aside[directory]);
+    if ((await files.stat(layout[directory])) !== undefined)
+      await files.rename(layout[directory], trashLayout[directory]);
   }
-  await removeRun(files, aside);
+  await removeRun(files, trashLayout);
 }
 
 /** A quick check that the program left neither outputs nor artifacts. A false result is inconclusive. */

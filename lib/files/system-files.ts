@@ -25,7 +25,7 @@ import { removeTree } from "#files/remove-tree.ts";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
 
 /** The number of entries that are inspected concurrently on the thread pool. */
-const lookedAtTogether = 32;
+const statConcurrency = 32;
 const { O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants;
 /** A counter for the temporary files of this process. Files left by an earlier process are skipped. */
 let temporary = 0;
@@ -124,11 +124,11 @@ export class SystemFiles implements Files {
         return found && { ...infoOf(found), ...decodeName(name) };
       };
       const entries: (Entry | undefined)[] = [];
-      for (let at = 0; at < rawNames.length; at += lookedAtTogether) {
-        const finding = rawNames.slice(at, at + lookedAtTogether).map(find);
+      for (let at = 0; at < rawNames.length; at += statConcurrency) {
+        const lookups = rawNames.slice(at, at + statConcurrency).map(find);
         // Every lookup must end before a failure closes the descriptor that they go through.
-        await Promise.allSettled(finding);
-        entries.push(...(await Promise.all(finding)));
+        await Promise.allSettled(lookups);
+        entries.push(...(await Promise.all(lookups)));
       }
       return entries;
     });
@@ -190,14 +190,14 @@ export class SystemFiles implements Files {
 
   async writeFile(path: string, content: Uint8Array, mode = 0o644): Promise<void> {
     const { parent } = splitLeaf(this.root, path);
-    const { writer, path: fresh } = await this.#temporaryFile(parent, mode);
+    const { writer, path: temporaryPath } = await this.#temporaryFile(parent, mode);
     try {
       await writer.write(content);
       await writer.close();
-      await this.rename(fresh, path);
+      await this.rename(temporaryPath, path);
     } catch (error) {
       await writer.close().catch(() => {});
-      await this.remove(fresh).catch(() => {}); // the first error is the one to report
+      await this.remove(temporaryPath).catch(() => {}); // the first error is the one to report
       throw error;
     }
   }
@@ -311,15 +311,15 @@ export class SystemFiles implements Files {
   }
 
   /** Calls `use` with a name for `path` that is looked up below its held parent directory. */
-  #at<T>(path: string, use: (at: string) => Promise<T>, blame = path): Promise<T> {
+  #at<T>(path: string, use: (at: string) => Promise<T>, errorPath = path): Promise<T> {
     const { parent, leaf } = splitLeaf(this.root, path);
-    return this.#within(parent, blame, ({ prefix }) => use(`${prefix}/${leaf}`));
+    return this.#within(parent, errorPath, ({ prefix }) => use(`${prefix}/${leaf}`));
   }
 
-  async #within<T>(directory: string, blame: string, use: (held: Anchor) => Promise<T>): Promise<T> {
+  async #within<T>(directory: string, errorPath: string, use: (held: Anchor) => Promise<T>): Promise<T> {
     const held = await anchor(this.#disk, directory, this.realRoot + directory.slice(this.root.length));
     try {
-      return await mapErrors(blame, () => use(held));
+      return await mapErrors(errorPath, () => use(held));
     } finally {
       await held.close();
     }
@@ -358,11 +358,11 @@ class SystemDirectory implements OpenedDirectory {
   }
 
   async *read(): AsyncGenerator<Entry> {
-    for (let at = 0; at < this.#names.length; at += lookedAtTogether) {
-      const some = this.#names.slice(at, at + lookedAtTogether).map((name) => Buffer.from(name, "latin1"));
+    for (let at = 0; at < this.#names.length; at += statConcurrency) {
+      const batch = this.#names.slice(at, at + statConcurrency).map((name) => Buffer.from(name, "latin1"));
       yield* await mapErrors(this.#path, () =>
         Promise.all(
-          some.map(async (name) => ({
+          batch.map(async (name) => ({
             ...infoOf(await this.#disk.lstat(Buffer.concat([this.#prefix, name]))),
             ...decodeName(name),
           })),
@@ -402,12 +402,12 @@ function kindError(path: string, found: Stats, wanted: string): FilesError {
   if (found.isFile() || found.isDirectory()) {
     return new FilesError("WrongKind", path, `${path} is a ${found.isFile() ? "file" : "directory"}, not a ${wanted}`);
   }
-  const what = found.isSymbolicLink()
+  const description = found.isSymbolicLink()
     ? "symbolic link"
     : found.isFIFO()
       ? "pipe"
       : found.isSocket()
         ? "socket"
         : "device";
-  return new FilesError("Unsafe", path, `${path} is a ${what}, not a ${wanted}`);
+  return new FilesError("Unsafe", path, `${path} is a ${description}, not a ${wanted}`);
 }

@@ -124,7 +124,7 @@ async function* readTree(root: Root, disk: Disk, directory: string, withTop: boo
   const top = await openTop(root, disk, directory);
   // A stack instead of recursion, because each nested generator would slow down every entry below it.
   const levels: (Level & { listing?: Dir })[] = [top];
-  const leave = async () => {
+  const popLevel = async () => {
     const level = levels.pop();
     level?.listing?.closeSync();
     await level?.handle.close();
@@ -138,7 +138,7 @@ async function* readTree(root: Root, disk: Disk, directory: string, withTop: boo
         level.listing ??= disk.isLocal ? opendirSync(level.at, rawNames) : await opendir(level.at, rawNames);
         const found = disk.isLocal ? level.listing.readSync() : await level.listing.read();
         if (found === null) {
-          await leave();
+          await popLevel();
           continue;
         }
         const name = escaped(Buffer.from(found.name, "latin1"));
@@ -167,13 +167,13 @@ async function* readTree(root: Root, disk: Disk, directory: string, withTop: boo
         }
       } catch (error) {
         throwUnlessMissing(`${directory}/${path}`, error);
-        if (path === level.prefix) await leave();
+        if (path === level.prefix) await popLevel();
       } finally {
         await file?.close();
       }
     }
   } finally {
-    while (levels.length > 0) await leave();
+    while (levels.length > 0) await popLevel();
   }
 }
 
@@ -204,13 +204,13 @@ class SystemTreeWriter implements TreeWriter {
     const { disk } = this.#volume;
     const { path, kind } = entry;
     const prefix = path.slice(0, path.lastIndexOf("/") + 1);
-    const blame = `${this.#directory}/${path}`;
+    const errorPath = `${this.#directory}/${path}`;
     const level = this.#levels.findLast((each) => each.prefix === prefix);
-    if (level === undefined) throw new FilesError("Unsafe", blame, `"${path}" does not follow its directory`);
-    while (this.#levels.at(-1) !== level) await this.#leave();
+    if (level === undefined) throw new FilesError("Unsafe", errorPath, `"${path}" does not follow its directory`);
+    while (this.#levels.at(-1) !== level) await this.#popLevel();
     const at = lookUp(level, path.slice(prefix.length));
-    if (kind === "File") return this.#writeFile(at, entry, content, blame);
-    await mapErrors(blame, async () => {
+    if (kind === "File") return this.#writeFile(at, entry, content, errorPath);
+    await mapErrors(errorPath, async () => {
       if (kind === "Symlink") return this.#writeSymlink(at, entry);
       if (kind === "HardLink") return this.#link(await this.#sharedName(entry), at);
       // A read-only directory gets its mode after its entries exist.
@@ -238,20 +238,21 @@ class SystemTreeWriter implements TreeWriter {
   }
 
   /** Errors of the content pass through unchanged. */
-  async #writeFile(at: Path, entry: TreeEntry, content: FileContent, blame: string): Promise<void> {
+  async #writeFile(at: Path, entry: TreeEntry, content: FileContent, errorPath: string): Promise<void> {
     const { disk } = this.#volume;
-    const file = await mapErrors(blame, () => disk.open(at, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600));
+    const file = await mapErrors(errorPath, () => disk.open(at, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW, 0o600));
     try {
-      if (entry.linkId !== undefined) await mapErrors(blame, async () => this.#link(at, await this.#sharedName(entry)));
+      if (entry.linkId !== undefined)
+        await mapErrors(errorPath, async () => this.#link(at, await this.#sharedName(entry)));
       let position = 0;
       for await (const part of content) {
         if (typeof part === "number") {
           position += part;
-          await mapErrors(blame, () => file.truncate(position));
+          await mapErrors(errorPath, () => file.truncate(position));
           continue;
         }
         for (let done = 0; done < part.length; ) {
-          done += await mapErrors(blame, async () =>
+          done += await mapErrors(errorPath, async () =>
             disk.isLocal
               ? writeSync(file.fd, part, done, part.length - done, position + done)
               : (await pooled.write(file.fd, part, done, part.length - done, position + done)).bytesWritten,
@@ -260,11 +261,11 @@ class SystemTreeWriter implements TreeWriter {
         position += part.length;
       }
     } finally {
-      await mapErrors(blame, () => finish(this.#volume, file, entry));
+      await mapErrors(errorPath, () => finish(this.#volume, file, entry));
     }
   }
 
-  async #leave(): Promise<void> {
+  async #popLevel(): Promise<void> {
     const level = this.#levels.pop();
     if (level !== undefined)
       await mapErrors(`${this.#directory}/${level.prefix}`, () => finish(this.#volume, level.handle, level.entry));
@@ -272,7 +273,7 @@ class SystemTreeWriter implements TreeWriter {
 
   async close(): Promise<void> {
     try {
-      while (this.#levels.length > 0) await this.#leave();
+      while (this.#levels.length > 0) await this.#popLevel();
     } finally {
       await Promise.allSettled(this.#levels.splice(0).map(({ handle }) => handle.close()));
       await this.#links?.handle.close();

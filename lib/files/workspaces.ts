@@ -13,9 +13,9 @@ export interface WorkspaceOwner {
    * Whether a Run has been prepared in the workspace before. It is called only if the directory lacks this workspace's marker.
    * If it returns true, the files are lost. Otherwise, an unmarked directory is a leftover of another workspace.
    *
-   * @param isThere whether anything exists at the directory's path
+   * @param exists whether anything exists at the directory's path
    */
-  used(isThere: boolean): Promise<boolean>;
+  used(exists: boolean): Promise<boolean>;
 }
 
 /**
@@ -54,11 +54,11 @@ export async function prepareWorkspace(
   }
 
   if (await owner.used(found !== undefined)) {
-    if (found?.kind !== "Directory") throw new WorkspaceLostError(lost(layout, "no longer exists"));
+    if (found?.kind !== "Directory") throw new WorkspaceLostError(lostMessage(layout, "no longer exists"));
     // A link or file has replaced the agent's directory.
     if (isFilesError(marker)) throw marker;
     if (marker !== undefined)
-      throw new WorkspaceLostError(lost(layout, "belongs to another workspace with the same name"));
+      throw new WorkspaceLostError(lostMessage(layout, "belongs to another workspace with the same name"));
     // A Run removed the agent's files along with its own, as `git clean -dfx` does. The remaining files are still its data.
     await writeMarker(files, layout, owner.uid);
     return "Reused";
@@ -143,6 +143,6 @@ async function writeMarker(files: Files, layout: WorkspaceLayout, uid: string): 
   await files.writeFile(layout.uidMarker, Buffer.from(uid));
 }
 
-function lost(layout: WorkspaceLayout, what: string): string {
-  return `the directory ${layout.directory} ${what}; its files cannot be recovered, so create a new workspace`;
+function lostMessage(layout: WorkspaceLayout, problem: string): string {
+  return `the directory ${layout.directory} ${problem}; its files cannot be recovered, so create a new workspace`;
 }

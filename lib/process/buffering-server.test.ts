@@ -57,10 +57,10 @@ test("unfinished bodies leave capacity for others, and a request over budget is 
   const server = await serve();
   const unfinished = `POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: ${mebibyte}\r\n\r\n${"x".repeat(mebibyte - 1)}`;
   const held = Array.from({ length: 12 }, () => begin(server.port, unfinished));
-  const answers: string[] = [];
-  for (const { answered } of held) void answered.then((answer) => answers.push(answer));
-  await eventually("all requests beyond the budget are rejected", () => answers.length >= 9);
-  for (const answer of answers) expect(answer).toMatch(/^HTTP\/1\.1 503 .*connection: close.*retry-after: 1/is);
+  const responses: string[] = [];
+  for (const { answered } of held) void answered.then((response) => responses.push(response));
+  await eventually("all requests beyond the budget are rejected", () => responses.length >= 9);
+  for (const response of responses) expect(response).toMatch(/^HTTP\/1\.1 503 .*connection: close.*retry-after: 1/is);
   expect(await post(server, "small")).toBe("200 small");
   // Aborted requests free their capacity.
   for (const { socket } of held) socket.destroy();
@@ -85,25 +85,25 @@ test("at the limit of connections, an unfinished request is closed to free capac
 test("a retiring server responds on an idle connection once more, and asks the client to close it", async () => {
   const server = await serve();
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  const ask = () =>
+  const sendRequest = () =>
     new Promise((resolve, reject) => {
       const sent = httpRequest(url(server, "/healthz"), { agent }, (response) => {
         response.resume().on("close", () => resolve([sent.reusedSocket, response.headers.connection]));
       });
       sent.on("error", reject).end();
     });
-  expect(await ask()).toEqual([false, "keep-alive"]);
+  expect(await sendRequest()).toEqual([false, "keep-alive"]);
   const retired = server.retire(600_000);
   await setImmediate();
-  expect(await ask()).toEqual([true, "close"]);
+  expect(await sendRequest()).toEqual([true, "close"]);
   await retired;
 });
 
 /** Returns the common name in the server's certificate. */
-function subjectOf(port: number, authority: Certificate): Promise<string> {
+function subjectOf(port: number, ca: Certificate): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = httpsRequest(
-      { host: "127.0.0.1", port, path: "/healthz", ca: authority.cert, agent: false },
+      { host: "127.0.0.1", port, path: "/healthz", ca: ca.cert, agent: false },
       (response) => {
         const { socket } = response as unknown as { socket: { getPeerCertificate(): { subject: { CN: string } } } };
         resolve(socket.getPeerCertificate().subject.CN);
@@ -116,21 +116,21 @@ function subjectOf(port: number, authority: Certificate): Promise<string> {
 }
 
 test("a new certificate is used for new connections", async () => {
-  const authority = makeCertificate("authority");
-  const first = makeCertificate("first", authority);
-  const second = makeCertificate("second", authority);
+  const ca = makeCertificate("authority");
+  const first = makeCertificate("first", ca);
+  const second = makeCertificate("second", ca);
   const server = await serve({ tls: first });
-  expect(await subjectOf(server.port, authority)).toBe("first");
+  expect(await subjectOf(server.port, ca)).toBe("first");
   server.useKeyPair(second);
-  expect(await subjectOf(server.port, authority)).toBe("second");
+  expect(await subjectOf(server.port, ca)).toBe("second");
 });
 
 /** Returns the status or the handshake error that a client with this certificate receives. */
-function answerTo(port: number, authority: Certificate, own?: Certificate): Promise<number | string> {
-  const identity = own === undefined ? {} : { cert: own.cert, key: own.key };
+function requestStatus(port: number, ca: Certificate, clientCertificate?: Certificate): Promise<number | string> {
+  const identity = clientCertificate === undefined ? {} : { cert: clientCertificate.cert, key: clientCertificate.key };
   return new Promise((resolve) => {
     const request = httpsRequest(
-      { host: "127.0.0.1", port, path: "/healthz", ca: authority.cert, agent: false, ...identity },
+      { host: "127.0.0.1", port, path: "/healthz", ca: ca.cert, agent: false, ...identity },
       (response) => {
         resolve(response.statusCode ?? 0);
         response.resume();
@@ -142,26 +142,26 @@ function answerTo(port: number, authority: Certificate, own?: Certificate): Prom
 }
 
 test("with a client CA, only serves clients that it signed, and the CA can be replaced", async () => {
-  const authority = makeCertificate("authority");
+  const ca = makeCertificate("authority");
   const callers = makeCertificate("callers");
   const others = makeCertificate("others");
-  const own = makeCertificate("server", authority);
+  const serverCertificate = makeCertificate("server", ca);
   const caller = makeCertificate("api-server", callers);
   const other = makeCertificate("api-server", others);
-  let answered = 0;
+  let handledRequests = 0;
   const reported: unknown[] = [];
   const server = await serve({
-    routes: (app) => app.get("/healthz", () => `${answered++}`),
-    tls: { ...own, clientCa: callers.cert },
+    routes: (app) => app.get("/healthz", () => `${handledRequests++}`),
+    tls: { ...serverCertificate, clientCa: callers.cert },
     logger: { ...silentLogger, info: (message) => void reported.push(message) },
   });
-  expect(await answerTo(server.port, authority, caller)).toBe(200);
-  expect(await answerTo(server.port, authority)).toMatch(/^(ERR_SSL|ECONNRESET)/);
-  expect(await answerTo(server.port, authority, other)).toMatch(/^(ERR_SSL|ECONNRESET)/);
-  expect(answered).toBe(1);
+  expect(await requestStatus(server.port, ca, caller)).toBe(200);
+  expect(await requestStatus(server.port, ca)).toMatch(/^(ERR_SSL|ECONNRESET)/);
+  expect(await requestStatus(server.port, ca, other)).toMatch(/^(ERR_SSL|ECONNRESET)/);
+  expect(handledRequests).toBe(1);
   expect(reported).toContain("rejected a client during the TLS handshake");
-  server.useKeyPair({ ...own, clientCa: others.cert });
-  expect(await answerTo(server.port, authority, other)).toBe(200);
-  expect(await answerTo(server.port, authority, caller)).toMatch(/^(ERR_SSL|ECONNRESET)/);
-  expect(answered).toBe(2);
+  server.useKeyPair({ ...serverCertificate, clientCa: others.cert });
+  expect(await requestStatus(server.port, ca, other)).toBe(200);
+  expect(await requestStatus(server.port, ca, caller)).toMatch(/^(ERR_SSL|ECONNRESET)/);
+  expect(handledRequests).toBe(2);
 });

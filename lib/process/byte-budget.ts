@@ -41,7 +41,7 @@ export class ByteBudget {
 export interface BodyShare {
   /** Reserves more bytes, and returns whether the budget allowed it. */
   grow(bytes: number): boolean;
-  /** Releases the bytes. Call it when the request is answered or aborted. Further calls do nothing. */
+  /** Releases the bytes. Call it when the request completes or is aborted. Further calls do nothing. */
   free(): void;
 }
 

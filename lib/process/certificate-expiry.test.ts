@@ -22,11 +22,11 @@ test("repeats the warning, because Events expire", async () => {
   const stop = new AbortController();
   const reported: string[] = [];
   const recorder = {
-    event: (_about: unknown, type: string, reason: string) => void reported.push(`${type} ${reason}`),
+    event: (_involvedObject: unknown, type: string, reason: string) => void reported.push(`${type} ${reason}`),
   };
-  const about = { apiVersion: "v1", kind: "Pod", name: "p" };
+  const involvedObject = { apiVersion: "v1", kind: "Pod", name: "p" };
   const end = clock.now() + warnBeforeMs + 90 * 60_000;
-  void warnOfExpiry(use, () => end, about, { recorder, clock, signal: stop.signal });
+  void warnOfExpiry(use, () => end, involvedObject, { recorder, clock, signal: stop.signal });
   await clock.elapse(60 * 60_000);
   expect(reported).toEqual([]);
   await clock.elapse(120 * 60_000);

@@ -28,12 +28,12 @@ export function expiryWarning({ of, without }: CertificateUse, expiry: number, n
 export async function warnOfExpiry(
   use: CertificateUse,
   expiry: () => number,
-  about: Parameters<Recorder["event"]>[0],
+  involvedObject: Parameters<Recorder["event"]>[0],
   { recorder, clock, signal }: { recorder: Recorder; clock: Clock; signal: AbortSignal },
 ): Promise<void> {
   while (!signal.aborted) {
     const warning = expiryWarning(use, expiry(), clock.now());
-    if (warning !== undefined) recorder.event(about, "Warning", "CertificateExpiring", warning);
+    if (warning !== undefined) recorder.event(involvedObject, "Warning", "CertificateExpiring", warning);
     await sleep(clock, warnEveryMs, signal);
   }
 }

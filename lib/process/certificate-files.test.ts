@@ -50,20 +50,20 @@ test("loads a new pair, but not a mismatched or half-written pair", async () => 
   const logger = { ...silentLogger, warn: () => warnings++ };
   void followKeyPair(files, await readKeyPair(files), use, { clock, logger, signal: stop.signal });
 
-  const passed = async (what: string, holds: () => boolean) =>
-    eventually(what, async () => {
+  const advanceUntil = async (description: string, condition: () => boolean) =>
+    eventually(description, async () => {
       await clock.elapse(10_000);
-      return holds();
+      return condition();
     });
   await clock.elapse(60_000);
   expect(used).toEqual([]);
 
   const second = makeCertificate("second");
   await writeFile(files.cert, second.cert);
-  await passed("the key of another certificate was noticed", () => warnings > 0);
+  await advanceUntil("the key of another certificate was noticed", () => warnings > 0);
   expect(used).toEqual([]);
   await writeFile(files.key, second.key);
-  await passed("the new pair is used", () => used.length === 1);
+  await advanceUntil("the new pair is used", () => used.length === 1);
   expect(used).toEqual([second.cert]);
 });
 

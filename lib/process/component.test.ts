@@ -11,7 +11,7 @@ import { silentLogger } from "#system/silent-logger.ts";
 import { eventually } from "#system/testing/eventually.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
-import { runComponent, untilAborted, type Work } from "./component.ts";
+import { type ComponentContext, runComponent, untilAborted } from "./component.ts";
 import type { ComponentFlags } from "./flags.ts";
 import { single } from "./metrics.ts";
 
@@ -40,11 +40,18 @@ const freePort = () =>
   });
 
 /** Starts a replica. Its work starts with `begin` and lasts until it is aborted. */
-async function replica(clock: VirtualClock, leaderElect = true, begin: (work: Work) => Promise<void> = async () => {}) {
+async function replica(
+  clock: VirtualClock,
+  leaderElect = true,
+  begin: (work: ComponentContext) => Promise<void> = async () => {},
+) {
   const port = await freePort();
   const stop = new AbortController();
   stops.push(stop);
-  const state: { work: Work | undefined; ended: boolean | undefined } = { work: undefined, ended: undefined };
+  const state: { work: ComponentContext | undefined; ended: boolean | undefined } = {
+    work: undefined,
+    ended: undefined,
+  };
   const ended = runComponent({
     name: "scheduler",
     flags: { port, leaderElect, namespace: "platform", logLevel: "info" },
@@ -63,21 +70,21 @@ async function replica(clock: VirtualClock, leaderElect = true, begin: (work: Wo
       work.started();
       await untilAborted(work.signal);
     },
-  }).then((asked) => {
-    state.ended = asked;
+  }).then((wasRequested) => {
+    state.ended = wasRequested;
   });
   const get = async (path: string) => {
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`);
-    return { status: answer.status, text: await answer.text() };
+    const response = await fetch(`http://127.0.0.1:${port}${path}`);
+    return { status: response.status, text: await response.text() };
   };
   return { state, ended, get, stop: () => stop.abort() };
 }
 
 /** Advances virtual time until the condition holds. Network calls take real time. */
-const until = (clock: VirtualClock, what: string, holds: () => boolean | Promise<boolean>) =>
-  eventually(what, async () => {
+const until = (clock: VirtualClock, description: string, condition: () => boolean | Promise<boolean>) =>
+  eventually(description, async () => {
     await clock.elapse(250);
-    return holds();
+    return condition();
   });
 
 const storedLease = (clock: VirtualClock) => createClient(memoryTransport(server.api, clock)).of(leases).get(lease);
@@ -102,15 +109,17 @@ test("one replica leads, and a ready standby takes over when the leader stops", 
 
 test("a replica that loses its Lease cannot write, and exits so that it can restart", async () => {
   const clock = new VirtualClock();
-  const one = await replica(clock);
-  await until(clock, "it works", () => one.state.work !== undefined);
+  const instance = await replica(clock);
+  await until(clock, "it works", () => instance.state.work !== undefined);
   const stored = await storedLease(clock);
   await createClient(memoryTransport(server.api, clock))
     .of(leases)
     .update({ ...stored, spec: { ...stored.spec, holderIdentity: "somebody-else" } });
-  await until(clock, "it ended", () => one.state.ended !== undefined);
-  expect(one.state.ended).toBe(false);
-  const write = one.state.work?.client.of(configMaps).create({ metadata: { name: "late", namespace: "platform" } });
+  await until(clock, "it ended", () => instance.state.ended !== undefined);
+  expect(instance.state.ended).toBe(false);
+  const write = instance.state.work?.client
+    .of(configMaps)
+    .create({ metadata: { name: "late", namespace: "platform" } });
   await expect(write).rejects.toThrow("may no longer make changes");
 });
 
@@ -120,26 +129,26 @@ test("is not ready while its caches are syncing", async () => {
   const filling = new Promise<void>((resolve) => {
     filled = resolve;
   });
-  const one = await replica(clock, true, () => filling);
-  await until(clock, "it works", () => one.state.work !== undefined);
-  expect(await one.get("/readyz")).toEqual({ status: 503, text: "not ready: the caches have not synced yet\n" });
-  expect((await one.get("/healthz")).status).toBe(200);
+  const instance = await replica(clock, true, () => filling);
+  await until(clock, "it works", () => instance.state.work !== undefined);
+  expect(await instance.get("/readyz")).toEqual({ status: 503, text: "not ready: the caches have not synced yet\n" });
+  expect((await instance.get("/healthz")).status).toBe(200);
   filled();
-  await until(clock, "it is ready", async () => (await one.get("/readyz")).status === 200);
+  await until(clock, "it is ready", async () => (await instance.get("/readyz")).status === 200);
 });
 
 test("without leader election, starts immediately and takes no Lease", async () => {
   const clock = new VirtualClock();
-  const one = await replica(clock, false, async ({ showMetrics }) => {
+  const instance = await replica(clock, false, async ({ showMetrics }) => {
     showMetrics(() => [single("kruntimes_shown", "gauge", "Shown.", 7)]);
   });
-  await until(clock, "it works", () => one.state.work !== undefined);
+  await until(clock, "it works", () => instance.state.work !== undefined);
   await expect(storedLease(clock)).rejects.toMatchObject({ code: 404 });
-  const { text } = await one.get("/metrics");
+  const { text } = await instance.get("/metrics");
   expect(text).toContain("\nkruntimes_shown 7\n");
   expect(text).toMatch(/\nprocess_resident_memory_bytes [0-9]+\n/);
-  one.stop();
-  await until(clock, "it ended", () => one.state.ended === true);
+  instance.stop();
+  await until(clock, "it ended", () => instance.state.ended === true);
 });
 
 /** Runs a component outside a Pod. Its work is a single request. */

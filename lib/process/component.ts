@@ -13,7 +13,7 @@ import { type Shown, single } from "./metrics.ts";
 import { probeRoutes } from "./probes.ts";
 
 /** The context that a component uses while it is the leader. */
-export interface Work extends BasePorts {
+export interface ComponentContext extends BasePorts {
   /** A client whose calls fail immediately once leadership is lost. */
   readonly client: Client;
   readonly recorder: Recorder;
@@ -33,7 +33,7 @@ export interface ComponentOptions extends BasePorts {
   /** Aborted when the process is asked to shut down. */
   readonly shutdown: AbortSignal;
   /** Works until the signal is aborted. */
-  readonly work: (work: Work) => Promise<void>;
+  readonly work: (work: ComponentContext) => Promise<void>;
 }
 
 /**
@@ -72,7 +72,7 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
     }),
   });
 
-  async function lead(work: Pick<Work, "client" | "signal">): Promise<void> {
+  async function lead(work: Pick<ComponentContext, "client" | "signal">): Promise<void> {
     state = "starting";
     const recorder = createRecorder({
       client: work.client,

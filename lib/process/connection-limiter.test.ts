@@ -12,6 +12,6 @@ test("limits each user to a share, and leaves the rest to other users", () => {
   first();
   expect(limiter.taken).toBe(4);
   limiter.take("ann");
-  for (const leave of others) leave();
+  for (const release of others) release();
   expect(limiter.taken).toBe(2);
 });

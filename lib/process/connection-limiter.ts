@@ -5,21 +5,21 @@ const tooMany = (message: string) => new StatusError(failure(429, "TooManyReques
 
 /** Limits concurrent connections, in total and per user. Additional connections are rejected with 429. */
 export class ConnectionLimiter {
-  readonly #what: string;
+  readonly #description: string;
   readonly #limit: number;
   readonly #share: number;
   readonly #byUser = new Map<string, number>();
-  #taken = 0;
+  #inUse = 0;
 
   /** @param share the maximum number of connections per user */
-  constructor(what: string, limit: number, share: number) {
-    this.#what = what;
+  constructor(description: string, limit: number, share: number) {
+    this.#description = description;
     this.#limit = limit;
     this.#share = share;
   }
 
   get taken(): number {
-    return this.#taken;
+    return this.#inUse;
   }
 
   /**
@@ -27,10 +27,12 @@ export class ConnectionLimiter {
    * @returns a function that releases the slot; calling it again does nothing
    */
   take(user: string | undefined): Cancel {
-    if (this.#taken >= this.#limit)
-      throw tooMany(`the limit of ${this.#limit} ${this.#what} has been reached; try again in a moment`);
-    if (user !== undefined && this.#of(user) >= this.#share)
-      throw tooMany(`you have reached the per-user limit of ${this.#share} ${this.#what}; close some and try again`);
+    if (this.#inUse >= this.#limit)
+      throw tooMany(`the limit of ${this.#limit} ${this.#description} has been reached; try again in a moment`);
+    if (user !== undefined && this.#countOf(user) >= this.#share)
+      throw tooMany(
+        `you have reached the per-user limit of ${this.#share} ${this.#description}; close some and try again`,
+      );
     this.#change(user, 1);
     let held = true;
     return () => {
@@ -39,14 +41,14 @@ export class ConnectionLimiter {
     };
   }
 
-  #of(user: string): number {
+  #countOf(user: string): number {
     return this.#byUser.get(user) ?? 0;
   }
 
-  #change(user: string | undefined, by: 1 | -1): void {
-    this.#taken += by;
+  #change(user: string | undefined, delta: 1 | -1): void {
+    this.#inUse += delta;
     if (user === undefined) return;
-    const left = this.#of(user) + by;
+    const left = this.#countOf(user) + delta;
     if (left === 0) this.#byUser.delete(user);
     else this.#byUser.set(user, left);
   }

@@ -6,7 +6,7 @@ import { silentLogger as logger } from "#system/adapters.ts";
 import { openEarly } from "./early-port.ts";
 import { serveHttp } from "./http-server.ts";
 
-test("a request that arrives before the server exists is answered, and so are later ones", async () => {
+test("a request that arrives before the server exists is served, and so are later requests", async () => {
   const finder = createServer();
   await once(finder.listen(0), "listening");
   const { port } = finder.address() as AddressInfo;

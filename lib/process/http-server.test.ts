@@ -16,14 +16,14 @@ const url = ({ port }: HttpServer, path: string) => `http://127.0.0.1:${port}${p
 
 test("matches routes by method and path, ignoring the query", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
-  const answer = await fetch(url(server, "/healthz?verbose"));
-  expect([answer.status, await answer.text()]).toEqual([200, "ok"]);
+  const response = await fetch(url(server, "/healthz?verbose"));
+  expect([response.status, await response.text()]).toEqual([200, "ok"]);
 });
 
 test("the response for an unknown path lists the valid paths", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
-  const answer = await fetch(url(server, "/health"));
-  expect([answer.status, await answer.text()]).toEqual([404, "not found; available routes: GET /healthz\n"]);
+  const response = await fetch(url(server, "/health"));
+  expect([response.status, await response.text()]).toEqual([404, "not found; available routes: GET /healthz\n"]);
 });
 
 test("a failing route returns 500 without internal details", async () => {
@@ -32,9 +32,9 @@ test("a failing route returns 500 without internal details", async () => {
       throw new Error("secret");
     },
   });
-  const answer = await fetch(url(server, "/bad"));
-  expect(answer.status).toBe(500);
-  expect(await answer.text()).not.toContain("secret");
+  const response = await fetch(url(server, "/bad"));
+  expect(response.status).toBe(500);
+  expect(await response.text()).not.toContain("secret");
 });
 
 test("completes a response in progress when the server closes", async () => {
@@ -43,7 +43,7 @@ test("completes a response in progress when the server closes", async () => {
     release = resolve;
   });
   let arrived = () => {};
-  const here = new Promise<void>((resolve) => {
+  const arrival = new Promise<void>((resolve) => {
     arrived = resolve;
   });
   const server = await serve({
@@ -53,11 +53,11 @@ test("completes a response in progress when the server closes", async () => {
       return { status: 200, body: "late" };
     },
   });
-  const answer = fetch(url(server, "/slow"), { headers: { connection: "close" } });
-  await here;
+  const response = fetch(url(server, "/slow"), { headers: { connection: "close" } });
+  await arrival;
   const closed = server.close();
   release();
-  expect(await (await answer).text()).toBe("late");
+  expect(await (await response).text()).toBe("late");
   await closed;
 });
 
@@ -68,53 +68,53 @@ test("at the limit, closes a new connection immediately, and closes idle ones to
     "GET /never": () => new Promise(() => busy++),
   };
   const server = await serve(routes, { connections: 3 });
-  const ask = (path: string) => begin(server.port, `GET ${path} HTTP/1.1\r\nhost: a\r\n\r\n`);
+  const sendRequest = (path: string) => begin(server.port, `GET ${path} HTTP/1.1\r\nhost: a\r\n\r\n`);
   const occupy = async (count: number) => {
-    ask("/never");
+    sendRequest("/never");
     await expect.poll(() => busy).toBe(count);
   };
   await occupy(1);
-  const silent = begin(server.port, "GET /");
-  for (let count = 0; count < 4; count++) expect(await ask("/healthz").answered).toMatch(/^HTTP\/1\.1 200 /);
-  expect(await silent.answered).toBe("closed");
+  const idleClient = begin(server.port, "GET /");
+  for (let count = 0; count < 4; count++) expect(await sendRequest("/healthz").answered).toMatch(/^HTTP\/1\.1 200 /);
+  expect(await idleClient.answered).toBe("closed");
   await occupy(2);
   await occupy(3);
-  expect(await ask("/healthz").answered).toBe("closed");
+  expect(await sendRequest("/healthz").answered).toBe("closed");
 });
 
 test("keeps idle connections longer than an API server does", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
-  const answer = await begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n").answered;
-  expect(Number(/keep-alive: timeout=(\d+)/i.exec(answer)?.[1])).toBeGreaterThan(90);
+  const response = await begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n").answered;
+  expect(Number(/keep-alive: timeout=(\d+)/i.exec(response)?.[1])).toBeGreaterThan(90);
 });
 
 test("busy keep-alive clients do not delay shutdown, because their next response is the last", async () => {
-  const turns = async () => {
-    for (let turn = 0; turn < 20; turn++) await setImmediate();
+  const yieldToEventLoop = async () => {
+    for (let tick = 0; tick < 20; tick++) await setImmediate();
     return { status: 200, body: "ok" };
   };
-  const server = await serve({ "GET /healthz": turns });
+  const server = await serve({ "GET /healthz": yieldToEventLoop });
   const agent = new Agent({ keepAlive: true, maxSockets: 4 });
-  let asking = true;
-  const ask = () =>
+  let isSending = true;
+  const sendRequest = () =>
     new Promise<void>((resolve) => {
       httpRequest({ agent, host: "127.0.0.1", port: server.port, path: "/healthz" }, (response) => {
         response.resume();
         response.once("close", resolve);
       })
-        .once("error", () => resolve()) // the server is gone
+        .once("error", () => resolve()) // the server has closed
         .end();
     });
-  let answers = 0;
+  let responseCount = 0;
   const callers = Array.from({ length: 8 }, async () => {
-    while (asking) {
-      await ask();
-      answers++;
+    while (isSending) {
+      await sendRequest();
+      responseCount++;
     }
   });
-  await eventually("they ask", () => answers > 20);
+  await eventually("they ask", () => responseCount > 20);
   await server.close();
-  asking = false;
+  isSending = false;
   await Promise.all(callers);
   agent.destroy();
 });

@@ -39,7 +39,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const server = createServer({ ...serverTimeouts, keepAliveTimeout: keepAliveMs });
   const protect = evictUnprotected(server);
 
-  async function answerTo({ method, url = "/" }: IncomingMessage): Promise<HttpAnswer> {
+  async function handleRequest({ method, url = "/" }: IncomingMessage): Promise<HttpAnswer> {
     const [path] = url.split("?");
     const route = routes[`${method} ${path}`];
     if (route === undefined)
@@ -54,7 +54,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
 
   server.on("request", async (request, response) => {
     protect(response);
-    const { status, type = "text/plain; charset=utf-8", body } = await answerTo(request);
+    const { status, type = "text/plain; charset=utf-8", body } = await handleRequest(request);
     response.setTimeout(slowestReaderMs);
     response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(body) });
     response.end(body);

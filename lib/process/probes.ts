@@ -1,7 +1,7 @@
 import type { Routes } from "./http-server.ts";
 import { type Shown, single } from "./metrics.ts";
 
-export interface Probed {
+export interface ProbeTarget {
   /** Returns the reason why the component is not ready, or undefined if it is ready. */
   readonly notReady: () => string | undefined;
   readonly metrics: () => readonly Shown[];
@@ -16,10 +16,10 @@ export const readiness = (notReady: string | undefined) =>
  * `/metrics` serves Prometheus. Readiness never queries the API server, so that an outage does not take down features that work
  * without it.
  */
-export function probeRoutes(probed: Probed): Routes {
+export function probeRoutes(target: ProbeTarget): Routes {
   return {
     "GET /healthz": () => ({ status: 200, body: "ok\n" }),
-    "GET /readyz": () => readiness(probed.notReady()),
+    "GET /readyz": () => readiness(target.notReady()),
     async "GET /metrics"() {
       const { exposition, expositionType, processExposition } = await import("./registry.ts");
       const uptime = single(
@@ -31,7 +31,7 @@ export function probeRoutes(probed: Probed): Routes {
       return {
         status: 200,
         type: expositionType,
-        body: (await exposition([...probed.metrics(), uptime])) + (await processExposition()),
+        body: (await exposition([...target.metrics(), uptime])) + (await processExposition()),
       };
     },
   };

@@ -33,30 +33,30 @@ export function exposition(metrics: readonly Shown[]): Promise<string> {
       continue;
     }
     const { name, help, type, samples } = metric;
-    const made = new (type === "counter" ? Counter : Gauge)({
+    const collector = new (type === "counter" ? Counter : Gauge)({
       name,
       help,
       labelNames: Object.keys(samples[0]?.labels ?? {}),
       registers: [registry],
     });
-    for (const { labels = {}, value } of samples) made.inc(labels, value);
+    for (const { labels = {}, value } of samples) collector.inc(labels, value);
   }
   return registry.metrics();
 }
 
-let ofProcess: Registry | undefined;
+let processRegistry: Registry | undefined;
 
 /**
  * Returns metrics for CPU, memory, descriptors, garbage collection and stalls. Collection starts at the first scrape, so it
  * costs nothing if nobody scrapes.
  */
 export function processExposition(): Promise<string> {
-  if (ofProcess === undefined) {
-    ofProcess = new Registry();
-    collectDefaultMetrics({ register: ofProcess, eventLoopMonitoringPrecision: 20 });
+  if (processRegistry === undefined) {
+    processRegistry = new Registry();
+    collectDefaultMetrics({ register: processRegistry, eventLoopMonitoringPrecision: 20 });
     // These gauges are named like counters, which promtool rejects.
-    for (const what of ["handles", "requests", "resources"])
-      ofProcess.removeSingleMetric(`nodejs_active_${what}_total`);
+    for (const description of ["handles", "requests", "resources"])
+      processRegistry.removeSingleMetric(`nodejs_active_${description}_total`);
   }
-  return ofProcess.metrics();
+  return processRegistry.metrics();
 }

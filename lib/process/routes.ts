@@ -103,8 +103,8 @@ function validate({ params, query, headers, body, formats }: Route, request: Fas
   if (query) request.query = check(query, parseQuery(query, request.query), (field) => `query parameter ${field}`);
   if (headers) check(headers, request.headers, (field) => `header ${field}`);
   if (!body) return;
-  const given = parseBody(request.body);
-  const value = given === undefined && !isBodyRequired(body) ? {} : given;
+  const parsedBody = parseBody(request.body);
+  const value = parsedBody === undefined && !isBodyRequired(body) ? {} : parsedBody;
   request.body = check(body, value, (field) => field || "the request body");
 }
 
@@ -113,8 +113,8 @@ export const isBodyRequired = (body: TSchema): boolean => body.type !== "object"
 const badRequest = (message: string) => new StatusError(failure(400, "BadRequest", message));
 
 function parseQuery({ properties }: TObject, query: unknown): object {
-  const given = Object.entries(query as Record<string, string | string[]>);
-  return Object.fromEntries(given.map(([name, text]) => [name, parseParameter(properties[name], text)]));
+  const parameters = Object.entries(query as Record<string, string | string[]>);
+  return Object.fromEntries(parameters.map(([name, text]) => [name, parseParameter(properties[name], text)]));
 }
 
 /** Converts a query parameter to the type of its schema. Text that cannot be converted stays text, and fails validation. */

@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { setTimeout } from "node:timers/promises";
 import { Server as TlsServer } from "node:tls";
 import type { Logger } from "#system/ports.ts";
-import { connectionsEnd, limitConnections } from "./server-limits.ts";
+import { connectionCloser, limitConnections } from "./server-limits.ts";
 
 export const contextOf = ({ cert, key, clientCa }: KeyPair) => ({
   cert,
@@ -22,7 +22,7 @@ export function useKeyPair(server: Server, pair: KeyPair): void {
   server.setTicketKeys(randomBytes(48));
 }
 
-interface Life {
+interface LifecycleOptions {
   /** The maximum number of concurrent connections. */
   readonly connections: number;
   /** How long the server keeps serving after `close` is called, in milliseconds. Defaults to 0. */
@@ -34,15 +34,15 @@ interface Life {
 }
 
 /** Starts listening on a port, and applies the server's limits. */
-export async function serving(server: Server, life: Life): Promise<HttpServer> {
-  limitConnections(server, life.connections, life.logger);
-  const end = connectionsEnd(server);
-  await life.listen();
+export async function serving(server: Server, lifecycle: LifecycleOptions): Promise<HttpServer> {
+  limitConnections(server, lifecycle.connections, lifecycle.logger);
+  const end = connectionCloser(server);
+  await lifecycle.listen();
   let closing: Promise<void> | undefined;
   async function close(): Promise<void> {
     end.stopKeepAlive();
-    if (life.lingerMs) await setTimeout(life.lingerMs);
-    const closed = life.close();
+    if (lifecycle.lingerMs) await setTimeout(lifecycle.lingerMs);
+    const closed = lifecycle.close();
     end.closeConnections();
     await closed;
   }

@@ -52,7 +52,7 @@ const closeWithinMs = 15_000;
 export const lingerMs = 2000;
 
 /** The two steps of a graceful shutdown. */
-export interface ConnectionsEnd {
+export interface ConnectionCloser {
   /** Adds `Connection: close` to every response that has not started yet. */
   stopKeepAlive(): void;
   /** Closes each connection when it is idle, and all connections after {@link closeWithinMs}. */
@@ -60,16 +60,16 @@ export interface ConnectionsEnd {
 }
 
 /** Call this for a new server. */
-export function connectionsEnd(server: Server | TlsServer): ConnectionsEnd {
+export function connectionCloser(server: Server | TlsServer): ConnectionCloser {
   const inProgress = new Set<ServerResponse>();
   let keepsAlive = true;
-  let ending = false;
+  let isClosing = false;
   server.prependListener("request", (_request, response) => {
     if (!keepsAlive) response.shouldKeepAlive = false;
     inProgress.add(response);
     response.once("close", () => {
       inProgress.delete(response);
-      if (ending) server.closeIdleConnections();
+      if (isClosing) server.closeIdleConnections();
     });
   });
   return {
@@ -78,10 +78,10 @@ export function connectionsEnd(server: Server | TlsServer): ConnectionsEnd {
       for (const response of inProgress) response.shouldKeepAlive = false;
     },
     closeConnections() {
-      ending = true;
+      isClosing = true;
       server.closeIdleConnections();
-      const late = setTimeout(() => server.closeAllConnections(), closeWithinMs);
-      server.once("close", () => clearTimeout(late));
+      const forceCloseTimer = setTimeout(() => server.closeAllConnections(), closeWithinMs);
+      server.once("close", () => clearTimeout(forceCloseTimer));
     },
   };
 }

@@ -8,7 +8,7 @@ import { untilAborted } from "./component.ts";
 import type { ServingFlags } from "./flags.ts";
 import { type HttpServer, type KeyPair, serveHttp } from "./http-server.ts";
 import { single } from "./metrics.ts";
-import { type Probed, probeRoutes } from "./probes.ts";
+import { type ProbeTarget, probeRoutes } from "./probes.ts";
 import { shutdownSignal } from "./signals.ts";
 
 /** Sets up the process of a component whose replicas all serve over TLS. */
@@ -21,7 +21,7 @@ export async function servingComponent(name: string, flags: ServingFlags) {
   let pair = await readKeyPair(flags.certificate);
 
   /** Serves the probes and the metrics, to which it adds the certificate's expiry time. */
-  function serveProbes({ notReady, metrics }: Probed): Promise<HttpServer> {
+  function serveProbes({ notReady, metrics }: ProbeTarget): Promise<HttpServer> {
     const metric = `kruntimes_${name.replaceAll("-", "_")}_certificate_expiry_timestamp_seconds`;
     const expiry = () =>
       single(metric, "gauge", "Expiry time of the current serving certificate.", expiryOf(pair) / 1000);

@@ -50,19 +50,19 @@ export class RequestLimiter {
     if (bytes === 0) return releaseSlot;
     const budget = this.#bodiesByUser.get(user) ?? new ByteBudget(this.#limits.allBodiesBytes / 2);
     this.#bodiesByUser.set(user, budget);
-    const ofUser = budget.open();
-    const ofAll = this.#bodies.open();
+    const userShare = budget.open();
+    const totalShare = this.#bodies.open();
     const release = () => {
       releaseSlot();
-      ofUser.free();
-      ofAll.free();
+      userShare.free();
+      totalShare.free();
       if (this.#bodiesByUser.get(user)?.taken === 0) this.#bodiesByUser.delete(user);
     };
-    const fitsShare = ofUser.grow(bytes);
-    if (fitsShare && ofAll.grow(bytes)) return release;
+    const fitsShare = userShare.grow(bytes);
+    if (fitsShare && totalShare.grow(bytes)) return release;
     release();
-    const who = fitsShare ? "the gateway has" : "you have";
-    const message = `${who} too many large requests in progress; try again in a moment`;
+    const subject = fitsShare ? "the gateway has" : "you have";
+    const message = `${subject} too many large requests in progress; try again in a moment`;
     throw new StatusError(failure(429, "TooManyRequests", message), 1000);
   }
 }

@@ -32,9 +32,9 @@ export class ArtifactClaims {
 
   /** @param lifetime the lifetime of the object's owner, or undefined if the owner is unknown */
   add(kind: KindRecord, object: KubeObject, lifetime: ArtifactLifetime | undefined): void {
-    const own = new Set<Pick<ArtifactRef, "location">>();
+    const ownRefs = new Set<Pick<ArtifactRef, "location">>();
     for (const ref of ownArtifacts(kind, object)) {
-      own.add(ref);
+      ownRefs.add(ref);
       this.#note(ref, this.#isReleased(ref, lifetime) ? this.released : this.held);
     }
     // The inputs of a called run or a Batch come from its caller, which holds them for as long as a Retry may need them.
@@ -42,7 +42,7 @@ export class ArtifactClaims {
       callerOf(object) !== undefined && hasFinished(object) && lifetime?.completionTime !== undefined;
     if (kind.storedReferences === "none" || isFinishedJob) return;
     for (const ref of kind.storedReferences(object).artifacts ?? []) {
-      if (ref !== undefined && !own.has(ref)) this.#note(ref, this.held);
+      if (ref !== undefined && !ownRefs.has(ref)) this.#note(ref, this.held);
     }
   }
 

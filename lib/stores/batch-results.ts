@@ -81,8 +81,8 @@ export interface ResultRange {
 
 /** Yields the results of a segment that are in `wanted`, in ascending order. */
 export function* resultRanges({ succeeded, failed, lines }: Segment, wanted: IndexSet): Generator<ResultRange> {
-  const all = unite(succeeded, failed);
-  const indexes = indexesOf(all);
+  const finishedIndexes = unite(succeeded, failed);
+  const indexes = indexesOf(finishedIndexes);
   let next = indexes.next().value;
   let offset = 0;
   const skipTo = (index: number) => {
@@ -92,7 +92,7 @@ export function* resultRanges({ succeeded, failed, lines }: Segment, wanted: Ind
     }
     return offset;
   };
-  for (const [start, end] of rangesOf(intersect(all, wanted))) {
+  for (const [start, end] of rangesOf(intersect(finishedIndexes, wanted))) {
     yield { start, end, lines: lines.subarray(skipTo(start), skipTo(end)) };
   }
 }

@@ -2,17 +2,18 @@ import { FilesError, isFilesError } from "#files/port.ts";
 import { ArtifactInvalidError, ArtifactMissingError, StoreUnavailableError } from "#stores/port.ts";
 
 /** Runs a call on a Run's files, and treats any problem there as a permanent problem with the artifact. */
-export async function blameArtifact<T>(what: string, call: () => Promise<T>): Promise<T> {
+export async function mapArtifactErrors<T>(description: string, call: () => Promise<T>): Promise<T> {
   try {
     return await call();
   } catch (error) {
-    if (error instanceof FilesError) throw new ArtifactInvalidError(`${what}: ${error.message}`, { cause: error });
+    if (error instanceof FilesError)
+      throw new ArtifactInvalidError(`${description}: ${error.message}`, { cause: error });
     throw error;
   }
 }
 
 /** Runs a call on a store's volume. A planted link is a permanent error, and all other errors are retryable. */
-export async function blameStore<T>(call: () => Promise<T>): Promise<T> {
+export async function mapStoreErrors<T>(call: () => Promise<T>): Promise<T> {
   try {
     return await call();
   } catch (error) {

@@ -3,7 +3,7 @@ import { ArtifactInvalidError, type PutOptions, type StoredArtifact } from "./po
 import { abortable } from "./streams.ts";
 
 /** The bytes of a put, with its options enforced. */
-export interface Measured {
+export interface MeasuredStream {
   readonly bytes: AsyncIterable<Uint8Array>;
   /** Returns the measurements, once all bytes have been read. */
   result(): Omit<StoredArtifact, "location">;
@@ -14,7 +14,7 @@ export function measure(
   path: string,
   source: AsyncIterable<Uint8Array>,
   { maxBytes, expectedBytes, signal }: PutOptions,
-): Measured {
+): MeasuredStream {
   let digest = "";
   let sizeBytes = 0;
   async function* bytes() {

@@ -16,15 +16,15 @@ export async function* abortable(
   if (signal === undefined) return yield* bytes;
   signal.throwIfAborted();
   // Racing every chunk against one shared promise would keep all chunks in memory.
-  let giveUp: (reason: unknown) => void = () => {};
-  const abort = () => giveUp(signal.reason);
+  let rejectPending: (reason: unknown) => void = () => {};
+  const abort = () => rejectPending(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
   const iterator = bytes[Symbol.asyncIterator]();
   let done = false;
   try {
     for (;;) {
       const next = await new Promise<IteratorResult<Uint8Array>>((resolve, reject) => {
-        giveUp = reject;
+        rejectPending = reject;
         iterator.next().then(resolve, reject);
       });
       if (next.done) {

@@ -65,14 +65,14 @@ test("content that was damaged in the store is uploaded again", async () => {
 
 test("another namespace on the same volume cannot detect or read an upload, and can upload the same content", async () => {
   const volume = memoryVolume({ now });
-  const mine = storeOf("a", volume);
-  const theirs = storeOf("b", volume);
-  await sendAll(mine);
-  expect(await isStored(theirs)).toBe(false);
-  await expect(theirs.open(mine.locate(uploadTarget(mine, ref.digest)))).rejects.toThrow(
+  const ownStore = storeOf("a", volume);
+  const otherStore = storeOf("b", volume);
+  await sendAll(ownStore);
+  expect(await isStored(otherStore)).toBe(false);
+  await expect(otherStore.open(ownStore.locate(uploadTarget(ownStore, ref.digest)))).rejects.toThrow(
     "another cluster or namespace",
   );
-  await sendAll(theirs);
-  await theirs.delete(uploadTarget(theirs, ref.digest).runUid);
-  expect(await isStored(mine)).toBe(true);
+  await sendAll(otherStore);
+  await otherStore.delete(uploadTarget(otherStore, ref.digest).runUid);
+  expect(await isStored(ownStore)).toBe(true);
 });

@@ -5,7 +5,7 @@
 import type { Clock } from "./ports.ts";
 
 /** A longer `setTimeout` overflows 32 bits and fires at once. */
-const LONGEST_TIMEOUT_MS = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 export const systemClock: Clock = {
   now: () => Date.now(),
@@ -15,8 +15,8 @@ export const systemClock: Clock = {
     let timer: NodeJS.Timeout;
     const arm = (left: number) => {
       timer =
-        left > LONGEST_TIMEOUT_MS
-          ? setTimeout(() => arm(due - performance.now()), LONGEST_TIMEOUT_MS)
+        left > MAX_TIMEOUT_MS
+          ? setTimeout(() => arm(due - performance.now()), MAX_TIMEOUT_MS)
           : setTimeout(fn, Math.max(0, left));
     };
     arm(ms);

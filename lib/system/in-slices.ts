@@ -9,12 +9,12 @@ const sliceMs = 10;
 
 /** Runs long computations in slices, so that the event loop stays responsive. The work yields wherever it may be interrupted. */
 export async function inSlices<T>(work: Work<T>, clock: Clock): Promise<T> {
-  let begun = clock.monotonic();
+  let sliceStart = clock.monotonic();
   for (;;) {
     const step = work.next();
     if (step.done) return step.value;
-    if (clock.monotonic() - begun < sliceMs) continue;
+    if (clock.monotonic() - sliceStart < sliceMs) continue;
     await sleep(clock, 0);
-    begun = clock.monotonic();
+    sliceStart = clock.monotonic();
   }
 }

@@ -1,6 +1,6 @@
 import type { Logger } from "./ports.ts";
 
-const nothing = (): void => {};
+const noop = (): void => {};
 
 /** A logger that discards everything, for tests and for callers that need no logs. */
-export const silentLogger: Logger = { debug: nothing, info: nothing, warn: nothing, error: nothing };
+export const silentLogger: Logger = { debug: noop, info: noop, warn: noop, error: noop };

@@ -38,9 +38,9 @@ test("no two certificates share a serial number", () => {
 });
 
 test("a certificate is used until a year before it expires", () => {
-  const made = loopbackCertificate(now, seededRandom(1));
-  expect(isFresh(made, now + 3284 * day)).toBe(true);
-  expect(isFresh(made, now + 3286 * day)).toBe(false);
+  const certificate = loopbackCertificate(now, seededRandom(1));
+  expect(isFresh(certificate, now + 3284 * day)).toBe(true);
+  expect(isFresh(certificate, now + 3286 * day)).toBe(false);
   expect(isFresh({ cert: "broken" }, now)).toBe(false);
 });
 

@@ -6,7 +6,7 @@ import { createController } from "#kube/controller.ts";
 import { createInformer } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
 import { resumption } from "#machines/attempt/machine.ts";
-import { createBackgroundEnder, isOver } from "#runtime/agent/sharing/background.ts";
+import { createBackgroundCleaner, hasEnded } from "#runtime/agent/sharing/background.ts";
 import { type ExecutionId, type ExecutionSummary, executionKey } from "#runtime/executor-client.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { sleep } from "#system/ports.ts";
@@ -51,7 +51,7 @@ const keepLogsMs = 15_000;
 const workspacePrefix = "workspace/";
 
 /** Returns whether a Run is claimed and not finished. */
-const isAtWork = ({ status }: Run) => ["Running", "Ready", "Finalizing"].includes(status?.phase ?? "");
+const isRunning = ({ status }: Run) => ["Running", "Ready", "Finalizing"].includes(status?.phase ?? "");
 
 interface ExecutorState {
   readonly listed: readonly ExecutionSummary[];
@@ -90,10 +90,10 @@ export interface Agent {
  */
 export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: boolean) => void = () => {}): Agent {
   const { client, clock, random, logger, self, executor, store, keeper } = deps;
-  const life = new AbortController();
+  const shutdown = new AbortController();
   const runners = new Map<string, AttemptRunner>();
   /** Finished assignments by Run UID, kept until the watch has caught up with the agent's own report. */
-  const over = new Map<string, number>();
+  const finishedAssignments = new Map<string, number>();
   const shared = { clock, random, logger, namespace: self.namespace };
   const runInformer = createInformer(client, runs, {
     ...shared,
@@ -113,10 +113,11 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   const disk = new DiskSpace(deps);
   const installations = new Installations(deps, (name) => {
     const workspace = view.get(name);
-    return workspace && isOver(workspace);
+    return workspace && hasEnded(workspace);
   });
   const diskReporter = new DiskReporter(deps, view, installations);
-  const reclaim = store && createReclaimer(clock, () => sweepFullStore(sweeperDeps(store), life.signal), life.signal);
+  const reclaim =
+    store && createReclaimer(clock, () => sweepFullStore(sweeperDeps(store), shutdown.signal), shutdown.signal);
   keeper?.setReclaim(reclaim);
   const context: RunnerContext = {
     deps,
@@ -129,7 +130,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       packages: new PackageMemory(),
     },
     workspaces,
-    life: life.signal,
+    shutdownSignal: shutdown.signal,
     isLeaving: () => draining,
     onWritten: (run, basis) => {
       // A Run that no longer matches the selector is removed by its watch event. Recording it here would keep it in the cache.
@@ -138,18 +139,18 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     createMode: runModes(deps),
     onDone: (runner) => {
       runners.delete(runner.runUid);
-      keeper?.keep(runner.id, life.signal);
+      keeper?.keep(runner.id, shutdown.signal);
       const run = runInformer.get(keyOf(runner.run));
       if (run?.metadata.uid === runner.runUid) {
-        over.set(runner.runUid, runner.epoch);
+        finishedAssignments.set(runner.runUid, runner.epoch);
         // The same Run may be back, because it was retried, or handed back and reassigned.
-        consider(run);
+        syncRun(run);
       }
       endUse(runner.workspace);
       drained?.();
     },
   };
-  const workspaceTransfers = new WorkspaceTransfers(context, view, life.signal);
+  const workspaceTransfers = new WorkspaceTransfers(context, view, shutdown.signal);
   const cleaner = createController({
     name: "workspace-cleanup",
     workers: removals,
@@ -162,8 +163,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       return done;
     },
   });
-  const ender = createBackgroundEnder(deps, workspaces);
-  const isBeingRemoved = createRemovalCheck(deps, life.signal);
+  const backgroundCleaner = createBackgroundCleaner(deps, workspaces);
+  const isBeingRemoved = createRemovalCheck(deps, shutdown.signal);
   let caughtUp = false;
   /** Set while programs without a Run are being stopped. */
   let endingStrays: Promise<void> | undefined;
@@ -176,16 +177,16 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   let drained: (() => void) | undefined;
 
   runInformer.onChange((_, run) => {
-    if (run !== undefined) consider(run);
+    if (run !== undefined) syncRun(run);
   });
   runInformer.onChange((old, run) => {
     if (old === undefined || run !== undefined) return;
-    over.delete(old.metadata.uid);
+    finishedAssignments.delete(old.metadata.uid);
     runners.get(old.metadata.uid)?.observe(undefined);
     endUse(old.spec.workspace?.name);
   });
   workspaceInformer.onChange((old, workspace) => {
-    if (workspace && isOver(workspace) && !(old && isOver(old))) ender.enqueue(workspace.metadata.name);
+    if (workspace && hasEnded(workspace) && !(old && hasEnded(old))) backgroundCleaner.enqueue(workspace.metadata.name);
     if (old && old.metadata.uid !== workspace?.metadata.uid) diskReporter.noteRemoved(old);
     syncWorkspace((workspace ?? old)?.metadata.name);
   });
@@ -198,7 +199,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   function endUse(name: string | undefined): void {
     syncWorkspace(name);
     const workspace = view.get(name ?? "");
-    if (workspace !== undefined && isOver(workspace)) ender.enqueue(workspace.metadata.name);
+    if (workspace !== undefined && hasEnded(workspace)) backgroundCleaner.enqueue(workspace.metadata.name);
   }
 
   /**
@@ -212,8 +213,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   }
 
   /** Handles a Run from the watch: starts a new Run, or passes the changes to an active Run. */
-  function consider(run: Run): void {
-    if (!caughtUp || life.signal.aborted) return;
+  function syncRun(run: Run): void {
+    if (!caughtUp || shutdown.signal.aborted) return;
     const uid = run.metadata.uid;
     const runner = runners.get(uid);
     if (runner !== undefined) {
@@ -223,7 +224,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     if (!isNew(run)) return;
     if (run.status?.phase === "Scheduled") begin(run);
     // A previous agent process sent this claim before it died, and it was stored after this process started.
-    else if (isAtWork(run)) void resumeLate(run);
+    else if (isRunning(run)) void resumeLate(run);
   }
 
   /**
@@ -231,8 +232,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
    * write.
    */
   function isNew({ metadata, status }: Run): boolean {
-    const isHere = status?.assignedPodUID === self.podUid;
-    return isHere && (status.assignmentEpoch ?? 0) > (over.get(metadata.uid) ?? -1);
+    const isAssignedToPod = status?.assignedPodUID === self.podUid;
+    return isAssignedToPod && (status.assignmentEpoch ?? 0) > (finishedAssignments.get(metadata.uid) ?? -1);
   }
 
   function begin(run: Run): void {
@@ -242,13 +243,13 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       runner.observe(run);
       return;
     }
-    const refusal = refusalOf(runner);
-    if (refusal !== undefined) runner.refuse(refusal);
+    const rejection = rejectionOf(runner);
+    if (rejection !== undefined) runner.reject(rejection);
     else void admit(runner);
   }
 
   /** Returns why the Pod cannot accept the Run, or undefined if it can. */
-  function refusalOf(runner: AttemptRunner): string | undefined {
+  function rejectionOf(runner: AttemptRunner): string | undefined {
     if (draining) return `Pod ${self.pod} is draining`;
     const isIsolated = runner.run.spec.isolation === "Pod";
     if (deps.oneRun === undefined ? isIsolated : !isIsolated && runner.workspace === undefined)
@@ -256,13 +257,13 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     const user = isIsolated ? `${runner.runUid}/${runner.epoch}` : `${workspacePrefix}${runner.workspace}`;
     if (deps.oneRun?.take(user) === false) return `Pod ${self.pod} is single-use and has already accepted a Run`;
     const others = [...runners.values()].filter((other) => other !== runner && !other.done);
-    const lacking = fits(
+    const shortage = fits(
       self.capacity,
       others.map(({ requests }) => requests),
       runner.requests,
     );
-    if (lacking !== undefined) return `Pod ${self.pod} has insufficient capacity: ${lacking}`;
-    return runner.workspace === undefined ? undefined : workspaces.refusal(runner.workspace);
+    if (shortage !== undefined) return `Pod ${self.pod} has insufficient capacity: ${shortage}`;
+    return runner.workspace === undefined ? undefined : workspaces.rejection(runner.workspace);
   }
 
   /** Reads the boot ID before the claim, so that the attempt does not start if the executor restarts in between. */
@@ -274,32 +275,32 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     try {
       // Autoscaling never removes an isolated Pod, or a Pod that has a workspace.
       if (deps.oneRun === undefined && runner.workspace === undefined && (await isBeingRemoved())) {
-        runner.refuse(`Pod ${self.pod} is being removed`);
+        runner.reject(`Pod ${self.pod} is being removed`);
         return;
       }
-      let health = await executor.health(life.signal);
+      let health = await executor.health(shutdown.signal);
       // A Run that is handed back would return at once. If the wait lasts, the scheduler takes the Run back and prefers other Pods.
-      while (health.diskPressure && runner.workspace === undefined && runner.waiting && !life.signal.aborted) {
-        await sleep(clock, healthIntervalMs, life.signal);
-        health = await executor.health(life.signal);
+      while (health.diskPressure && runner.workspace === undefined && runner.waiting && !shutdown.signal.aborted) {
+        await sleep(clock, healthIntervalMs, shutdown.signal);
+        health = await executor.health(shutdown.signal);
       }
       const { healthy, message, bootId } = health;
       if (healthy) runner.admit(bootId);
-      else runner.refuse(`the executor of Pod ${self.pod} is not healthy: ${message}`);
+      else runner.reject(`the executor of Pod ${self.pod} is not healthy: ${message}`);
     } catch (error) {
-      if (life.signal.aborted) return;
+      if (shutdown.signal.aborted) return;
       const message = errorMessage(error);
-      runner.refuse(`the executor of Pod ${self.pod} is not responding: ${message}`);
+      runner.reject(`the executor of Pod ${self.pod} is not responding: ${message}`);
     }
   }
 
   /** Reconciles this Pod's Runs with the executor's state. Nothing is read from disk, because there is no journal. */
   async function catchUp(): Promise<void> {
-    const { listed, openAttempts, bootId, bootTime } = await askExecutor();
+    const { listed, openAttempts, bootId, bootTime } = await readExecutorState();
     const known = new Map(listed.map((summary) => [executionKey(summary), summary]));
     const owned = new Set<string>();
     for (const run of runInformer.values()) {
-      if (run.status?.assignedPodUID !== self.podUid || !isAtWork(run)) continue;
+      if (run.status?.assignedPodUID !== self.podUid || !isRunning(run)) continue;
       const key = executionKey({ runUid: run.metadata.uid, attempt: run.status.attempt ?? 0 });
       resume(run, known.get(key), { bootId, bootTime });
       owned.add(run.metadata.uid);
@@ -307,16 +308,16 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     const attempts = [...listed, ...openAttempts].map(({ runUid, attempt }) => ({ runUid, attempt }));
     const unowned = new Map(attempts.filter(({ runUid }) => !owned.has(runUid)).map((id) => [executionKey(id), id]));
     const strays = [...unowned.values()].map(endStray);
-    keeper?.keepLeft(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, life.signal);
+    keeper?.storeLeftovers(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, shutdown.signal);
     // Without its Run, a program's directory is unknown, so no directory is removed until all stray programs have exited.
     endingStrays = Promise.all(strays).then(() => {
       endingStrays = undefined;
-      if (life.signal.aborted) return;
-      cleaner.start(life.signal);
+      if (shutdown.signal.aborted) return;
+      cleaner.start(shutdown.signal);
       mayTransfer = true;
       for (const { metadata } of workspaceInformer.values()) workspaceTransfers.sync(metadata.name);
-      void runWorkspaceSweeper(deps, life.signal);
-      void removeStrayFiles(deps, (uid) => runners.has(uid), life.signal);
+      void runWorkspaceSweeper(deps, shutdown.signal);
+      void removeStrayFiles(deps, (uid) => runners.has(uid), shutdown.signal);
     });
   }
 
@@ -328,14 +329,14 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     if (event === undefined) return;
     runners.set(runner.runUid, runner);
     // An attempt that never started may not have been prepared. It makes this check itself when it is prepared.
-    const hasBegun = event.type === "RESUME" && event.execution !== "NeverStarted";
-    if (hasBegun && runner.workspace !== undefined) workspaces.noteUse(runner.workspace);
+    const hasStarted = event.type === "RESUME" && event.execution !== "NeverStarted";
+    if (hasStarted && runner.workspace !== undefined) workspaces.noteUse(runner.workspace);
     runner.resume(event, boot.bootId, summary?.exitTime);
   }
 
   async function resumeLate({ metadata }: Run): Promise<void> {
     try {
-      const { listed, ...boot } = await askExecutor();
+      const { listed, ...boot } = await readExecutorState();
       const run = runInformer.get(keyOf({ metadata }));
       if (run === undefined || run.metadata.uid !== metadata.uid || runners.has(metadata.uid) || !isNew(run)) return;
       const { attempt } = run.status ?? {};
@@ -345,7 +346,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         boot,
       );
     } catch (error) {
-      if (!life.signal.aborted)
+      if (!shutdown.signal.aborted)
         logger.error("could not continue a Run after a delayed confirmation of its claim", {
           run: keyOf({ metadata }),
           runUid: metadata.uid,
@@ -355,22 +356,22 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   }
 
   /** Waits until the executor responds, and returns its executions and boot ID. */
-  async function askExecutor(): Promise<ExecutorState> {
-    const begun = clock.monotonic();
+  async function readExecutorState(): Promise<ExecutorState> {
+    const startedAt = clock.monotonic();
     for (;;) {
       try {
-        const before = await executor.health(life.signal);
+        const before = await executor.health(shutdown.signal);
         disk.noteUsage(before.storages);
         const listed = await executor.list();
-        const { bootId, bootTime, openAttempts = [] } = await executor.health(life.signal);
+        const { bootId, bootTime, openAttempts = [] } = await executor.health(shutdown.signal);
         if (bootId === before.bootId) return { listed, openAttempts, bootId, bootTime };
       } catch (error) {
-        life.signal.throwIfAborted();
+        shutdown.signal.throwIfAborted();
         logger.debug("the executor is not responding yet", { error });
         // On a busy node, frequent checks would take the CPU away from the executor's start.
-        const pauseMs = Math.max(firstHealthIntervalMs, Math.round((clock.monotonic() - begun) / 40));
-        await sleep(clock, Math.min(healthIntervalMs, pauseMs), life.signal);
-        life.signal.throwIfAborted();
+        const pauseMs = Math.max(firstHealthIntervalMs, Math.round((clock.monotonic() - startedAt) / 40));
+        await sleep(clock, Math.min(healthIntervalMs, pauseMs), shutdown.signal);
+        shutdown.signal.throwIfAborted();
       }
     }
   }
@@ -378,10 +379,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   /** Stops an execution whose Run was deleted or reassigned while the agent was down. */
   async function endStray(id: { runUid: string; attempt: number }): Promise<void> {
     try {
-      await killAttempt(deps, id, "cancelled", life.signal, deps.gracePeriodMs);
-      await new ExecutorCalls(deps, life.signal).forget(id);
+      await killAttempt(deps, id, "cancelled", shutdown.signal, deps.gracePeriodMs);
+      await new ExecutorCalls(deps, shutdown.signal).forget(id);
     } catch (error) {
-      if (!life.signal.aborted)
+      if (!shutdown.signal.aborted)
         logger.warn("could not stop a program that no longer belongs to a Run", { ...id, error });
     }
   }
@@ -389,10 +390,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   /** The agent is ready when the executor is healthy and the first sync is done. An API outage does not affect readiness. */
   async function watchHealth(): Promise<void> {
     let pressure: string | undefined;
-    while (!life.signal.aborted) {
+    while (!shutdown.signal.aborted) {
       let healthy = false;
       try {
-        const health = await executor.health(life.signal, { freeingSpace: diskReporter.isFreeingSpace });
+        const health = await executor.health(shutdown.signal, { freeingSpace: diskReporter.isFreeingSpace });
         disk.noteUsage(health.storages);
         void diskReporter.update(health, disk);
         if (health.diskPressure && !pressure) logger.warn("not accepting new work", { problem: health.diskPressure });
@@ -400,27 +401,32 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         healthy = health.healthy && (!pressure || [...workspaceInformer.values()].some(isAwaited));
         for (const runner of runners.values()) runner.noteExecutor(health);
         // Handles workspaces that ended while no agent was running, or before their last Run ended.
-        for (const owner of health.backgroundOwners ?? []) ender.enqueue(owner);
+        for (const owner of health.backgroundOwners ?? []) backgroundCleaner.enqueue(owner);
       } catch (error) {
         // An executor that its watchdog kills cannot log the reason itself.
         if (ready) logger.warn("the executor stopped responding", { error });
         else logger.debug("the executor is not responding", { error });
       }
-      const isSpent = deps.oneRun?.user?.startsWith(workspacePrefix) === false && runners.size === 0;
-      setReady(healthy && !draining && !isSpent);
-      await sleep(clock, ready || isSpent ? healthIntervalMs : firstHealthIntervalMs * 5, life.signal);
+      const isUsedUp = deps.oneRun?.user?.startsWith(workspacePrefix) === false && runners.size === 0;
+      setReady(healthy && !draining && !isUsedUp);
+      await sleep(clock, ready || isUsedUp ? healthIntervalMs : firstHealthIntervalMs * 5, shutdown.signal);
     }
   }
 
   function sweeperDeps(store: ArtifactStore): SweeperDeps {
     const { pod, namespace, runtime, runtimeUid } = self;
-    const of = { namespace, pod, runtime: { name: runtime, uid: runtimeUid }, intervalMs: deps.sweepIntervalMs };
+    const sweeperOptions = {
+      namespace,
+      pod,
+      runtime: { name: runtime, uid: runtimeUid },
+      intervalMs: deps.sweepIntervalMs,
+    };
     const { caches, savedWorkspaces, hasArchive } = deps;
-    return { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...of };
+    return { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...sweeperOptions };
   }
 
   function setReady(next: boolean): void {
-    if (ready === next || life.signal.aborted) return;
+    if (ready === next || shutdown.signal.aborted) return;
     ready = next;
     if (ready) starting.abort();
     onReady(next);
@@ -440,22 +446,22 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     service: (runUid) => runners.get(runUid)?.service,
     opening: (runUid) => runners.get(runUid)?.opening,
     async start() {
-      runInformer.start(life.signal);
-      workspaceInformer.start(life.signal);
-      await Promise.all([runInformer.whenSynced(life.signal), workspaceInformer.whenSynced(life.signal)]);
+      runInformer.start(shutdown.signal);
+      workspaceInformer.start(shutdown.signal);
+      await Promise.all([runInformer.whenSynced(shutdown.signal), workspaceInformer.whenSynced(shutdown.signal)]);
       await catchUp();
       caughtUp = true;
-      for (const run of runInformer.values()) consider(run);
-      ender.start(life.signal);
+      for (const run of runInformer.values()) syncRun(run);
+      backgroundCleaner.start(shutdown.signal);
       void watchHealth();
-      if (store !== undefined) void runSweeper(sweeperDeps(store), life.signal);
+      if (store !== undefined) void runSweeper(sweeperDeps(store), shutdown.signal);
     },
     async drain(timeoutMs, options) {
       draining = true;
       setReady(false);
-      for (const runner of runners.values()) if (runner.waiting) runner.refuse(`Pod ${self.pod} is draining`);
+      for (const runner of runners.values()) if (runner.waiting) runner.reject(`Pod ${self.pod} is draining`);
       const idle = new AbortController();
-      const signal = AbortSignal.any([idle.signal, life.signal]);
+      const signal = AbortSignal.any([idle.signal, shutdown.signal]);
       const storeLogs = () => keeper && Promise.race([keeper.settled(), sleep(clock, keepLogsMs, signal)]);
       drained = () => {
         if (runners.size > 0) return;
@@ -472,7 +478,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       idle.abort();
     },
     stop() {
-      life.abort(new Error("the agent has stopped"));
+      shutdown.abort(new Error("the agent has stopped"));
     },
   };
 }

@@ -36,82 +36,82 @@ async function arrange(
   const podUid = change.otherUid ? "another" : uid;
   const drain = createDrain({ client, clock, logger: silentLogger, self: { ...self, podUid } }, agent, drainMs);
   /** Returns the response and how long it took. */
-  async function ask(): Promise<{ answer: string; ms: number }> {
-    const begun = clock.monotonic();
-    let answer: string | undefined;
+  async function requestDrain(): Promise<{ response: string; ms: number }> {
+    const startedAt = clock.monotonic();
+    let response: string | undefined;
     void drain.request().then((text) => {
-      answer = text;
+      response = text;
     });
-    while (answer === undefined) await clock.elapse(100);
-    return { answer, ms: clock.monotonic() - begun };
+    while (response === undefined) await clock.elapse(100);
+    return { response, ms: clock.monotonic() - startedAt };
   }
-  return { api, client, clock, drain, drains, ask };
+  return { api, client, clock, drain, drains, requestDrain };
 }
 
 const readsOf = (api: TinyApi) => api.requests.filter(({ path }) => path.endsWith("/pods/p")).length;
 
 test("a Pod that is being deleted drains for the remaining time", async () => {
-  const { drain, drains, ask } = await arrange({ deleted: true });
-  expect(await ask()).toMatchObject({ answer: "drained" });
+  const { drain, drains, requestDrain } = await arrange({ deleted: true });
+  expect(await requestDrain()).toMatchObject({ response: "drained" });
   expect(drains).toEqual([drainMs]);
   expect(drain.confirmed).toBe("deleted");
 });
 
-test("a Pod that is not being deleted is not drained, whoever calls", async () => {
-  const { drain, drains, ask } = await arrange();
-  expect(await ask()).toMatchObject({ answer: "Pod p is not being deleted" });
+test("a Pod that is not being deleted is not drained, regardless of the caller", async () => {
+  const { drain, drains, requestDrain } = await arrange();
+  expect(await requestDrain()).toMatchObject({ response: "Pod p is not being deleted" });
   expect(drains).toEqual([]);
   expect(drain.confirmed).toBeUndefined();
 });
 
 test("a Pod that is not being deleted now can still drain later", async () => {
-  const { client, drains, ask } = await arrange();
-  await ask();
+  const { client, drains, requestDrain } = await arrange();
+  await requestDrain();
   await client.of(pods).delete({ name: "p", namespace: "n" });
-  expect(await ask()).toMatchObject({ answer: "drained" });
+  expect(await requestDrain()).toMatchObject({ response: "drained" });
   expect(drains).toEqual([drainMs]);
 });
 
 test("a Pod that was removed, or replaced under the same name, counts as deleted", async () => {
-  const { drains, ask } = await arrange({ otherUid: true });
-  expect(await ask()).toMatchObject({ answer: "drained" });
+  const { drains, requestDrain } = await arrange({ otherUid: true });
+  expect(await requestDrain()).toMatchObject({ response: "drained" });
   expect(drains).toEqual([drainMs]);
 });
 
 test("does not wait in a terminating namespace", async () => {
-  const { drain, drains, ask } = await arrange({ deleted: true, namespaceDeleted: true });
-  expect((await ask()).ms).toBeLessThan(1000);
+  const { drain, drains, requestDrain } = await arrange({ deleted: true, namespaceDeleted: true });
+  expect((await requestDrain()).ms).toBeLessThan(1000);
   expect(drains).toEqual([0]);
   expect(drain.confirmed).toBe("namespace-deleted");
 });
 
 test("an agent that may not read its namespace drains as usual", async () => {
-  const { api, drains, ask } = await arrange({ deleted: true });
+  const { api, drains, requestDrain } = await arrange({ deleted: true });
   api.before = ({ path }: ApiRequest) => {
     if (path.endsWith("/namespaces/n")) throw new TransportError("away");
   };
-  await ask();
+  await requestDrain();
   expect(drains).toEqual([drainMs]);
 });
 
 test.each(["Runs", "files"])("a Pod with %s waits for the API server, and subtracts that time", async (work) => {
-  const { api, drains, ask } = await arrange({ deleted: true, idle: work === "files" });
+  const { api, drains, requestDrain } = await arrange({ deleted: true, idle: work === "files" });
   let failures = 10;
   api.before = ({ path }: ApiRequest) => {
     if (path.endsWith("/pods/p") && failures-- > 0) throw new TransportError("away");
   };
-  expect(await ask()).toMatchObject({ answer: "drained" });
+  expect(await requestDrain()).toMatchObject({ response: "drained" });
   expect(drains[0]).toBeLessThanOrEqual(drainMs - 10_000);
   expect(drains[0]).toBeGreaterThan(drainMs - 12_000);
 });
 
 test("if the API server stays down, the Pod keeps running until the drain timeout", async () => {
-  const { api, drain, drains, ask } = await arrange({ deleted: true });
+  const { api, drain, drains, requestDrain } = await arrange({ deleted: true });
   api.before = () => {
     throw new TransportError("away");
   };
-  const { answer, ms } = await ask();
-  expect(answer).toContain("not confirmed");
+  const { response, ms } = await requestDrain();
+  expect(response).toContain("not confirmed");
   expect(ms).toBeGreaterThan(drainMs - 3000);
   expect(ms).toBeLessThanOrEqual(drainMs);
   expect(drains).toEqual([]);
@@ -119,22 +119,22 @@ test("if the API server stays down, the Pod keeps running until the drain timeou
 });
 
 test("an idle agent whose identity was deleted does not delay its Pod", async () => {
-  const { api, drains, ask } = await arrange({ deleted: true, idle: true });
-  let questions = 0;
+  const { api, drains, requestDrain } = await arrange({ deleted: true, idle: true });
+  let reads = 0;
   api.before = () => {
-    questions++;
+    reads++;
     throw new StatusError(failure(401, "Unauthorized", "Unauthorized"));
   };
-  expect((await ask()).answer).toContain("not confirmed");
-  expect([questions, drains]).toEqual([1, []]);
+  expect((await requestDrain()).response).toContain("not confirmed");
+  expect([reads, drains]).toEqual([1, []]);
 });
 
 test("concurrent callers share one drain", async () => {
   const { api, clock, drain, drains } = await arrange({ deleted: true });
   const before = readsOf(api);
-  const all = Promise.all([drain.request(), drain.request(), drain.request()]);
+  const requests = Promise.all([drain.request(), drain.request(), drain.request()]);
   await clock.elapse(10_000);
-  expect(await all).toEqual(["drained", "drained", "drained"]);
+  expect(await requests).toEqual(["drained", "drained", "drained"]);
   expect(drains).toHaveLength(1);
   expect(readsOf(api) - before).toBe(1);
 });

@@ -5,9 +5,9 @@ import type { Agent } from "./agent.ts";
 import type { AgentDeps } from "./deps.ts";
 
 /** The delay before retrying the API server, in milliseconds. */
-const askAgainMs = 1000;
+const retryDelayMs = 1000;
 
-type Wish = "kept" | "deleted" | "namespace-deleted";
+type DeletionState = "kept" | "deleted" | "namespace-deleted";
 
 export interface Drain {
   /**
@@ -34,7 +34,7 @@ export function createDrain(
   let inFlight: Promise<string> | undefined;
   let confirmed: Drain["confirmed"];
 
-  async function wish(): Promise<Wish> {
+  async function readDeletionState(): Promise<DeletionState> {
     try {
       const pod = await client.of(pods).get({ name: self.pod, namespace: self.namespace });
       if (pod.metadata.uid === self.podUid && pod.metadata.deletionTimestamp === undefined) return "kept";
@@ -52,29 +52,29 @@ export function createDrain(
   }
 
   /** Returns undefined if the API server did not respond before `end`, in which case the Pod keeps running. */
-  async function wishBefore(end: number): Promise<Wish | undefined> {
+  async function readDeletionStateBefore(end: number): Promise<DeletionState | undefined> {
     for (;;) {
       try {
-        return await wish();
+        return await readDeletionState();
       } catch (error) {
         logger.warn("cannot read the Pod to confirm that it is being deleted", { error });
         // An agent whose identity was deleted never gets a response, and could not report a save either.
         const isDenied = error instanceof StatusError && (error.code === 401 || error.code === 403);
         if (agent.activeRuns === 0 && (isDenied || !agent.mayNeedSaves)) return undefined;
       }
-      if (clock.monotonic() + askAgainMs >= end) return undefined;
-      await sleep(clock, askAgainMs);
+      if (clock.monotonic() + retryDelayMs >= end) return undefined;
+      await sleep(clock, retryDelayMs);
     }
   }
 
   async function drain(): Promise<string> {
     const end = clock.monotonic() + drainMs;
-    const wished = await wishBefore(end);
-    if (wished === undefined) return "not confirmed: the API server is not responding";
-    if (wished === "kept") return `Pod ${self.pod} is not being deleted`;
-    confirmed = wished;
-    logger.info("draining", { why: wished });
-    const discardsFiles = wished === "namespace-deleted";
+    const deletionState = await readDeletionStateBefore(end);
+    if (deletionState === undefined) return "not confirmed: the API server is not responding";
+    if (deletionState === "kept") return `Pod ${self.pod} is not being deleted`;
+    confirmed = deletionState;
+    logger.info("draining", { why: deletionState });
+    const discardsFiles = deletionState === "namespace-deleted";
     await agent.drain(discardsFiles ? 0 : Math.max(0, end - clock.monotonic()), { discardsFiles });
     return "drained";
   }

@@ -67,16 +67,16 @@ export class ExecutorCalls {
    * @returns the exit, if it was among the events
    */
   async watch(id: ExecutionId, onEvent?: OnEvent, acknowledged?: () => number): Promise<ExecutionExit | undefined> {
-    let seen = 0;
+    let lastSeq = 0;
     let exit: ExecutionExit | undefined;
     const take: OnEvent = (event, hasNext) => {
-      if (acknowledged === undefined && event.seq <= seen) return undefined;
-      seen = event.seq;
+      if (acknowledged === undefined && event.seq <= lastSeq) return undefined;
+      lastSeq = event.seq;
       if (event.kind === "exited") exit = event.exit;
       return onEvent?.(event, hasNext);
     };
     await this.retry((executor) =>
-      executor.watch(id, (acknowledged?.() ?? seen) + 1, take, this.#signal, acknowledged),
+      executor.watch(id, (acknowledged?.() ?? lastSeq) + 1, take, this.#signal, acknowledged),
     );
     return exit;
   }

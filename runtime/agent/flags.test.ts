@@ -12,9 +12,9 @@ const flags = {
 };
 
 const parse = (change: Record<string, string | undefined> = {}, environment = env) => {
-  const given = Object.entries({ ...flags, ...change }).filter(([, value]) => value !== undefined);
+  const definedFlags = Object.entries({ ...flags, ...change }).filter(([, value]) => value !== undefined);
   return parseFlags(
-    given.map(([name, value]) => `--${name}=${value}`),
+    definedFlags.map(([name, value]) => `--${name}=${value}`),
     environment,
   );
 };
@@ -31,7 +31,7 @@ test("parses the flags that the pool writes into a Pod template", () => {
   expect(parse().drainMs).toBe(300_000);
 });
 
-const wrong: Record<string, { change: Record<string, string | undefined>; message: string }> = {
+const invalidFlags: Record<string, { change: Record<string, string | undefined>; message: string }> = {
   "a missing flag": { change: { socket: undefined }, message: "--socket is required" },
   "an unknown flag": { change: { sokcet: "x" }, message: "--socket" },
   "a drain timeout that is none": { change: { "drain-timeout": "soon" }, message: "use a value such as 5m" },
@@ -39,7 +39,7 @@ const wrong: Record<string, { change: Record<string, string | undefined>; messag
   "a capacity of halves": { change: { capacity: '{"runs":0.5}' }, message: 'use a value such as {"runs":2}' },
 };
 
-test.each(Object.entries(wrong))("rejects %s with advice", (_, { change, message }) => {
+test.each(Object.entries(invalidFlags))("rejects %s with advice", (_, { change, message }) => {
   expect(() => parse(change)).toThrow(message);
 });
 

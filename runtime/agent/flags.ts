@@ -161,7 +161,7 @@ function capacity(text: string): Amounts {
     const amounts = isObject(value) ? amountsOf(value as Record<string, number | string>) : undefined;
     if (amounts !== undefined) return amounts;
   } catch {
-    // said below
+    // The error is reported below.
   }
   throw new UsageError("agent", `--capacity=${text} is not a JSON object of integers; use a value such as {"runs":2}`);
 }

@@ -13,25 +13,30 @@ const retryMs = 5000;
  * Resolves with the port (0 for a socket) when the server is listening. If the port is in use, for example by a Run's program,
  * it retries until the port is free. Nothing else in the agent depends on the server.
  *
- * @throws the last error once `ending` is aborted
+ * @throws the last error once `shutdownSignal` is aborted
  */
 export async function listen(
   server: Server,
   address: AgentAddress,
-  deps: { readonly clock: Clock; readonly logger: Logger; readonly what: string; readonly ending: AbortSignal },
+  deps: {
+    readonly clock: Clock;
+    readonly logger: Logger;
+    readonly description: string;
+    readonly shutdownSignal: AbortSignal;
+  },
 ): Promise<number> {
-  const { clock, logger, what, ending } = deps;
+  const { clock, logger, description, shutdownSignal } = deps;
   for (;;) {
     try {
       return await open(server, address);
     } catch (error) {
-      if (ending.aborted) throw error;
-      logger.warn(`could not serve ${what}; retrying`, {
+      if (shutdownSignal.aborted) throw error;
+      logger.warn(`could not serve ${description}; retrying`, {
         address: "socket" in address ? address.socket : address.port,
         error,
       });
-      await sleep(clock, retryMs, ending);
-      if (ending.aborted) throw error;
+      await sleep(clock, retryMs, shutdownSignal);
+      if (shutdownSignal.aborted) throw error;
     }
   }
 }

@@ -42,7 +42,7 @@ import { openServices } from "./services/open-services.ts";
 import { linkSessionRoot } from "./sessions/stable-root.ts";
 
 /** Part of the 30 seconds between the end of a drain and SIGKILL. The executor uses a few of those seconds first. */
-const writeDownMs = 20_000;
+const finalReportMs = 20_000;
 
 /** `kruntimes agent`: the process in the container `runtimed`. Ends with SIGTERM. */
 export async function main(args: readonly string[], early?: EarlyPort): Promise<void> {
@@ -192,7 +192,7 @@ async function serveKubelet(
   process.once("SIGTERM", () => {
     deps.logger.info("ending", { drained: drain.confirmed });
     // In a terminating namespace, nobody needs the results.
-    const writtenDown = drain.confirmed === "deleted" ? agent.drain(writeDownMs) : Promise.resolve(agent.stop());
-    void writtenDown.then(() => process.exit(0));
+    const finalReport = drain.confirmed === "deleted" ? agent.drain(finalReportMs) : Promise.resolve(agent.stop());
+    void finalReport.then(() => process.exit(0));
   });
 }

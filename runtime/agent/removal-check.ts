@@ -4,7 +4,7 @@ import { orNothing } from "#kube/or-nothing.ts";
 import { sleep } from "#system/ports.ts";
 import type { AgentDeps } from "./deps.ts";
 
-const askAgainMs = 250;
+const retryDelayMs = 250;
 
 /**
  * Returns a function that reports whether the controller is about to remove this Pod (see `api/runtimes/retirement.ts`). Runs that arrive
@@ -12,26 +12,26 @@ const askAgainMs = 250;
  */
 export function createRemovalCheck(
   { client, clock, logger, self }: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,
-  life: AbortSignal,
+  shutdownSignal: AbortSignal,
 ): () => Promise<boolean> {
-  let last: { readonly begun: number; readonly isMarked: Promise<boolean> } | undefined;
+  let last: { readonly startedAt: number; readonly isMarked: Promise<boolean> } | undefined;
 
   async function read(): Promise<boolean> {
     for (;;) {
       try {
-        const pod = await orNothing(client.of(pods).get({ name: self.pod, namespace: self.namespace }, life));
+        const pod = await orNothing(client.of(pods).get({ name: self.pod, namespace: self.namespace }, shutdownSignal));
         return pod !== undefined && isMarkedForRemoval(pod);
       } catch (error) {
-        life.throwIfAborted();
+        shutdownSignal.throwIfAborted();
         logger.warn("cannot read the Pod to confirm that it accepts Runs", { error });
-        await sleep(clock, askAgainMs, life);
+        await sleep(clock, retryDelayMs, shutdownSignal);
       }
     }
   }
 
   return async () => {
     const now = clock.monotonic();
-    if (last === undefined || now - last.begun >= podCheckMs) last = { begun: now, isMarked: read() };
+    if (last === undefined || now - last.startedAt >= podCheckMs) last = { startedAt: now, isMarked: read() };
     const isMarked = await last.isMarked;
     // The controller removes the mark as soon as it needs the Pod again.
     if (isMarked) last = undefined;

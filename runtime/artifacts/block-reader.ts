@@ -8,7 +8,7 @@ export class BlockReader {
   }
 
   /** Returns between one and `limit` bytes, or `undefined` at the end. */
-  async some(limit: number): Promise<Uint8Array | undefined> {
+  async readUpTo(limit: number): Promise<Uint8Array | undefined> {
     while (this.#rest.length === 0) {
       const next = await this.#source.next();
       if (next.done) return undefined;
@@ -20,10 +20,10 @@ export class BlockReader {
   }
 
   /** Exactly `count` bytes, or fewer at the end of the stream. */
-  async exactly(count: number): Promise<Buffer> {
+  async readExactly(count: number): Promise<Buffer> {
     const parts: Uint8Array[] = [];
     for (let missing = count; missing > 0; ) {
-      const part = await this.some(missing);
+      const part = await this.readUpTo(missing);
       if (part === undefined) break;
       if (part.length === count) return Buffer.from(part.buffer, part.byteOffset, count);
       parts.push(part);

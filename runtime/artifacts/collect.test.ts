@@ -18,7 +18,7 @@ import { seededRandom } from "#system/testing/seeded-random.ts";
 const layout = runLayout("/workspace", { runUid: "u1", attempt: 1 });
 const dir = layout.artifacts;
 const bytes = (text: string) => Buffer.from(text);
-const tight: ArtifactLimits = {
+const smallLimits: ArtifactLimits = {
   artifacts: 3,
   artifactBytes: 1000,
   totalBytes: 1500,
@@ -231,7 +231,7 @@ const invalid: Record<string, { plant: Plant; message: RegExp; stored?: string[]
 test.each(Object.entries(invalid))(
   "stores only the valid artifacts, and rejects %s",
   async (_, { plant, message, stored = ["0-good"] }) => {
-    const { files, volume, collect } = await setup(tight);
+    const { files, volume, collect } = await setup(smallLimits);
     await files.writeFile(`${dir}/0-good`, bytes("x"));
     await plant(files);
     await expect(collect()).rejects.toThrow(message);
@@ -242,7 +242,7 @@ test.each(Object.entries(invalid))(
 );
 
 test("the largest of too many artifacts are stored, and the others stay in the workspace", async () => {
-  const { files, store, request, collect } = await setup(tight);
+  const { files, store, request, collect } = await setup(smallLimits);
   const inJob = runLayout("/workspace", { runUid: "u1", attempt: 1, workspace: "job" });
   const kept = `${inJob.home}/unstored-artifacts`;
   await files.makeDirectory(`${kept}/c/earlier`);
@@ -263,11 +263,11 @@ test("only holds the ancestor directories of one file in memory, however many fi
   for (const top of ["a", "b", "c"])
     for (const path of ["1/x", "2/x/y", "3"]) await files.makeDirectory(`${dir}/${top}/${path}`);
   let held = 0;
-  let most = 0;
+  let peak = 0;
   const watched = faultyFiles(files, {});
   const openDirectory: Files["openDirectory"] = async (path, maxEntries) => {
     const opened = await files.openDirectory(path, maxEntries);
-    most = Math.max(most, ++held);
+    peak = Math.max(peak, ++held);
     const close = async () => {
       held -= 1;
       await opened.close();
@@ -278,11 +278,11 @@ test("only holds the ancestor directories of one file in memory, however many fi
     get: (target, name) => (name === "openDirectory" ? openDirectory : Reflect.get(target, name)),
   });
   expect(await collectArtifacts(counting, store, request)).toHaveLength(3);
-  expect({ held, most }).toEqual({ held: 0, most: 4 });
+  expect({ held, peak }).toEqual({ held: 0, peak: 4 });
 });
 
 test("stores artifacts that are exactly at every limit", async () => {
-  const { files, collect } = await setup({ ...tight, totalBytes: 3000 });
+  const { files, collect } = await setup({ ...smallLimits, totalBytes: 3000 });
   for (const name of ["a", "b", "c"]) await files.writeFile(`${dir}/${name}`, Buffer.alloc(1000));
   expect((await collect()).map(({ sizeBytes }) => sizeBytes)).toEqual([1000, 1000, 1000]);
 });
@@ -292,7 +292,7 @@ const noise = (name: string) =>
   Buffer.concat(Array.from({ length: 60 }, (_, n) => createHash("sha256").update(`${name}${n}`).digest()));
 
 test("directories are counted together, each as it is packed", async () => {
-  const { files, collect } = await setup({ ...tight, artifactBytes: 3000, totalBytes: 5000 });
+  const { files, collect } = await setup({ ...smallLimits, artifactBytes: 3000, totalBytes: 5000 });
   const plant = async (name: string) => {
     await files.makeDirectory(`${dir}/${name}`);
     await files.writeFile(`${dir}/${name}/file`, noise(name));
@@ -305,7 +305,7 @@ test("directories are counted together, each as it is packed", async () => {
 });
 
 test("a file that grows while it is stored is cut off at the limit", async () => {
-  const { files, store, request } = await setup(tight);
+  const { files, store, request } = await setup(smallLimits);
   await files.writeFile(`${dir}/a`, Buffer.alloc(900));
   const growing = faultyFiles(files, { read: (chunk) => Buffer.concat([chunk, chunk]) });
   await expect(collectArtifacts(growing, store, request)).rejects.toThrow(/artifact "a" is larger than 1000 bytes/);
@@ -324,9 +324,9 @@ test("retrying after a store failure stores everything", async () => {
   const { files, request, volume } = await setup();
   await files.writeFile(`${dir}/a`, bytes("1"));
   await files.writeFile(`${dir}/b`, bytes("2"));
-  let down = true;
+  let isUnavailable = true;
   const flaky = faultyFiles(volume, {
-    fail: (call, path) => (down && call === "rename" && path.endsWith("/b") ? "Failed" : undefined),
+    fail: (call, path) => (isUnavailable && call === "rename" && path.endsWith("/b") ? "Failed" : undefined),
   });
   const store = createFilesystemStore({
     files: flaky,
@@ -334,7 +334,7 @@ test("retrying after a store failure stores everything", async () => {
     random: seededRandom(2),
   });
   await expect(collectArtifacts(files, store, request)).rejects.toBeInstanceOf(StoreUnavailableError);
-  down = false;
+  isUnavailable = false;
   expect((await collectArtifacts(files, store, request)).map(({ name }) => name)).toEqual(["a", "b"]);
 });
 

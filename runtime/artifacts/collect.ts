@@ -9,7 +9,7 @@ import { maxPackedBytes, packDirectory } from "#runtime/artifacts/pack.ts";
 import { type Retention, retentionOf } from "#runtime/artifacts/retention.ts";
 import { movedMarker } from "#runtime/artifacts/unstored.ts";
 import { EntryBudget, plainKind, walkTree } from "#runtime/artifacts/walk.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { timestamp } from "#util/time.ts";
 
@@ -41,7 +41,7 @@ const endOfTime = Date.UTC(10_000, 0);
 /** Nothing is stored from an artifacts directory that has more entries. */
 const maxListedEntries = 10_000;
 
-interface Found extends Entry {
+interface FoundArtifact extends Entry {
   readonly type: "File" | "Directory";
   /** For a directory, an upper bound for the size of its archive. */
   readonly sizeBytes: number;
@@ -73,9 +73,9 @@ export async function collectArtifacts(
   let problem = entries.length > limits.artifacts ? tooMany(limits.artifacts) : undefined;
   let left = limits.totalBytes;
   const budget = new EntryBudget(limits.tree.entries);
-  const chosen = new Set(entries.toSorted(largestFirst).slice(0, limits.artifacts));
+  const selected = new Set(entries.toSorted(largestFirst).slice(0, limits.artifacts));
   const ordered = request.isUrgent ? entries.toSorted((a, b) => assumedBytes(a) - assumedBytes(b)) : entries;
-  for (const entry of ordered.filter((one) => chosen.has(one))) {
+  for (const entry of ordered.filter((one) => selected.has(one))) {
     try {
       const artifact = await examine(files, request, entry, budget);
       const ref = stored.get(entry.name) ?? (await storeOne(files, store, request, artifact, left));
@@ -104,16 +104,21 @@ async function childrenOf(files: Files, directory: string, maxArtifacts: number)
   } catch (error) {
     if (isFilesError(error, "Missing")) return []; // the Run removed the directory, so it has no artifacts
     if (isFilesError(error, "TooMany")) throw tooMany(maxArtifacts);
-    return await blameArtifact("KRUNTIME_ARTIFACTS_DIR", () => Promise.reject(error));
+    return await mapArtifactErrors("KRUNTIME_ARTIFACTS_DIR", () => Promise.reject(error));
   }
 }
 
 /** Checks all entries of an artifact without retaining them. A directory is walked again when it is stored. */
-async function examine(files: Files, request: CollectRequest, entry: Entry, budget: EntryBudget): Promise<Found> {
-  const what = `artifact "${entry.name}"`;
+async function examine(
+  files: Files,
+  request: CollectRequest,
+  entry: Entry,
+  budget: EntryBudget,
+): Promise<FoundArtifact> {
+  const label = `artifact "${entry.name}"`;
   if (entry.name === movedMarker)
     throw new ArtifactInvalidError("some artifacts could not be stored before the agent restarted");
-  const type = plainKind(entry, what);
+  const type = plainKind(entry, label);
   const violation = checkArtifactName(entry.name);
   if (violation !== undefined) throw new ArtifactInvalidError(`artifact: ${violation.message}; ${violation.advice}`);
   if (entry.name === gitSourceArtifact && !request.isSource)
@@ -125,7 +130,7 @@ async function examine(files: Files, request: CollectRequest, entry: Entry, budg
   }
   if (type === "File") return { ...entry, type };
   let sizeBytes = 0;
-  for await (const found of walkTree(files, `${request.directory}/${entry.name}`, request.limits.tree, what, budget)) {
+  for await (const found of walkTree(files, `${request.directory}/${entry.name}`, request.limits.tree, label, budget)) {
     request.signal?.throwIfAborted();
     sizeBytes += maxPackedBytes(found);
   }
@@ -136,16 +141,16 @@ async function storeOne(
   files: Files,
   store: ArtifactStore,
   { directory, runUid, limits, retention, now, signal }: CollectRequest,
-  { name, type, mode, modifiedAt, sizeBytes }: Found,
+  { name, type, mode, modifiedAt, sizeBytes }: FoundArtifact,
   left: number,
 ): Promise<ArtifactRef> {
   const path = `${directory}/${name}`;
-  const what = `artifact "${name}"`;
+  const label = `artifact "${name}"`;
   const retentionSeconds = retention && (await retentionOf(files, directory, name, retention));
   const read = () =>
     type === "File"
-      ? readFile(files, path, what)
-      : packDirectory(files, path, walkTree(files, path, limits.tree, what), what);
+      ? readFile(files, path, label)
+      : packDirectory(files, path, walkTree(files, path, limits.tree, label), label);
   const maxBytes = Math.min(limits.artifactBytes, left);
   const exceeded = () => (left < limits.artifactBytes ? allTooLarge(limits) : tooLarge(name, limits));
   if (type === "File" && sizeBytes > maxBytes) throw exceeded();
@@ -173,12 +178,12 @@ async function storeOne(
 }
 
 /** Reads a file that a program has written, up to the position `end`. @throws ArtifactInvalidError */
-export async function* readFile(files: Files, path: string, what: string, end?: number): AsyncGenerator<Uint8Array> {
-  const file = await blameArtifact(what, () => files.openFile(path));
+export async function* readFile(files: Files, path: string, label: string, end?: number): AsyncGenerator<Uint8Array> {
+  const file = await mapArtifactErrors(label, () => files.openFile(path));
   try {
     const content = file.read(0, end)[Symbol.asyncIterator]();
     for (;;) {
-      const next = await blameArtifact(what, () => content.next());
+      const next = await mapArtifactErrors(label, () => content.next());
       if (next.done) return;
       yield next.value;
     }

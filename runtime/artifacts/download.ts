@@ -3,7 +3,7 @@ import { type Digest, openDigest } from "#stores/digest.ts";
 import { ArtifactInvalidError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
 
-type Expected = Pick<ArtifactRef, "driver" | "location" | "sizeBytes" | "digest">;
+type ExpectedArtifact = Pick<ArtifactRef, "driver" | "location" | "sizeBytes" | "digest">;
 
 /**
  * Streams an artifact to `consume`, and verifies it against its reference. The caller must not use what `consume` has
@@ -11,7 +11,7 @@ type Expected = Pick<ArtifactRef, "driver" | "location" | "sizeBytes" | "digest"
  */
 export async function download(
   store: ArtifactStore,
-  ref: Expected,
+  ref: ExpectedArtifact,
   signal: AbortSignal | undefined,
   consume: (bytes: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
@@ -59,7 +59,11 @@ async function consumeAll(
   }
 }
 
-async function* verified(bytes: AsyncIterable<Uint8Array>, ref: Expected, hash: Digest): AsyncGenerator<Uint8Array> {
+async function* verified(
+  bytes: AsyncIterable<Uint8Array>,
+  ref: ExpectedArtifact,
+  hash: Digest,
+): AsyncGenerator<Uint8Array> {
   let sizeBytes = 0;
   for await (const chunk of bytes) {
     sizeBytes += chunk.length;

@@ -3,7 +3,7 @@ import type { Files } from "#files/port.ts";
 import { blockBytes, tarHeader } from "#files/tar-header.ts";
 import { gzip } from "#runtime/artifacts/gzip.ts";
 import { smallFiles, type TreeEntry } from "#runtime/artifacts/walk.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { collectingArchive } from "#util/garbage-collection.ts";
 import { mapAhead } from "#util/task-window.ts";
@@ -25,9 +25,9 @@ export function packDirectory(
   files: Files,
   directory: string,
   entries: AsyncIterable<TreeEntry>,
-  what: string,
+  label: string,
 ): AsyncIterable<Uint8Array> {
-  return collectingArchive(gzip(tarStream(files, directory, entries, what)));
+  return collectingArchive(gzip(tarStream(files, directory, entries, label)));
 }
 
 /** Returns an upper bound for the bytes that an entry adds to an archive, with its headers and the overhead of gzip. */
@@ -39,10 +39,10 @@ async function* tarStream(
   files: Files,
   directory: string,
   entries: AsyncIterable<TreeEntry>,
-  what: string,
+  label: string,
 ): AsyncGenerator<Uint8Array> {
   if (files.smallFiles === undefined) {
-    yield* readEach(files, directory, entries, what);
+    yield* readEach(files, directory, entries, label);
   } else {
     const buffer = Buffer.allocUnsafe(smallFiles.groupSize * smallFiles.maxBytes);
     for await (const group of groupsOf(entries)) {
@@ -55,7 +55,7 @@ async function* tarStream(
         yield file.content;
         yield paddingAfter(file.content.length);
       }
-      yield* readEach(files, directory, group.slice(found.length), what);
+      yield* readEach(files, directory, group.slice(found.length), label);
     }
   }
   yield Buffer.alloc(2 * blockBytes);
@@ -76,13 +76,13 @@ async function* readEach(
   files: Files,
   directory: string,
   entries: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
-  what: string,
+  label: string,
 ): AsyncGenerator<Uint8Array> {
   async function partsOf(entry: TreeEntry): Promise<Uint8Array[] | AsyncIterable<Uint8Array>> {
     const { path, type, target: linkpath } = entry;
     if (type === "Directory") return [tarHeader({ path: `${path}/`, type, mode: 0o755, size: 0, modifiedAt: 0 })];
     if (type === "SymbolicLink") return [tarHeader({ path, type, linkpath, mode: 0o777, size: 0, modifiedAt: 0 })];
-    const read = () => fileEntry(files, `${directory}/${path}`, entry, `${what}: "${path}"`);
+    const read = () => fileEntry(files, `${directory}/${path}`, entry, `${label}: "${path}"`);
     if (!isSmallFile(entry)) return read();
     const parts: Uint8Array[] = [];
     let bytes = 0;
@@ -97,21 +97,21 @@ async function* readEach(
   for await (const parts of mapAhead(entries, smallFiles.concurrency, partsOf)) yield* parts;
 }
 
-async function* fileEntry(files: Files, source: string, entry: TreeEntry, what: string): AsyncGenerator<Uint8Array> {
-  const file = await blameArtifact(what, () => files.openFile(source));
+async function* fileEntry(files: Files, source: string, entry: TreeEntry, label: string): AsyncGenerator<Uint8Array> {
+  const file = await mapArtifactErrors(label, () => files.openFile(source));
   try {
     const { sizeBytes: size, modifiedAt } = file.info;
     yield fileHeader(entry, size, modifiedAt);
     let sent = 0;
     const content = file.read(0, size)[Symbol.asyncIterator]();
     for (;;) {
-      const next = await blameArtifact(what, () => content.next());
+      const next = await mapArtifactErrors(label, () => content.next());
       if (next.done) break;
       sent += next.value.length;
       yield next.value;
     }
     // The header specified the size, so a shorter body would shift everything after it.
-    if (sent !== size) throw new ArtifactInvalidError(`${what} became shorter while it was being stored`);
+    if (sent !== size) throw new ArtifactInvalidError(`${label} became shorter while it was being stored`);
     yield paddingAfter(size);
   } finally {
     await file.close();

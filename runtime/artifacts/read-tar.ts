@@ -113,11 +113,11 @@ async function readEntries(reader: BlockReader, visit: Visit, options: ReadOptio
 
 /** The next header, or `undefined` after the two empty blocks that end an archive. */
 async function readHeader(reader: BlockReader, extended: Pax | undefined): Promise<Header | undefined> {
-  const block = await reader.exactly(blockBytes);
+  const block = await reader.readExactly(blockBytes);
   if (block.length < blockBytes) throw damaged("it ends without its end marker");
   const header = readable(() => new Header(block, 0, extended));
   if (header.nullBlock) {
-    const second = await reader.exactly(blockBytes);
+    const second = await reader.readExactly(blockBytes);
     if (second.length < blockBytes || second.some((byte) => byte !== 0)) throw damaged("its end marker is incomplete");
     return undefined;
   }
@@ -169,7 +169,7 @@ function readable<T>(decode: () => T): T {
 }
 
 async function readMeta(reader: BlockReader, sizeBytes: number): Promise<Buffer> {
-  const meta = await reader.exactly(sizeBytes);
+  const meta = await reader.readExactly(sizeBytes);
   if (meta.length < sizeBytes) throw damaged("it ends inside an extended header");
   await skipPadding(reader, sizeBytes);
   return meta;
@@ -177,12 +177,12 @@ async function readMeta(reader: BlockReader, sizeBytes: number): Promise<Buffer>
 
 async function skipPadding(reader: BlockReader, sizeBytes: number): Promise<void> {
   const padding = (blockBytes - (sizeBytes % blockBytes)) % blockBytes;
-  if ((await reader.exactly(padding)).length < padding) throw damaged("it ends inside an entry");
+  if ((await reader.readExactly(padding)).length < padding) throw damaged("it ends inside an entry");
 }
 
 async function readPadding(reader: BlockReader): Promise<void> {
   for (let total = 0; ; ) {
-    const chunk = await reader.some(maxPaddingBytes);
+    const chunk = await reader.readUpTo(maxPaddingBytes);
     if (chunk === undefined) return;
     total += chunk.length;
     if (chunk.some((byte) => byte !== 0)) throw damaged("there is data after its end");
@@ -204,7 +204,7 @@ class Body implements AsyncIterable<Uint8Array> {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     while (this.#left > 0) {
-      const chunk = await this.#reader.some(this.#left);
+      const chunk = await this.#reader.readUpTo(this.#left);
       if (chunk === undefined) throw damaged(`it ends inside "${this.#path}"`);
       this.#left -= chunk.length;
       yield chunk;
@@ -218,8 +218,8 @@ class Body implements AsyncIterable<Uint8Array> {
   }
 }
 
-function damaged(what: string): ArtifactInvalidError {
-  return new ArtifactInvalidError(`the archive is damaged: ${what}`);
+function damaged(problem: string): ArtifactInvalidError {
+  return new ArtifactInvalidError(`the archive is damaged: ${problem}`);
 }
 
 function isZlibError(error: unknown): error is Error {

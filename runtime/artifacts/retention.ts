@@ -1,6 +1,6 @@
 import { maxRetentionDays, retentionDirectory, secondsPerDay } from "#api/artifacts/retention.ts";
 import { type Files, isFilesError } from "#files/port.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 export interface Retention {
@@ -20,8 +20,8 @@ export async function retentionOf(
   { defaultSeconds, isAdjustable }: Retention,
 ): Promise<number | undefined> {
   if (!isAdjustable) return defaultSeconds;
-  const what = `the retention of artifact "${name}"`;
-  const bytes = await blameArtifact(what, () =>
+  const label = `the retention of artifact "${name}"`;
+  const bytes = await mapArtifactErrors(label, () =>
     files
       .readFile(`${artifactsDirectory}/${retentionDirectory}/${name}`, maxFileBytes)
       .catch((error: unknown) => (isFilesError(error, "Missing") ? undefined : Promise.reject(error))),
@@ -29,5 +29,5 @@ export async function retentionOf(
   if (bytes === undefined) return defaultSeconds;
   const days = Number(Buffer.from(bytes).toString());
   if (Number.isInteger(days) && days >= 1 && days <= maxRetentionDays) return days * secondsPerDay;
-  throw new ArtifactInvalidError(`${what} is invalid; specify a whole number of days from 1 to ${maxRetentionDays}`);
+  throw new ArtifactInvalidError(`${label} is invalid; specify a whole number of days from 1 to ${maxRetentionDays}`);
 }

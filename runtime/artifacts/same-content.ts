@@ -17,12 +17,12 @@ export async function fileDigest(files: Files, path: string): Promise<string> {
 }
 
 /** Returns whether two paths are equal files or equal directories. A path that cannot be read counts as different. */
-export async function sameContent(files: Files, one: string, other: string, limits: TreeLimits): Promise<boolean> {
+export async function sameContent(files: Files, path: string, otherPath: string, limits: TreeLimits): Promise<boolean> {
   try {
-    const target = limits.allowsLinks && (await files.readLink(one));
-    if (target) return target === (await files.readLink(other));
-    if ((await files.stat(one))?.kind === "Directory") return await sameTree(files, one, other, limits);
-    return (await fileDigest(files, one)) === (await fileDigest(files, other));
+    const target = limits.allowsLinks && (await files.readLink(path));
+    if (target) return target === (await files.readLink(otherPath));
+    if ((await files.stat(path))?.kind === "Directory") return await sameTree(files, path, otherPath, limits);
+    return (await fileDigest(files, path)) === (await fileDigest(files, otherPath));
   } catch (error) {
     if (isFilesError(error)) return false;
     throw error;
@@ -30,13 +30,13 @@ export async function sameContent(files: Files, one: string, other: string, limi
 }
 
 /** Returns whether two directories have the same names and contents. A directory that cannot be compared counts as different. */
-export async function sameTree(files: Files, one: string, other: string, limits: TreeLimits): Promise<boolean> {
-  const alike = async (compared: Compared): Promise<boolean> => {
-    const others = walkTree(files, other, limits, other);
+export async function sameTree(files: Files, path: string, otherPath: string, limits: TreeLimits): Promise<boolean> {
+  const areEqualBy = async (fingerprint: Fingerprint): Promise<boolean> => {
+    const others = walkTree(files, otherPath, limits, otherPath);
     try {
-      for await (const entry of walkTree(files, one, limits, one)) {
+      for await (const entry of walkTree(files, path, limits, path)) {
         const next = await others.next();
-        if (next.done || (await compared(files, one, entry)) !== (await compared(files, other, next.value)))
+        if (next.done || (await fingerprint(files, path, entry)) !== (await fingerprint(files, otherPath, next.value)))
           return false;
       }
       return (await others.next()).done === true;
@@ -45,7 +45,7 @@ export async function sameTree(files: Files, one: string, other: string, limits:
     }
   };
   try {
-    return (await alike(shapeOf)) && (await alike(contentOf));
+    return (await areEqualBy(shapeOf)) && (await areEqualBy(contentOf));
   } catch (error) {
     if (error instanceof ArtifactInvalidError || isFilesError(error)) return false;
     throw error;
@@ -53,11 +53,11 @@ export async function sameTree(files: Files, one: string, other: string, limits:
 }
 
 /** Returns the properties of a directory entry that must match, as one string. */
-type Compared = (files: Files, top: string, entry: TreeEntry) => Promise<string>;
+type Fingerprint = (files: Files, top: string, entry: TreeEntry) => Promise<string>;
 
 /** This is cheap, so it is compared first. */
-const shapeOf: Compared = async (_files, _top, { path, type, info }) =>
+const shapeOf: Fingerprint = async (_files, _top, { path, type, info }) =>
   JSON.stringify([path, type, type === "File" && info.sizeBytes]);
 
-const contentOf: Compared = async (files, top, { path, type, target = type }) =>
+const contentOf: Fingerprint = async (files, top, { path, type, target = type }) =>
   type === "File" ? fileDigest(files, `${top}/${path}`) : target;

@@ -56,11 +56,11 @@ async function stage(
   inputs: StageRequest["inputs"],
   options: { runUid?: string; attempt?: number; owner?: string; signal?: AbortSignal; layout?: RunLayout } = {},
 ): Promise<void> {
-  const { runUid = "consumer", attempt = 1, owner: who = "step", signal } = options;
+  const { runUid = "consumer", attempt = 1, owner: stagingOwner = "step", signal } = options;
   const layout = options.layout ?? runLayout("/workspace", { runUid, attempt, workspace: "w" });
   await prepareRun(files, layout);
   try {
-    await stageInputs(files, store, { inputs, layout, owner: who, limits, ...(signal && { signal }) });
+    await stageInputs(files, store, { inputs, layout, owner: stagingOwner, limits, ...(signal && { signal }) });
   } finally {
     await files.makeDirectory(layout.inputs);
     expect(await files.list(layout.inputs, 10)).toEqual([]); // no partly received input remains
@@ -287,7 +287,7 @@ const wrongRefs: Record<string, { change: (ref: ArtifactRef) => ArtifactRef; mes
   "a file declared as a directory": { change: (ref) => ({ ...ref, type: "Directory" }), message: /archive is damaged/ },
 };
 
-test.each(Object.entries(wrongRefs))("refused: %s", async (_, { change, message }) => {
+test.each(Object.entries(wrongRefs))("rejected: %s", async (_, { change, message }) => {
   const s = await setup();
   const staging = () => stage(s, [{ ref: change(s.file), path: "x" }]);
   await expect(staging()).rejects.toThrow(message);
@@ -298,15 +298,15 @@ test.each(Object.entries(wrongRefs))("refused: %s", async (_, { change, message 
 test("rejects artifacts from another namespace", async () => {
   const s = await setup();
   const volume = memoryVolume({ now: () => 0 });
-  const theirs = createFilesystemStore({
+  const otherStore = createFilesystemStore({
     files: volume,
     owner: { ...owner, namespace: "other" },
     random: seededRandom(3),
   });
-  const stored = await theirs.put({ runUid: "theirs", name: "a" }, stream("secret"), { maxBytes: 100 });
-  const mine = createFilesystemStore({ files: volume, owner, random: seededRandom(4) });
+  const stored = await otherStore.put({ runUid: "theirs", name: "a" }, stream("secret"), { maxBytes: 100 });
+  const ownStore = createFilesystemStore({ files: volume, owner, random: seededRandom(4) });
   const ref: ArtifactRef = { ...s.file, ...stored, name: "a" };
-  await expect(stage({ files: s.files, store: mine }, [{ ref, path: "x" }])).rejects.toThrow(
+  await expect(stage({ files: s.files, store: ownStore }, [{ ref, path: "x" }])).rejects.toThrow(
     /another cluster or namespace/,
   );
 });
@@ -328,13 +328,13 @@ test("detects data that was changed in the store", async () => {
 });
 
 test("rejects a store that sends more than it announced, even if the beginning is correct", async () => {
-  const { file, files, store: honest } = await setup();
-  const open = async () => ({ sizeBytes: file.sizeBytes, read: () => tooMuch(), close: async () => {} });
+  const { file, files, store: realStore } = await setup();
+  const open = async () => ({ sizeBytes: file.sizeBytes, read: () => oversizedContent(), close: async () => {} });
   let pieces = 0;
-  async function* tooMuch() {
+  async function* oversizedContent() {
     for (; pieces < 100; pieces++) yield bytes("the file");
   }
-  const store = { ...honest, open };
+  const store = { ...realStore, open };
   await expect(stage({ files, store }, [{ ref: file, path: "x" }])).rejects.toThrow(/do not use this artifact/);
   expect([pieces, await files.stat(`${work}/x`)]).toEqual([1, undefined]);
 });
@@ -397,9 +397,9 @@ test("rejects gzip data that is not a tar archive", async () => {
 });
 
 test("a path may start with ./, and is the same path without it", async () => {
-  const given = await setup();
-  const input = { ref: given.file, path: "./dist.tgz" };
-  await stage(given, [input]);
-  expect(Buffer.from(await given.files.readFile(`${work}/dist.tgz`, 100)).toString()).toBe("the file");
-  await expect(stage(given, [input, { ...input, path: "dist.tgz" }])).rejects.toThrow("the same path");
+  const fixture = await setup();
+  const input = { ref: fixture.file, path: "./dist.tgz" };
+  await stage(fixture, [input]);
+  expect(Buffer.from(await fixture.files.readFile(`${work}/dist.tgz`, 100)).toString()).toBe("the file");
+  await expect(stage(fixture, [input, { ...input, path: "dist.tgz" }])).rejects.toThrow("the same path");
 });

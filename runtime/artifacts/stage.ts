@@ -85,7 +85,7 @@ interface StageContext extends StageRequest {
 async function stageEach(files: Files, store: ArtifactStore | undefined, request: StageContext): Promise<void> {
   const taken = new Set<string>();
   for (const [index, input] of request.inputs.entries()) {
-    const what = input.initial
+    const label = input.initial
       ? `the initial files of the working directory (artifact "${input.ref.name}")`
       : `spec.artifactInputs[${index}] ("${input.ref.name}" to "${input.path}")`;
     const path = withoutDotPrefix(input.path);
@@ -103,7 +103,7 @@ async function stageEach(files: Files, store: ArtifactStore | undefined, request
       if (input.initial) await stageInitialFiles(files, store, input.ref, incoming, request);
       else await stageOne(files, store, request, { ref: input.ref, path }, incoming);
     } catch (error) {
-      throw inputError(what, error);
+      throw inputError(label, error);
     } finally {
       await files.remove(incoming).catch(() => {}); // it is removed with the attempt's directory at the latest
     }
@@ -202,19 +202,19 @@ async function makeParent(files: Files, destination: string, workingDirectory: s
 }
 
 function occupied({ kind }: FileInfo): ArtifactInvalidError {
-  const what = kind === "Other" ? "a special file" : `a ${kind === "Symlink" ? "link" : kind.toLowerCase()}`;
+  const label = kind === "Other" ? "a special file" : `a ${kind === "Symlink" ? "link" : kind.toLowerCase()}`;
   return new ArtifactInvalidError(
-    `${what} with different content already exists; choose another path, or remove it in an earlier step`,
+    `${label} with different content already exists; choose another path, or remove it in an earlier step`,
   );
 }
 
-function inputError(what: string, error: unknown): unknown {
+function inputError(label: string, error: unknown): unknown {
   const final =
     error instanceof ArtifactInvalidError || error instanceof ArtifactMissingError || error instanceof FilesError;
-  if (final) return new ArtifactInputError(`${what}: ${error.message}`, { cause: error });
+  if (final) return new ArtifactInputError(`${label}: ${error.message}`, { cause: error });
   if (error instanceof StoreUnavailableError) {
     const Kind = error instanceof StoreRefusedError ? StoreRefusedError : StoreUnavailableError;
-    return new Kind(`${what}: ${error.message}`, { cause: error });
+    return new Kind(`${label}: ${error.message}`, { cause: error });
   }
   return error;
 }

@@ -27,13 +27,13 @@ function make(change: Partial<ArtifactStore> = {}) {
   };
   const abort = new AbortController();
   const held: Promise<unknown>[] = [];
-  const impatience = {
+  const stallOptions = {
     clock,
     signal: abort.signal,
     stallMs: () => 60_000,
     hold: (work: Promise<unknown>) => held.push(work),
   };
-  return { clock, memory, abort, held, store: withStallTimeout(store, impatience) };
+  return { clock, memory, abort, held, store: withStallTimeout(store, stallOptions) };
 }
 
 async function* bytes(count: number, before: () => Promise<void> = async () => {}) {
@@ -69,11 +69,11 @@ test("a slow transfer that makes progress has no time limit", async () => {
 });
 
 test("gives up on a stalled store, and closes its late result", async () => {
-  const late = Promise.withResolvers<void>();
+  const delayedOpen = Promise.withResolvers<void>();
   let closed = 0;
   const { clock, store, held } = make({
     async open() {
-      await late.promise;
+      await delayedOpen.promise;
       return { sizeBytes: 1, read: () => bytes(1), close: async () => void closed++ };
     },
   });
@@ -81,7 +81,7 @@ test("gives up on a stalled store, and closes its late result", async () => {
   await clock.elapse(60_000);
   expect(await error).toBeInstanceOf(StoreUnavailableError);
   expect(closed).toBe(0);
-  late.resolve();
+  delayedOpen.resolve();
   await Promise.all(held);
   expect(closed).toBe(1);
 });
@@ -97,15 +97,15 @@ test("an aborted call fails immediately with the signal's reason, and the next c
 test("a transfer keeps its slot until its work has finished", async () => {
   const semaphore = new Semaphore(1);
   const { signal } = new AbortController();
-  const begun = Promise.withResolvers<void>();
-  await semaphore.run(async (hold) => hold(begun.promise), signal);
+  const started = Promise.withResolvers<void>();
+  await semaphore.run(async (hold) => hold(started.promise), signal);
   let entered = false;
   const next = semaphore.run(async () => {
     entered = true;
   }, signal);
   await new Promise((resolve) => setImmediate(resolve));
   expect(entered).toBe(false);
-  begun.resolve();
+  started.resolve();
   await next;
   expect(entered).toBe(true);
 });

@@ -61,18 +61,18 @@ export function withStallTimeout(store: ArtifactStore, stall: StallOptions): Art
 /**
  * Runs one operation, and gives up on it if it makes no progress.
  * @param begin receives a function for reporting progress
- * @param late receives a result that arrives after the caller has given up
+ * @param onLateResult receives a result that arrives after the caller has given up
  */
 export async function untilStalled<T>(
   { clock, signal, stallMs, hold }: StallOptions,
   begin: (progress: () => void) => Promise<T>,
-  late: (result: T) => unknown = () => {},
+  onLateResult: (result: T) => unknown = () => {},
 ): Promise<T> {
   signal.throwIfAborted();
-  const givenUp = Promise.withResolvers<never>();
-  const abort = () => givenUp.reject(signal.reason);
+  const abandoned = Promise.withResolvers<never>();
+  const abort = () => abandoned.reject(signal.reason);
   signal.addEventListener("abort", abort, { once: true });
-  const stall = () => givenUp.reject(new StoreUnavailableError("the artifact store is not responding"));
+  const stall = () => abandoned.reject(new StoreUnavailableError("the artifact store is not responding"));
   let cancel = clock.after(stallMs(), stall);
   const progress = () => {
     cancel();
@@ -80,9 +80,9 @@ export async function untilStalled<T>(
   };
   let isLate = false;
   const work = begin(progress);
-  hold(work.then((result) => (isLate ? late(result) : undefined)).catch(() => {}));
+  hold(work.then((result) => (isLate ? onLateResult(result) : undefined)).catch(() => {}));
   try {
-    return await Promise.race([work, givenUp.promise]);
+    return await Promise.race([work, abandoned.promise]);
   } catch (error) {
     isLate = true;
     throw error;

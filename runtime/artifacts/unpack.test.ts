@@ -360,12 +360,12 @@ test("packing and unpacking restores the same tree", async () => {
 const changed = new Date("2021-03-04T05:06:07Z");
 
 test("the same tree gives the same bytes, regardless of its location and owner", async () => {
-  const one = await temporary();
-  const two = new MemoryFiles({ root: "/m", now: () => changed.getTime() });
-  const source = await sample(one);
-  for (const { path, type } of await treeOf(one, source, limits))
+  const firstVolume = await temporary();
+  const secondVolume = new MemoryFiles({ root: "/m", now: () => changed.getTime() });
+  const source = await sample(firstVolume);
+  for (const { path, type } of await treeOf(firstVolume, source, limits))
     if (type === "File") utimesSync(`${source}/${path}`, changed, changed);
-  expect((await pack(one, source)).equals(await pack(two, await sample(two)))).toBe(true);
+  expect((await pack(firstVolume, source)).equals(await pack(secondVolume, await sample(secondVolume)))).toBe(true);
 });
 
 test("files keep their modification times in seconds, and a file without a time gets the current time", async () => {
@@ -375,10 +375,10 @@ test("files keep their modification times in seconds, and a file without a time 
   utimesSync(`${source}/data`, 0, 0);
   const target = `${files.root}/target`;
   await files.makeDirectory(target);
-  const begun = Date.now() - 60_000;
+  const startedAt = Date.now() - 60_000;
   await unpackTarGz(files, stream(await pack(files, source), 1000), target, limits);
   expect((await files.stat(`${target}/run.sh`))?.modifiedAt).toBe(changed.getTime());
-  expect((await files.stat(`${target}/data`))?.modifiedAt).toBeGreaterThan(begun);
+  expect((await files.stat(`${target}/data`))?.modifiedAt).toBeGreaterThan(startedAt);
 });
 
 test("other programs can read a packed archive", async () => {

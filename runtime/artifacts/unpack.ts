@@ -6,7 +6,7 @@ import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { readTarGz, type TarEntry, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { smallFiles } from "#runtime/artifacts/walk.ts";
 import { WriteQueue, writeFile } from "#runtime/artifacts/write-queue.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 /** Files are readable by the Run's user and group only; executables may be executed by both. */
@@ -43,13 +43,13 @@ export async function unpackTarGz(
     if (parent !== lastParent) {
       // An earlier file may have the name of this directory.
       await writes.flush();
-      await blameArtifact(entry.path, () => files.makeDirectory(parent, directoryMode));
+      await mapArtifactErrors(entry.path, () => files.makeDirectory(parent, directoryMode));
       lastParent = parent;
     }
     if (entry.type === "Directory") return;
     const { linkPath } = entry;
     // The port never follows a link, so a later entry cannot be written through it.
-    if (linkPath !== undefined) return blameArtifact(entry.path, () => files.createLink(path, linkPath));
+    if (linkPath !== undefined) return mapArtifactErrors(entry.path, () => files.createLink(path, linkPath));
     const mode = (entry.mode & 0o111) === 0 ? stagedFileMode : executableMode;
     const file = { name: entry.path, path, mode, modifiedAt: entry.modifiedAt, content };
     if (entry.sizeBytes > smallFiles.maxBytes) await writeFile(files, file);

@@ -1,7 +1,7 @@
 import { checkRelativePath } from "#api/validation/paths.ts";
 import type { Entry, FileInfo, Files, OpenedDirectory } from "#files/port.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
 export interface TreeEntry {
@@ -32,13 +32,13 @@ export class EntryBudget {
   }
 
   /** @throws ArtifactInvalidError when there are too many */
-  take(count: number, what: string): void {
-    this.#first ??= what;
+  take(count: number, label: string): void {
+    this.#first ??= label;
     this.#taken += count;
     if (this.#taken <= this.#limit) return;
-    const whose = this.#first === what ? `${what} has` : `${what} and the preceding artifacts together have`;
+    const subject = this.#first === label ? `${label} has` : `${label} and the preceding artifacts together have`;
     throw new ArtifactInvalidError(
-      `${whose} more than ${this.#limit} files and directories; pack them into an archive`,
+      `${subject} more than ${this.#limit} files and directories; pack them into an archive`,
     );
   }
 }
@@ -62,25 +62,25 @@ export async function* walkTree(
   files: Files,
   directory: string,
   limits: TreeLimits,
-  what: string,
+  label: string,
   budget = new EntryBudget(limits.entries),
 ): AsyncGenerator<TreeEntry> {
   const levels: Level[] = [];
   const enter = async (below: string) => {
     if (levels.length >= limits.depth) {
-      throw new ArtifactInvalidError(`${what} has more than ${limits.depth} levels of directories`);
+      throw new ArtifactInvalidError(`${label} has more than ${limits.depth} levels of directories`);
     }
     const path = below === "" ? directory : `${directory}/${below.slice(0, -1)}`;
-    const opened = await blameArtifact(what, () => files.openDirectory(path, limits.entries));
+    const opened = await mapArtifactErrors(label, () => files.openDirectory(path, limits.entries));
     levels.push({ opened, entries: opened.read()[Symbol.asyncIterator](), below });
-    budget.take(opened.count, what);
+    budget.take(opened.count, label);
   };
   let bytes = 0;
   try {
     await enter("");
     for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
       const { entries, below, opened } = level;
-      const next = await blameArtifact(what, () => entries.next());
+      const next = await mapArtifactErrors(label, () => entries.next());
       if (next.done) {
         levels.pop();
         await opened.close();
@@ -89,15 +89,16 @@ export async function* walkTree(
       const path = `${below}${next.value.name}`;
       const isAllowedLink = limits.allowsLinks && next.value.kind === "Symlink" && next.value.validName;
       const target = isAllowedLink
-        ? await blameArtifact(what, () => files.readLink(`${directory}/${path}`))
+        ? await mapArtifactErrors(label, () => files.readLink(`${directory}/${path}`))
         : undefined;
-      const type = target ? "SymbolicLink" : plainKind(next.value, `${what}: "${path}"`);
+      const type = target ? "SymbolicLink" : plainKind(next.value, `${label}: "${path}"`);
       const violation = checkRelativePath(path);
       if (violation !== undefined) {
-        throw new ArtifactInvalidError(`${what}: ${violation.message}; ${violation.advice}`);
+        throw new ArtifactInvalidError(`${label}: ${violation.message}; ${violation.advice}`);
       }
       if (type === "File") bytes += next.value.sizeBytes;
-      if (bytes > limits.bytes) throw new ArtifactInvalidError(`${what} contains more than ${showBytes(limits.bytes)}`);
+      if (bytes > limits.bytes)
+        throw new ArtifactInvalidError(`${label} contains more than ${showBytes(limits.bytes)}`);
       yield { path, type, target, info: next.value };
       if (type === "Directory") await enter(`${path}/`);
     }
@@ -107,21 +108,21 @@ export async function* walkTree(
 }
 
 /** Returns the type of an entry that may be stored. Links are rejected, because they can point to files outside the Run. */
-export function plainKind(entry: Entry, what: string): "File" | "Directory" {
-  if (!entry.validName) throw new ArtifactInvalidError(`${what}: the name is not valid UTF-8; rename it`);
+export function plainKind(entry: Entry, label: string): "File" | "Directory" {
+  if (!entry.validName) throw new ArtifactInvalidError(`${label}: the name is not valid UTF-8; rename it`);
   switch (entry.kind) {
     case "Directory":
       return "Directory";
     case "File":
       if (entry.links > 1) {
         throw new ArtifactInvalidError(
-          `${what} has ${entry.links} hard links, which artifacts do not support; store a copy of the file instead`,
+          `${label} has ${entry.links} hard links, which artifacts do not support; store a copy of the file instead`,
         );
       }
       return "File";
     case "Symlink":
-      throw new ArtifactInvalidError(`${what} is a symbolic link; store a copy of its target instead (cp -L)`);
+      throw new ArtifactInvalidError(`${label} is a symbolic link; store a copy of its target instead (cp -L)`);
     case "Other":
-      throw new ArtifactInvalidError(`${what} is a device, pipe or socket; only files and directories can be stored`);
+      throw new ArtifactInvalidError(`${label} is a device, pipe or socket; only files and directories can be stored`);
   }
 }

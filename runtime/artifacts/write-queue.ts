@@ -1,6 +1,6 @@
 import type { Files, NewFile } from "#files/port.ts";
 import { smallFiles } from "#runtime/artifacts/walk.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { TaskWindow } from "#util/task-window.ts";
 
 interface UnpackedFile<Content> extends Omit<NewFile, "content"> {
@@ -48,11 +48,11 @@ export async function writeFile(
   files: Files,
   { name, path, mode, modifiedAt, content }: UnpackedFile<AsyncIterable<Uint8Array> | Iterable<Uint8Array>>,
 ): Promise<void> {
-  const writer = await blameArtifact(name, () => files.createFile(path, mode));
+  const writer = await mapArtifactErrors(name, () => files.createFile(path, mode));
   try {
-    for await (const chunk of content) await blameArtifact(name, () => writer.write(chunk));
-    if (modifiedAt !== undefined) await blameArtifact(name, () => writer.setModifiedAt(modifiedAt));
+    for await (const chunk of content) await mapArtifactErrors(name, () => writer.write(chunk));
+    if (modifiedAt !== undefined) await mapArtifactErrors(name, () => writer.setModifiedAt(modifiedAt));
   } finally {
-    await blameArtifact(name, () => writer.close());
+    await mapArtifactErrors(name, () => writer.close());
   }
 }

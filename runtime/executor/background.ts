@@ -1,19 +1,19 @@
 /** Processes that outlive their execution until their owner is cancelled, such as a server that one Run starts for the next. */
-import { type KillTarget, type KillWorld, killAll, membersOf } from "#runtime/executor/kill.ts";
+import { type KillDeps, type KillTarget, killAll, membersOf } from "#runtime/executor/kill.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 
-interface Kept {
+interface BackgroundAttempt {
   readonly owner: string;
   /** Absent if no process was visible at the end. A sweep finds any hidden process once it is no longer kept. */
   readonly target: KillTarget | undefined;
 }
 
 export class Background {
-  readonly #world: KillWorld;
-  readonly #kept = new Map<string, Kept>();
+  readonly #deps: KillDeps;
+  readonly #kept = new Map<string, BackgroundAttempt>();
 
-  constructor(world: KillWorld) {
-    this.#world = world;
+  constructor(deps: KillDeps) {
+    this.#deps = deps;
   }
 
   get owners(): string[] {
@@ -22,9 +22,9 @@ export class Background {
 
   /** Returns the owners that have a process now, apart from the helpers of kruntimes. */
   liveOwners(executor: string): string[] {
-    const all = this.#world.processes.scan();
-    const helpers = new Set(all.filter(({ isHelper }) => isHelper).map(({ pid }) => pid));
-    const programs = all.filter(({ pid, parent }) => !helpers.has(pid) && !helpers.has(parent));
+    const allProcesses = this.#deps.processes.scan();
+    const helpers = new Set(allProcesses.filter(({ isHelper }) => isHelper).map(({ pid }) => pid));
+    const programs = allProcesses.filter(({ pid, parent }) => !helpers.has(pid) && !helpers.has(parent));
     const live = [...this.#kept].filter(([key, { target }]) => {
       const owns: KillTarget["owns"] = (marks) => marks.executor === executor && executionKey(marks) === key;
       return membersOf(target ?? { owns }, programs).length > 0;
@@ -32,7 +32,7 @@ export class Background {
     return [...new Set(live.map(([, { owner }]) => owner))];
   }
 
-  keep(id: ExecutionId, kept: Kept): void {
+  keep(id: ExecutionId, kept: BackgroundAttempt): void {
     this.#kept.set(executionKey(id), kept);
   }
 
@@ -47,13 +47,13 @@ export class Background {
 
   /** Stops all processes of an owner. */
   async endFor(owner: string, graceMs: number): Promise<void> {
-    const own = [...this.#kept].filter(([, kept]) => kept.owner === owner);
-    await Promise.all(own.map(([key]) => this.#end(key, graceMs)));
+    const ownedAttempts = [...this.#kept].filter(([, kept]) => kept.owner === owner);
+    await Promise.all(ownedAttempts.map(([key]) => this.#end(key, graceMs)));
   }
 
   async #end(key: string, graceMs: number): Promise<void> {
     const { target } = this.#kept.get(key) ?? {};
-    if (target !== undefined) await killAll(target, { due: this.#world.clock.monotonic() + graceMs }, this.#world);
+    if (target !== undefined) await killAll(target, { due: this.#deps.clock.monotonic() + graceMs }, this.#deps);
     this.#kept.delete(key);
   }
 }

@@ -9,15 +9,15 @@ import { Socket } from "node:net";
 import type { Libc } from "#runtime/executor/libc.ts";
 
 /** The interval between checks, in milliseconds. */
-const lookMs = 50;
+const checkIntervalMs = 50;
 
 /** Node has no fcntl; this is how it sets the flag for its own streams. */
-type Switch = Socket & { readonly _handle: { setBlocking(blocking: boolean): void } };
+type SocketWithHandle = Socket & { readonly _handle: { setBlocking(blocking: boolean): void } };
 
 export class BlockingEnds {
-  readonly #ends: Map<number, Switch | undefined>;
+  readonly #ends: Map<number, SocketWithHandle | undefined>;
   readonly #libc: Libc | undefined;
-  readonly #timer = setInterval(() => this.look(), lookMs).unref();
+  readonly #timer = setInterval(() => this.check(), checkIntervalMs).unref();
 
   /** @param ends the write ends that a process has received; this object takes ownership of them */
   constructor(ends: readonly number[], libc?: Libc) {
@@ -25,12 +25,12 @@ export class BlockingEnds {
     this.#ends = new Map(ends.map((fd) => [fd, undefined]));
   }
 
-  look(): void {
+  check(): void {
     for (const [fd, known] of this.#ends) {
       this.#libc?.keepBlocking(fd);
       if (this.#libc !== undefined || !isNonBlocking(fd)) continue;
       // Create the socket only when it is needed, because creating it sets the flag.
-      const socket = known ?? (new Socket({ fd, readable: false, writable: true }) as Switch);
+      const socket = known ?? (new Socket({ fd, readable: false, writable: true }) as SocketWithHandle);
       this.#ends.set(fd, socket);
       socket._handle.setBlocking(true);
     }

@@ -8,9 +8,9 @@ import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/execut
  * @throws {InvalidExecuteRequestError} naming the first invalid field and how to fix it.
  */
 export function checkRequest(request: ExecuteRequest): void {
-  if (request.runUid === "" || request.runUid.length > 256) refuse("run_uid", "must be 1 to 256 characters");
+  if (request.runUid === "" || request.runUid.length > 256) reject("run_uid", "must be 1 to 256 characters");
   checkText("run_uid", request.runUid);
-  if (!Number.isInteger(request.attempt) || request.attempt < 1) refuse("attempt", "must be a positive integer");
+  if (!Number.isInteger(request.attempt) || request.attempt < 1) reject("attempt", "must be a positive integer");
   checkPath("working_dir", request.workingDir);
   if (request.script !== undefined) checkPath("script", request.script);
   request.interpreter?.forEach((word, index) => {
@@ -20,7 +20,7 @@ export function checkRequest(request: ExecuteRequest): void {
     checkText(`args[${index}]`, arg);
   });
   if (request.script === undefined && (request.args[0] ?? "") === "") {
-    refuse("args", "must start with the name of a program when there is no script; set script or args");
+    reject("args", "must start with the name of a program when there is no script; set script or args");
   }
   checkText("path_prefix", request.pathPrefix ?? "");
   for (const path of request.allowedPaths ?? []) checkPath("allowed_paths", path);
@@ -31,22 +31,22 @@ export function checkRequest(request: ExecuteRequest): void {
 
 function checkVariables(field: string, variables: Readonly<Record<string, string>>): void {
   for (const [name, value] of Object.entries(variables)) {
-    if (name === "" || name.includes("=")) refuse(`${field}[${JSON.stringify(name)}]`, "needs a name without '='");
+    if (name === "" || name.includes("=")) reject(`${field}[${JSON.stringify(name)}]`, "needs a name without '='");
     checkText(`${field}[${JSON.stringify(name)}]`, name + value);
   }
 }
 
 function checkPath(field: string, path: string): void {
   checkText(field, path);
-  if (!path.startsWith("/")) refuse(field, `must be an absolute path, not ${JSON.stringify(path.slice(0, 64))}`);
+  if (!path.startsWith("/")) reject(field, `must be an absolute path, not ${JSON.stringify(path.slice(0, 64))}`);
 }
 
 /** The kernel ends arguments, names and paths at a zero byte, so anything after it would be silently lost. */
 function checkText(field: string, text: string): void {
   if (text.includes("\0"))
-    refuse(field, "contains a NUL byte, which is not allowed in arguments, variables or paths; remove it");
+    reject(field, "contains a NUL byte, which is not allowed in arguments, variables or paths; remove it");
 }
 
-function refuse(field: string, problem: string): never {
+function reject(field: string, problem: string): never {
   throw new InvalidExecuteRequestError(`${field} ${problem}`);
 }

@@ -15,8 +15,8 @@ writeFileSync(`${directory}/bin/true`, "#!/bin/sh\necho not the one of the syste
 writeFileSync(`${directory}/bare`, "echo bare", { mode: 0o755 });
 writeFileSync(`${directory}/closed`, "#!/bin/sh", { mode: 0o644 });
 
-async function run(given: Partial<Command>, by: Libc | undefined) {
-  const command = { file: "sh", args: [], workingDir: directory, env: { PATH: "/usr/bin:/bin" }, ...given };
+async function run(overrides: Partial<Command>, library: Libc | undefined) {
+  const command = { file: "sh", args: [], workingDir: directory, env: { PATH: "/usr/bin:/bin" }, ...overrides };
   const exited = Promise.withResolvers<object>();
   const closed = Promise.withResolvers<void>();
   let output = "";
@@ -28,7 +28,7 @@ async function run(given: Partial<Command>, by: Libc | undefined) {
     closed: closed.resolve,
   };
   try {
-    const { input } = await startProcess(command, [libc.pipe(), libc.pipe()], listener, by);
+    const { input } = await startProcess(command, [libc.pipe(), libc.pipe()], listener, library);
     await input?.take(0, Buffer.alloc(1_000_000), true);
   } catch (error) {
     return { error: (error as NodeJS.ErrnoException).code };
@@ -80,19 +80,19 @@ const cases: [string, Partial<Command>, object, "spawned" | "forked"][] = [
   ["an argument that is too long", script("x".repeat(200_000)), { error: "E2BIG" }, "forked"],
 ];
 
-test.each(cases)("with either method: %s", async (_, command, expected, way) => {
+test.each(cases)("with either method: %s", async (_, command, expected, method) => {
   let pid: number | undefined;
-  const noting: Libc = {
+  const recordingLibc: Libc = {
     ...libc,
     spawn(...args) {
       pid = libc.spawn(...args);
       return pid;
     },
   };
-  const quick = await run(command, noting);
-  expect(quick).toMatchObject(expected);
-  expect(await run(command, undefined)).toEqual(quick);
-  expect(pid === undefined ? "forked" : "spawned").toBe(way);
+  const spawnResult = await run(command, recordingLibc);
+  expect(spawnResult).toMatchObject(expected);
+  expect(await run(command, undefined)).toEqual(spawnResult);
+  expect(pid === undefined ? "forked" : "spawned").toBe(method);
 });
 
 test("reports each of many simultaneous exits, and leaks no descriptors", async () => {
@@ -104,8 +104,8 @@ test("reports each of many simultaneous exits, and leaks no descriptors", async 
   await expect.poll(open).toBeLessThanOrEqual(before);
 });
 
-test.each([libc, undefined])("output that a program has made non-blocking blocks again", async (by) => {
+test.each([libc, undefined])("output that a program has made non-blocking blocks again", async (library) => {
   const nonBlocking = "perl -MFcntl -e 'fcntl STDOUT, F_SETFL, O_NONBLOCK or die'";
   const blocks = "while grep -Eq '^flags:.*[4-7]...$' /proc/$$/fdinfo/1; do sleep 0.01; done";
-  expect(await run(script(`${nonBlocking} && ${blocks}`), by)).toMatchObject({ code: 0 });
+  expect(await run(script(`${nonBlocking} && ${blocks}`), library)).toMatchObject({ code: 0 });
 });

@@ -26,7 +26,7 @@ export interface Child {
   readonly sockets?: readonly [stdout: Readable | null, stderr: Readable | null];
 }
 
-export type Exited = (code: number | null, signal: string | null) => void;
+export type ExitListener = (code: number | null, signal: string | null) => void;
 
 /** If a number has two names, use the first, as Node.js does (SIGABRT, not SIGIOT). */
 export const signalNames: ReadonlyMap<number, string> = new Map(
@@ -45,7 +45,7 @@ export function spawnChild(
   libc: Libc,
   command: Command,
   pipes: readonly [Pipe, Pipe],
-  exited: Exited,
+  exited: ExitListener,
 ): Child | undefined {
   const input = command.input ? libc.pipe() : undefined;
   const stdio = { input: input?.readEnd, stdout: pipes[0].writeEnd, stderr: pipes[1].writeEnd };
@@ -71,7 +71,12 @@ export function spawnChild(
  * @returns the PID, or undefined if nothing was started
  * @throws the system error, with its `code`, if a confined program cannot be started
  */
-export function spawnProgram(libc: Libc, command: Command, stdio: Launch["stdio"], exited: Exited): number | undefined {
+export function spawnProgram(
+  libc: Libc,
+  command: Command,
+  stdio: Launch["stdio"],
+  exited: ExitListener,
+): number | undefined {
   const { file, args, workingDir, env, confinedSpawn: spawn } = command;
   const environment: string[] = [];
   for (const name in env) if (env[name] !== undefined) environment.push(`${name}=${env[name]}`);
@@ -115,7 +120,7 @@ const hasZero = (text: string) => text.includes("\0");
 export function forkChild(
   command: Command,
   pipes: readonly [Pipe, Pipe] | undefined,
-  exited: Exited,
+  exited: ExitListener,
 ): Child | Promise<never> {
   if (command.confinedSpawn) throw new Error("the C library could not start a confined process");
   const child = spawn(command.file, [...command.args], {

@@ -51,8 +51,8 @@ export function parseFlags(args: readonly string[]): ExecutorOptions {
   if (command !== undefined) return { ...common, command };
   const interpreter = interpreters.find((known) => known === name);
   if (interpreter === undefined) {
-    const given = name === undefined ? "--interpreter or --command is required" : `unknown --interpreter=${name}`;
-    throw new Error(`kruntimes executor: ${given}; supported interpreters: ${interpreters.join(", ")}`);
+    const problem = name === undefined ? "--interpreter or --command is required" : `unknown --interpreter=${name}`;
+    throw new Error(`kruntimes executor: ${problem}; supported interpreters: ${interpreters.join(", ")}`);
   }
   return { ...common, interpreter };
 }

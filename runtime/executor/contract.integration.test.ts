@@ -12,8 +12,8 @@ const channels = {
   "called directly": (path: string) => directChannel(path, grpcChannel(`${path}.none`), systemClock),
 };
 
-for (const [way, channelTo] of Object.entries(channels)) {
-  describeExecutorContract(`the process executor ${way}`, async (directory) => {
+for (const [transport, channelTo] of Object.entries(channels)) {
+  describeExecutorContract(`the process executor ${transport}`, async (directory) => {
     const socketPath = `${directory}/executor.sock`;
     let executor = await startTestExecutor(socketPath);
     const client = new RemoteExecutor(channelTo(socketPath));

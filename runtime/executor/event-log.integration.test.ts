@@ -40,9 +40,9 @@ test("acknowledged events are dropped, and numbering continues", () => {
 });
 
 test("the log is full at its limit, and notifies once when it has capacity again", () => {
-  let rooms = 0;
+  let capacityCalls = 0;
   const log = new EventLog(3000, () => {
-    rooms++;
+    capacityCalls++;
   });
   log.output(1, "stdout", bytes(1400));
   expect(log.full).toBe(false);
@@ -50,9 +50,9 @@ test("the log is full at its limit, and notifies once when it has capacity again
   expect(log.full).toBe(true); // the overhead of two events counts
   log.output(1, "stdout", bytes(1));
   log.acknowledge(1);
-  expect([log.full, rooms]).toEqual([false, 1]);
+  expect([log.full, capacityCalls]).toEqual([false, 1]);
   log.acknowledge(3);
-  expect(rooms).toBe(1);
+  expect(capacityCalls).toBe(1);
 });
 
 test("a flood of nearly empty events also fills the log", () => {
@@ -97,20 +97,20 @@ test("chunks that follow each other closely merge into one event until it is rea
 test("an event never exceeds the contract's size limit, and never changes once read", () => {
   const log = new EventLog(1e9, () => {});
   let written = Buffer.alloc(0);
-  const given: { bytes: Uint8Array; was: Buffer }[] = [];
+  const delivered: { bytes: Uint8Array; original: Buffer }[] = [];
   for (let n = 0; n < 400; n++) {
     const piece = Buffer.alloc(1 + ((n * 997) % 3000), n);
     written = Buffer.concat([written, piece]);
     log.output(1, "stdout", piece);
     if (n % 50 !== 49) continue;
     for (const event of log.read(log.firstSeq, 100_000)) {
-      if (event.kind === "output") given.push({ bytes: event.bytes, was: Buffer.from(event.bytes) });
+      if (event.kind === "output") delivered.push({ bytes: event.bytes, original: Buffer.from(event.bytes) });
     }
   }
   const events = log.read(0, 1e9).filter((event) => event.kind === "output");
   expect(Buffer.concat(events.map(({ bytes }) => bytes)).equals(written)).toBe(true);
   expect(Math.max(...events.map(({ bytes }) => bytes.byteLength))).toBeLessThanOrEqual(64 * 1024);
-  for (const { bytes, was } of given) expect(was.equals(bytes)).toBe(true);
+  for (const { bytes, original } of delivered) expect(original.equals(bytes)).toBe(true);
 });
 
 test("readers wake at the next event and when something else changed", async () => {

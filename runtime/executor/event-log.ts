@@ -19,7 +19,7 @@ export class EventLog {
   /** The latest event that a reader received. It no longer changes. */
   #read = 0;
   /** The buffer of the last event, if it was merged from several chunks. */
-  #joint: Buffer | undefined;
+  #joinBuffer: Buffer | undefined;
   readonly #written: Record<OutputStream, number> = { stdout: 0, stderr: 0 };
   #changed: PromiseWithResolvers<void> | undefined;
   readonly #limitBytes: number;
@@ -131,7 +131,7 @@ export class EventLog {
   #append(event: ExecutionEvent): void {
     if (this.#ended) throw new Error(`event ${event.kind} after the end of an execution`);
     this.#events.push(event);
-    this.#joint = undefined;
+    this.#joinBuffer = undefined;
     this.#count(eventCost(event));
   }
 
@@ -149,11 +149,11 @@ export class EventLog {
   /** Concatenates two chunks in a buffer that has spare capacity for more. */
   #joined(first: Uint8Array, second: Uint8Array): Uint8Array {
     const size = first.byteLength + second.byteLength;
-    if (this.#joint === undefined || this.#joint.length < size) {
-      this.#joint = Buffer.allocUnsafe(Math.min(2 * size, outputChunkBytes));
-      this.#joint.set(first);
+    if (this.#joinBuffer === undefined || this.#joinBuffer.length < size) {
+      this.#joinBuffer = Buffer.allocUnsafe(Math.min(2 * size, outputChunkBytes));
+      this.#joinBuffer.set(first);
     }
-    this.#joint.set(second, first.byteLength);
-    return this.#joint.subarray(0, size);
+    this.#joinBuffer.set(second, first.byteLength);
+    return this.#joinBuffer.subarray(0, size);
   }
 }

@@ -5,7 +5,7 @@ import type { Confinement } from "#runtime/executor/confinement/setup.ts";
 import { environmentOf, type Marks } from "#runtime/executor/environment.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import { argvOf, type StartFailure, startFailure } from "#runtime/executor/interpreter.ts";
-import { anyLeft, type Grace, type KillTarget, type KillWorld, killAll } from "#runtime/executor/kill.ts";
+import { anyLeft, type Grace, type KillDeps, type KillTarget, killAll } from "#runtime/executor/kill.ts";
 import type { Libc } from "#runtime/executor/libc.ts";
 import type { Memory, MemoryAccount } from "#runtime/executor/memory/port.ts";
 import type { PipeSource } from "#runtime/executor/pipes.ts";
@@ -33,7 +33,7 @@ import {
 } from "#runtime/executor-client.ts";
 import { sleep } from "#system/ports.ts";
 
-export interface ExecutionWorld extends KillWorld {
+export interface ExecutionDeps extends KillDeps {
   readonly pipes: PipeSource;
   /** Absent if it is unavailable. */
   readonly libc?: Libc | undefined;
@@ -77,7 +77,7 @@ export class Execution implements ProcessListener {
   readonly id: ExecutionId;
   readonly log: EventLog;
   readonly #request: ExecuteRequest;
-  readonly #world: ExecutionWorld;
+  readonly #deps: ExecutionDeps;
   readonly #startTime: number;
   readonly #memory: MemoryAccount;
   readonly #account: Account;
@@ -97,21 +97,21 @@ export class Execution implements ProcessListener {
   #killing: { readonly cause: EndedBy; readonly grace: Grace; done: Promise<number> } | undefined;
   #exit: { readonly exit: ExecutionExit; readonly time: number } | undefined;
 
-  constructor(request: ExecuteRequest, world: ExecutionWorld) {
+  constructor(request: ExecuteRequest, deps: ExecutionDeps) {
     const { runUid, attempt, operation } = request;
     this.id = { runUid, attempt, ...(operation !== undefined && { operation }) };
     this.#request = request;
-    this.#world = world;
-    this.#startTime = world.clock.now();
-    this.#account = world.accounts.open(request);
+    this.#deps = deps;
+    this.#startTime = deps.clock.now();
+    this.#account = deps.accounts.open(request);
     this.#earlierBreach = this.#account.breach;
-    this.#memory = world.memory.open(this.id, this.#account);
-    this.log = new EventLog(world.retainedBytes, () => this.#continue());
+    this.#memory = deps.memory.open(this.id, this.#account);
+    this.log = new EventLog(deps.retainedBytes, () => this.#continue());
     const { readIntervalMs } = request;
-    this.#pacer = readIntervalMs ? new ReadPacer(world.clock, readIntervalMs, () => this.#applyPauses()) : undefined;
+    this.#pacer = readIntervalMs ? new ReadPacer(deps.clock, readIntervalMs, () => this.#applyPauses()) : undefined;
   }
 
-  get over(): boolean {
+  get isFinished(): boolean {
     return this.#exit !== undefined;
   }
 
@@ -145,11 +145,11 @@ export class Execution implements ProcessListener {
     if (input === undefined) throw new ExecutionNotFoundError(this.id);
     if (terminal !== undefined) input.resize(terminal);
     this.log.noteInput();
-    const answer = Promise.withResolvers<number>();
-    const giveUp = () => answer.reject(new ExecutorUnavailableError("the program has not read its input yet"));
-    const cancel = this.#world.clock.after(inputWaitMs, giveUp);
-    input.take(offset, data, end ?? false).then(answer.resolve, answer.reject);
-    return answer.promise.finally(cancel);
+    const result = Promise.withResolvers<number>();
+    const onTimeout = () => result.reject(new ExecutorUnavailableError("the program has not read its input yet"));
+    const cancel = this.#deps.clock.after(inputWaitMs, onTimeout);
+    input.take(offset, data, end ?? false).then(result.resolve, result.reject);
+    return result.promise.finally(cancel);
   }
 
   /** See `signal` of the port {@link ExecutorClient}. */
@@ -159,7 +159,7 @@ export class Execution implements ProcessListener {
     if (this.#signalled.includes(requestId)) return;
     // Once the main process has exited, its PID may belong to an unrelated process.
     const pid = this.#leaderExited.signal.aborted ? undefined : this.#process?.pid;
-    if (pid === undefined || !this.#world.processes.signal(-pid, signal)) throw new ExecutionNotFoundError(this.id);
+    if (pid === undefined || !this.#deps.processes.signal(-pid, signal)) throw new ExecutionNotFoundError(this.id);
     this.#signalled = [...this.#signalled, requestId].slice(-rememberedSignals);
   }
 
@@ -169,19 +169,19 @@ export class Execution implements ProcessListener {
    */
   async kill(graceMs: number, cause: EndedBy): Promise<void> {
     await this.start();
-    if (this.over) return;
-    const due = this.#world.clock.monotonic() + graceMs;
+    if (this.isFinished) return;
+    const due = this.#deps.clock.monotonic() + graceMs;
     if (this.#killing === undefined) {
       const grace = { due };
       this.#account.noteTermination();
-      this.#killing = { cause, grace, done: killAll(this.#target(), grace, this.#world) };
+      this.#killing = { cause, grace, done: killAll(this.#target(), grace, this.#deps) };
     }
     this.#killing.grace.due = Math.min(this.#killing.grace.due, due);
     await this.#ended.promise;
   }
 
   output(stream: OutputStream, bytes: Uint8Array): void {
-    this.log.output(this.#world.clock.now(), stream, bytes);
+    this.log.output(this.#deps.clock.now(), stream, bytes);
     this.#pacer?.noteOutput(bytes.byteLength);
     if (this.#residueLeft !== undefined) this.#residueLeft -= bytes.byteLength;
     if (this.log.full && (this.#residueLeft ?? 0) <= 0) this.#pause();
@@ -196,7 +196,7 @@ export class Execution implements ProcessListener {
     // Decide the cause now, because killing processes after the first process has exited does not change its result.
     const cause = this.#killing?.cause ?? "exited";
     this.#leaderExited.abort("exited"); // without an explicit reason it would build an exception each time
-    const { libc, accounts, clock } = this.#world;
+    const { libc, accounts, clock } = this.#deps;
     const pid = this.#process?.pid ?? -1;
     const usage = libc?.usageOf(pid);
     if (usage !== undefined) accounts.noteExit(this.#account, pid, usage, clock.now() - this.#startTime);
@@ -206,34 +206,34 @@ export class Execution implements ProcessListener {
   }
 
   async #start(): Promise<void> {
-    const breach = this.#world.accounts.takeUnreported(this.#account);
+    const breach = this.#deps.accounts.takeUnreported(this.#account);
     if (breach !== undefined) {
       this.#fail({ exitCode: 126, message: breach.message, breach });
       return;
     }
-    const env = environmentOf(this.#request, this.#world.containerEnv, this.#world.executor);
-    if (env.TMPDIR && this.#world.shortenTmp) env.TMPDIR = this.#world.shortenTmp(env.TMPDIR);
-    const paths = { own: this.#request.env.PATH && env.PATH, container: this.#world.containerEnv.PATH };
-    const argv = argvOf(this.#request, this.#world.interpreter, paths);
+    const env = environmentOf(this.#request, this.#deps.containerEnv, this.#deps.executor);
+    if (env.TMPDIR && this.#deps.shortenTmp) env.TMPDIR = this.#deps.shortenTmp(env.TMPDIR);
+    const paths = { own: this.#request.env.PATH && env.PATH, container: this.#deps.containerEnv.PATH };
+    const argv = argvOf(this.#request, this.#deps.interpreter, paths);
     if ("message" in argv) {
       this.#fail(argv);
       return;
     }
     const [file = "", ...args] = argv;
     const { workingDir, input, terminal } = this.#request;
-    const { domains, problem } = this.#world.confinement ?? {};
+    const { domains, problem } = this.#deps.confinement ?? {};
     for (let tries = 1; ; tries++) {
       try {
         if (problem !== undefined) throw new Error(problem);
         const confinedSpawn = domains?.of(this.#request).spawn;
         const command = { file, args, env, workingDir, confinedSpawn, ...(input && { input }) };
-        const pipes = terminal === undefined ? await this.#world.pipes.take() : undefined;
+        const pipes = terminal === undefined ? await this.#deps.pipes.take() : undefined;
         const start = () =>
           terminal === undefined
-            ? startProcess(command, pipes, this, this.#world.libc)
-            : startOnTerminal(command, terminal, this, this.#world);
-        this.#process = await this.#memory.within(() => this.#world.tags.within(this.id, start));
-        this.log.started(this.#world.clock.now(), this.#process.pid);
+            ? startProcess(command, pipes, this, this.#deps.libc)
+            : startOnTerminal(command, terminal, this, this.#deps);
+        this.#process = await this.#memory.within(() => this.#deps.tags.within(this.id, start));
+        this.log.started(this.#deps.clock.now(), this.#process.pid);
         return;
       } catch (error) {
         // The script's writer may have forked in the meantime, and that child keeps the script open until it calls exec.
@@ -242,7 +242,7 @@ export class Execution implements ProcessListener {
           this.#fail(startFailure(error, argv, paths));
           return;
         }
-        await sleep(this.#world.clock, busyPollMs);
+        await sleep(this.#deps.clock, busyPollMs);
       }
     }
   }
@@ -250,22 +250,22 @@ export class Execution implements ProcessListener {
   /** Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result. */
   async #settle(cause: ExitCause, end: { exitCode: number } | { signal: string }): Promise<void> {
     const outOfMemory = cause === "exited" && this.#memory.wasOomKilled(end);
-    if (this.id.operation === undefined) await this.#windDown();
+    if (this.id.operation === undefined) await this.#cleanUp();
     const owner = this.#request.backgroundOwner;
     let leftoverProcesses = 0;
     if (this.#killing !== undefined) {
       await this.#killing.done;
     } else if (owner !== undefined) {
-      this.#world.background.keep(this.id, { owner, target: this.#quiet() ? undefined : this.#target() });
-    } else if (this.id.operation === undefined && !this.#quiet()) {
-      const grace = { due: this.#world.clock.monotonic() + leftoverKillGraceMs };
-      leftoverProcesses = await killAll(this.#target(), grace, this.#world);
+      this.#deps.background.keep(this.id, { owner, target: this.#isQuiet() ? undefined : this.#target() });
+    } else if (this.id.operation === undefined && !this.#isQuiet()) {
+      const grace = { due: this.#deps.clock.monotonic() + leftoverKillGraceMs };
+      leftoverProcesses = await killAll(this.#target(), grace, this.#deps);
     }
     this.#takeResidue();
     await this.#closedWithin(residueMs);
     this.#process?.abandonOutput();
     const isTask = this.id.operation === undefined;
-    if (cause === "exited") await this.#world.accounts.settle(this.#account, isTask);
+    if (cause === "exited") await this.#deps.accounts.settle(this.#account, isTask);
     const breach = this.#account.breach === this.#earlierBreach ? undefined : this.#account.breach;
     this.#end({
       ...{ cause, ...end, leftoverProcesses },
@@ -280,9 +280,9 @@ export class Execution implements ProcessListener {
    * Gives processes that outlive the first process, such as the `tee` of a redirection, time to exit. Time during which their
    * output is not being read does not count.
    */
-  async #windDown(): Promise<void> {
-    const { clock } = this.#world;
-    for (let left = leftoverGraceMs; left > 0 && this.#killing === undefined && !this.#quiet(); ) {
+  async #cleanUp(): Promise<void> {
+    const { clock } = this.#deps;
+    for (let left = leftoverGraceMs; left > 0 && this.#killing === undefined && !this.#isQuiet(); ) {
       const before = clock.monotonic();
       const blocked = this.#paused;
       // While the output is open, its end signals the exit. A group that has closed its output can only be polled.
@@ -296,21 +296,21 @@ export class Execution implements ProcessListener {
    * Whether the output is closed and the process group has exited. A later sweep handles processes that left the group without
    * output.
    */
-  #quiet(): boolean {
+  #isQuiet(): boolean {
     if (this.#process === undefined) return true;
-    const { processes } = this.#world;
-    const groupGone = !processes.groupExists(this.#process.pid);
-    if (groupGone) this.#takeResidue();
+    const { processes } = this.#deps;
+    const hasGroupExited = !processes.groupExists(this.#process.pid);
+    if (hasGroupExited) this.#takeResidue();
     if (!this.#allClosed) return false;
     // A group of zombies that PID 1 has yet to reap exists but runs nothing. Only a scan can detect this, so it is the last
     // resort.
-    return groupGone || !anyLeft(this.#target(), processes);
+    return hasGroupExited || !anyLeft(this.#target(), processes);
   }
 
   async #closedWithin(ms: number): Promise<void> {
     if (this.#allClosed) return;
     const timeout = Promise.withResolvers<void>();
-    const cancel = this.#world.clock.after(ms, timeout.resolve);
+    const cancel = this.#deps.clock.after(ms, timeout.resolve);
     await Promise.race([this.#closed.promise, timeout.promise]);
     cancel();
   }
@@ -342,7 +342,7 @@ export class Execution implements ProcessListener {
 
   #target(): KillTarget {
     const owns = (marks: Marks) =>
-      marks.executor === this.#world.executor && executionKey(marks) === executionKey(this.id);
+      marks.executor === this.#deps.executor && executionKey(marks) === executionKey(this.id);
     if (this.#process === undefined) return { owns };
     return { owns, leader: { pid: this.#process.pid, exited: this.#leaderExited.signal } };
   }
@@ -353,7 +353,7 @@ export class Execution implements ProcessListener {
 
   #end(exit: ExecutionExit): void {
     this.#account.isSettled = this.id.operation === undefined;
-    const time = this.#world.clock.now();
+    const time = this.#deps.clock.now();
     this.#memory.close();
     this.#exit = { exit, time };
     this.log.exited(time, exit);

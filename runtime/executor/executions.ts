@@ -4,9 +4,9 @@ import type { RunUsage } from "#api/kinds/limits.ts";
 import { checkRequest } from "#runtime/executor/check-request.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
 import type { EventLog } from "#runtime/executor/event-log.ts";
-import { Execution, type ExecutionWorld } from "#runtime/executor/execution.ts";
+import { Execution, type ExecutionDeps } from "#runtime/executor/execution.ts";
 import { killAll } from "#runtime/executor/kill.ts";
-import { OverAttempts } from "#runtime/executor/over-attempts.ts";
+import { FinishedAttempts } from "#runtime/executor/over-attempts.ts";
 import {
   type AccountRequest,
   AttemptOverError,
@@ -29,24 +29,24 @@ const sweepGraceMs = 2000;
 
 export class Executions {
   readonly #bootId: string;
-  readonly #world: ExecutionWorld;
+  readonly #deps: ExecutionDeps;
   readonly #table = new Map<string, Execution>();
-  readonly #over = new OverAttempts();
+  readonly #finishedAttempts = new FinishedAttempts();
   readonly #openAttempts = new Map<string, ExecutionId>();
   #stopping = false;
   #cancelSweep: (() => void) | undefined;
   #sweeping: Promise<unknown> = Promise.resolve();
 
-  constructor(bootId: string, world: ExecutionWorld) {
+  constructor(bootId: string, deps: ExecutionDeps) {
     this.#bootId = bootId;
-    this.#world = world;
+    this.#deps = deps;
   }
 
   /**
    * Kills the processes that an earlier executor on the same socket left behind, because lost executions must not keep running.
    */
   async clearPredecessors(): Promise<number> {
-    return await killAll({ owns: (marks) => marks.executor === this.#world.executor }, { due: 0 }, this.#world);
+    return await killAll({ owns: (marks) => marks.executor === this.#deps.executor }, { due: 0 }, this.#deps);
   }
 
   /** See `execute` of the port {@link ExecutorClient}; the errors are the same. */
@@ -60,12 +60,12 @@ export class Executions {
       await known.start();
       return { alreadyRunning: true };
     }
-    if (this.#over.has(request)) throw new AttemptOverError(request);
+    if (this.#finishedAttempts.has(request)) throw new AttemptOverError(request);
     const before = { runUid: request.runUid, attempt: request.attempt - 1 };
-    this.#over.add(before);
+    this.#finishedAttempts.add(before);
     // A server from the previous attempt would otherwise hold a port that this attempt needs.
-    void this.#world.background.endOf(before, 0);
-    const execution = new Execution(request, this.#world);
+    void this.#deps.background.endOf(before, 0);
+    const execution = new Execution(request, this.#deps);
     this.#table.set(key, execution);
     const attempt = { runUid: request.runUid, attempt: request.attempt };
     if (request.operation !== undefined) this.#openAttempts.set(executionKey(attempt), attempt);
@@ -76,8 +76,8 @@ export class Executions {
 
   /** See `account` of the port {@link ExecutorClient}. */
   account(request: AccountRequest): RunUsage | undefined {
-    const { accounts } = this.#world;
-    if (request.limits !== undefined && !this.#stopping && !this.#over.has(request)) {
+    const { accounts } = this.#deps;
+    if (request.limits !== undefined && !this.#stopping && !this.#finishedAttempts.has(request)) {
       const { id } = accounts.open(request);
       this.#openAttempts.set(executionKey(id), id);
     }
@@ -126,30 +126,30 @@ export class Executions {
   }
 
   async cancel(id: ExecutionId, graceMs: number, cause: KillCause): Promise<void> {
-    const { background } = this.#world;
+    const { background } = this.#deps;
     if (background.owners.includes(id.runUid)) {
       await background.endFor(id.runUid, graceMs);
       return this.#planSweep();
     }
-    this.#over.add(id);
-    const live = this.#of(id).filter((execution) => !execution.over);
+    this.#finishedAttempts.add(id);
+    const live = this.#matching(id).filter((execution) => !execution.isFinished);
     await Promise.all(live.map((execution) => execution.kill(graceMs, cause)));
     // When a task's program ends, all its processes end. Operations may leave processes running.
     if (live.length > 0 && this.#table.has(executionKey(id)) && id.operation === undefined) return;
-    const grace = { due: this.#world.clock.monotonic() + graceMs };
-    await killAll({ owns: (marks) => this.#isOwned(marks) && isOf(id, marks) }, grace, this.#world);
+    const grace = { due: this.#deps.clock.monotonic() + graceMs };
+    await killAll({ owns: (marks) => this.#isOwned(marks) && isOf(id, marks) }, grace, this.#deps);
   }
 
   /** @throws {StillRunningError} */
   forget(id: ExecutionId): void {
-    const known = this.#of(id);
-    const running = known.find((execution) => !execution.over);
+    const known = this.#matching(id);
+    const running = known.find((execution) => !execution.isFinished);
     if (running !== undefined) throw new StillRunningError(running.id);
     const wasOpen = this.#openAttempts.delete(executionKey(id));
-    if (known.length > 0 || wasOpen) this.#over.add(id);
+    if (known.length > 0 || wasOpen) this.#finishedAttempts.add(id);
     if (wasOpen) this.#planSweep();
-    if (id.operation === undefined) this.#world.accounts.close(id);
-    this.#world.confinement?.domains?.forget(id);
+    if (id.operation === undefined) this.#deps.accounts.close(id);
+    this.#deps.confinement?.domains?.forget(id);
     for (const execution of known) {
       this.#table.delete(executionKey(execution.id));
       execution.log.wake();
@@ -157,9 +157,9 @@ export class Executions {
   }
 
   /** Returns the named execution or, for an attempt with operations, all of its operations. */
-  #of(id: ExecutionId): readonly Execution[] {
-    const named = this.#table.get(executionKey(id));
-    if (named !== undefined) return [named];
+  #matching(id: ExecutionId): readonly Execution[] {
+    const exactMatch = this.#table.get(executionKey(id));
+    if (exactMatch !== undefined) return [exactMatch];
     if (id.operation !== undefined) return [];
     return [...this.#table.values()].filter((one) => one.id.runUid === id.runUid && one.id.attempt === id.attempt);
   }
@@ -169,10 +169,10 @@ export class Executions {
     this.#stopping = true;
     this.#cancelSweep?.();
     await Promise.all([...this.#table.values()].map((execution) => execution.kill(graceMs, "executor-stopped")));
-    const { background } = this.#world;
+    const { background } = this.#deps;
     await Promise.all([this.#sweeping, ...background.owners.map((owner) => background.endFor(owner, graceMs))]);
-    const due = this.#world.clock.monotonic() + graceMs;
-    await killAll({ owns: (marks) => this.#isOwned(marks) }, { due }, this.#world);
+    const due = this.#deps.clock.monotonic() + graceMs;
+    await killAll({ owns: (marks) => this.#isOwned(marks) }, { due }, this.#deps);
   }
 
   /**
@@ -181,27 +181,28 @@ export class Executions {
    */
   #planSweep(): void {
     if (this.#stopping) return;
-    this.#cancelSweep ??= this.#world.clock.after(sweepDelayMs, () => {
+    this.#cancelSweep ??= this.#deps.clock.after(sweepDelayMs, () => {
       this.#cancelSweep = undefined;
       this.#sweeping = this.#sweeping.then(() => this.#sweep());
     });
   }
 
   async #sweep(): Promise<void> {
-    const due = this.#world.clock.monotonic() + sweepGraceMs;
-    await killAll({ owns: (marks) => this.#isOwned(marks) && !this.#isLive(marks) }, { due }, this.#world);
-    this.#world.confinement?.domains?.keepOwners(this.#world.background.owners);
-    this.#world.tags.prune((id) => this.#table.get(executionKey(id))?.over === false);
+    const due = this.#deps.clock.monotonic() + sweepGraceMs;
+    await killAll({ owns: (marks) => this.#isOwned(marks) && !this.#isLive(marks) }, { due }, this.#deps);
+    this.#deps.confinement?.domains?.keepOwners(this.#deps.background.owners);
+    this.#deps.tags.prune((id) => this.#table.get(executionKey(id))?.isFinished === false);
   }
 
   #isOwned(marks: Marks): boolean {
-    return marks.executor === this.#world.executor;
+    return marks.executor === this.#deps.executor;
   }
 
   #isLive(marks: Marks): boolean {
     // The background processes of a session's command keep running until the session ends.
-    if (marks.operation !== undefined) return !this.#over.has({ runUid: marks.runUid, attempt: marks.attempt });
-    return this.#table.get(executionKey(marks))?.over === false || this.#world.background.has(marks);
+    if (marks.operation !== undefined)
+      return !this.#finishedAttempts.has({ runUid: marks.runUid, attempt: marks.attempt });
+    return this.#table.get(executionKey(marks))?.isFinished === false || this.#deps.background.has(marks);
   }
 }
 

@@ -98,7 +98,7 @@ test.each(Object.entries(commands))("%s", (_, { script, interpreter, want }) => 
 });
 
 test("a missing directory, a missing script and a script that is not a file cannot be started", () => {
-  const message = (over: object) => argvOf({ ...base, workingDir: directory, args: [], ...over }, ["bash"]);
+  const message = (overrides: object) => argvOf({ ...base, workingDir: directory, args: [], ...overrides }, ["bash"]);
   expect(message({ workingDir: "/none" })).toEqual({
     exitCode: 127,
     message: "the working directory /none does not exist",
@@ -163,8 +163,8 @@ test.each(Object.entries(failures))("%s is explained", (_, { error, program, exi
 });
 
 test("names the Run's PATH as the cause if it hides a program", () => {
-  const reported = (own: string | undefined, program = "bash") =>
-    startFailure(failure("ENOENT"), [program], { own, container: process.env.PATH }).message;
+  const reported = (ownPath: string | undefined, program = "bash") =>
+    startFailure(failure("ENOENT"), [program], { own: ownPath, container: process.env.PATH }).message;
   expect(reported("/opt/tool/bin")).toMatch(
     /^bash was not found, because env sets PATH to "\/opt\/tool\/bin": add \/.*bin to that PATH, or extend PATH in the script$/,
   );
@@ -175,8 +175,8 @@ test("names the Run's PATH as the cause if it hides a program", () => {
 test("also names the Run's PATH if a script's shebang uses env to find the program", async () => {
   const script = `${directory}/by-env`;
   await writeFile(script, "#!/usr/bin/env bash\ntrue\n", { mode: 0o755 });
-  const argv = (own: string | undefined) =>
-    argvOf({ ...base, workingDir: directory, args: [], script }, ["sh"], { own, container: process.env.PATH });
+  const argv = (ownPath: string | undefined) =>
+    argvOf({ ...base, workingDir: directory, args: [], script }, ["sh"], { own: ownPath, container: process.env.PATH });
   expect(argv("/opt/tool/bin")).toEqual({ exitCode: 127, message: expect.stringContaining("because env sets PATH") });
   expect([argv(undefined), argv(process.env.PATH)]).toEqual([[script], [script]]);
 });

@@ -73,7 +73,7 @@ export function argvOf(
   if (head.startsWith("#!") && isExecutable(script)) {
     // `env` would only report that there is no such file.
     const [, program] = /^#! *\S*\/env +([^\s-]\S*)/.exec(head) ?? [];
-    const message = program && hidden(program, paths);
+    const message = program && hiddenProgramAdvice(program, paths);
     return message ? { exitCode: 127, message } : [script, ...args];
   }
   const prefix = request.interpreter !== undefined && request.interpreter.length > 0 ? request.interpreter : standard;
@@ -93,7 +93,7 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
   const code = (error as NodeJS.ErrnoException).code ?? "";
   switch (code) {
     case "ENOENT":
-      return { exitCode: 127, message: hidden(program, paths) ?? missing(program) };
+      return { exitCode: 127, message: hiddenProgramAdvice(program, paths) ?? missing(program) };
     case "EACCES":
       return {
         exitCode: 126,
@@ -127,7 +127,7 @@ export function startFailure(error: unknown, argv: readonly string[], paths: Sea
 }
 
 /** Explains the problem if only the Run's own PATH prevents a program from being found. */
-function hidden(program: string, { own, container }: SearchPaths): string | undefined {
+function hiddenProgramAdvice(program: string, { own, container }: SearchPaths): string | undefined {
   if (own === undefined || program.includes("/") || findProgram(program, own) !== undefined) return undefined;
   const candidate = findProgram(program, container);
   if (candidate === undefined) return undefined;

@@ -6,40 +6,45 @@ import { VirtualClock } from "#system/testing/virtual-clock.ts";
 const owned = { runUid: "u", attempt: 1, executor: "/s" };
 const owns = (marks: { runUid: string }) => marks.runUid === "u";
 
-function entry(pid: number, over: Partial<ProcessEntry> = {}): ProcessEntry {
-  return { pid, parent: 1, group: pid, session: pid, marks: undefined, ...over };
+function entry(pid: number, overrides: Partial<ProcessEntry> = {}): ProcessEntry {
+  return { pid, parent: 1, group: pid, session: pid, marks: undefined, ...overrides };
 }
 
 const alive = new AbortController().signal;
 const exited = AbortSignal.abort("exited");
 
-const cases: Record<string, { all: ProcessEntry[]; leader?: AbortSignal; want: number[] }> = {
-  "a marked process belongs, wherever it is": { all: [entry(5, { marks: owned }), entry(6)], want: [5] },
-  "a process of another attempt does not": { all: [entry(5, { marks: { ...owned, runUid: "v" } })], want: [] },
+const cases: Record<string, { processTable: ProcessEntry[]; leader?: AbortSignal; want: number[] }> = {
+  "a marked process belongs, wherever it is": { processTable: [entry(5, { marks: owned }), entry(6)], want: [5] },
+  "a process of another attempt does not": { processTable: [entry(5, { marks: { ...owned, runUid: "v" } })], want: [] },
   "the group and the session of the leader belong, marked or not": {
-    all: [entry(10), entry(11, { group: 10 }), entry(12, { group: 12, session: 10 }), entry(13)],
+    processTable: [entry(10), entry(11, { group: 10 }), entry(12, { group: 12, session: 10 }), entry(13)],
     leader: alive,
     want: [10, 11, 12],
   },
   "a group whose leader has ended and is gone still belongs": {
-    all: [entry(11, { group: 10, session: 10 })],
+    processTable: [entry(11, { group: 10, session: 10 })],
     leader: exited,
     want: [11],
   },
   "a number that was given to a foreign process is not the leader any more": {
-    all: [entry(10, { marks: { ...owned, runUid: "v" } }), entry(11, { group: 10, session: 10 })],
+    processTable: [entry(10, { marks: { ...owned, runUid: "v" } }), entry(11, { group: 10, session: 10 })],
     leader: exited,
     want: [],
   },
   "descendants belong even without marks, group or session": {
-    all: [entry(10, { marks: owned }), entry(20, { parent: 10 }), entry(30, { parent: 20 }), entry(40, { parent: 1 })],
+    processTable: [
+      entry(10, { marks: owned }),
+      entry(20, { parent: 10 }),
+      entry(30, { parent: 20 }),
+      entry(40, { parent: 1 }),
+    ],
     want: [10, 20, 30],
   },
 };
 
-test.each(Object.entries(cases))("%s", (_, { all, leader, want }) => {
+test.each(Object.entries(cases))("%s", (_, { processTable, leader, want }) => {
   const target = leader === undefined ? { owns } : { owns, leader: { pid: 10, exited: leader } };
-  expect(membersOf(target, all).map((member) => member.pid)).toEqual(want);
+  expect(membersOf(target, processTable).map((member) => member.pid)).toEqual(want);
 });
 
 /** Fake processes that die from the given signals. `after` adds more processes. */

@@ -23,13 +23,13 @@ export interface Grace {
   due: number;
 }
 
-export interface KillWorld {
+export interface KillDeps {
   readonly clock: Clock;
   readonly processes: Processes;
 }
 
 const firstPollMs = 2;
-const longestPollMs = 100;
+const maxPollMs = 100;
 
 /**
  * Sends SIGTERM once to all existing processes, and SIGKILL to those that remain after the grace period. It stops when two
@@ -38,7 +38,7 @@ const longestPollMs = 100;
  *
  * @returns the number of processes found.
  */
-export async function killAll(target: KillTarget, grace: Grace, { clock, processes }: KillWorld): Promise<number> {
+export async function killAll(target: KillTarget, grace: Grace, { clock, processes }: KillDeps): Promise<number> {
   const exited = target.leader?.exited;
   const found = new Set<number>();
   let poll = firstPollMs;
@@ -64,7 +64,7 @@ export async function killAll(target: KillTarget, grace: Grace, { clock, process
     }
     // The leader's exit is known without polling, but the other processes must be polled.
     await sleep(clock, left <= 0 ? poll : Math.min(poll, left), exited?.aborted ? undefined : exited);
-    poll = Math.min(poll * 2, longestPollMs);
+    poll = Math.min(poll * 2, maxPollMs);
   }
 }
 
@@ -89,16 +89,16 @@ function signalAll(
  * Selects the marked processes, the processes in the leader's group and session (`timeout` creates a new group, but stays in
  * the session), and all their descendants (some overwrite or drop their environment).
  */
-export function membersOf(target: KillTarget, all: readonly ProcessEntry[]): readonly ProcessEntry[] {
+export function membersOf(target: KillTarget, processes: readonly ProcessEntry[]): readonly ProcessEntry[] {
   const owned = new Set<ProcessEntry>();
-  const children = Map.groupBy(all, (entry) => entry.parent);
+  const children = Map.groupBy(processes, (entry) => entry.parent);
   const add = (entry: ProcessEntry) => {
     if (owned.has(entry)) return;
     owned.add(entry);
     for (const child of children.get(entry.pid) ?? []) add(child);
   };
-  const leader = leaderNumber(target, all);
-  for (const entry of all) {
+  const leader = leaderNumber(target, processes);
+  for (const entry of processes) {
     const marked = entry.marks !== undefined && target.owns(entry.marks);
     if (marked || entry.group === leader || entry.session === leader) add(entry);
   }
@@ -106,8 +106,8 @@ export function membersOf(target: KillTarget, all: readonly ProcessEntry[]): rea
 }
 
 /** The PID of a leader that has exited may have been reused by an unrelated process, which does not have the executor's mark. */
-function leaderNumber({ leader, owns }: KillTarget, all: readonly ProcessEntry[]): number | undefined {
+function leaderNumber({ leader, owns }: KillTarget, processes: readonly ProcessEntry[]): number | undefined {
   if (leader === undefined || !leader.exited.aborted) return leader?.pid;
-  const holder = all.find((entry) => entry.pid === leader.pid);
+  const holder = processes.find((entry) => entry.pid === leader.pid);
   return holder === undefined || (holder.marks !== undefined && owns(holder.marks)) ? leader.pid : undefined;
 }

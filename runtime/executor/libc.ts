@@ -74,8 +74,9 @@ const RLIMIT_RSS = 5;
 const RLIMIT_LOCKS = 10;
 const CLOCK_MONOTONIC = 1;
 const SIGKILL = 9;
-/** Called by number, because glibc before 2.34 keeps these functions in a library that Node does not load. */
-const [SYS_timer_create, SYS_timer_settime] = process.arch === "arm64" ? [107, 110] : [222, 223];
+// These functions are called by number, because glibc before 2.34 keeps them in a library that Node does not load.
+const SYS_timer_create = process.arch === "arm64" ? 107 : 222;
+const SYS_timer_settime = process.arch === "arm64" ? 110 : 223;
 /** POSIX_SPAWN_SETSIGDEF, POSIX_SPAWN_SETSIGMASK and POSIX_SPAWN_SETSID. */
 const spawnFlags = 0x04 | 0x08 | 0x80;
 const signalSetBytes = 128;
@@ -142,17 +143,17 @@ async function load(): Promise<Libc> {
     );
   }
 
-  const answer = new Int32Array(2);
+  const outParameters = new Int32Array(2);
   const rusage = new BigInt64Array(18);
   let reaped = 0;
   const children = new Map<number, (status: number) => void>();
   // One signal can cover several exits. Wait for each child by PID, because the other children belong to Node.js.
   process.on("SIGCHLD", () => {
     for (const [pid, exited] of children) {
-      if (wait4(pid, answer, WNOHANG, rusage) !== pid) continue;
+      if (wait4(pid, outParameters, WNOHANG, rusage) !== pid) continue;
       reaped = pid;
       children.delete(pid);
-      exited(answer[0] ?? 0);
+      exited(outParameters[0] ?? 0);
     }
   });
 
@@ -165,8 +166,8 @@ async function load(): Promise<Libc> {
       return { cpuMs, maxResidentBytes: at(4) * 1024, touchedBytes: at(8) * 4096, writtenBytes: at(12) * 512 };
     },
     pipe() {
-      if (pipe2(answer, O_CLOEXEC) !== 0) throw new Error(`could not open a pipe (errno ${koffi.errno()})`);
-      const [readEnd = -1, writeEnd = -1] = answer;
+      if (pipe2(outParameters, O_CLOEXEC) !== 0) throw new Error(`could not open a pipe (errno ${koffi.errno()})`);
+      const [readEnd = -1, writeEnd = -1] = outParameters;
       return { readEnd, writeEnd };
     },
     spawn(launch, exited) {
@@ -174,12 +175,13 @@ async function load(): Promise<Libc> {
       // glibc before 2.29 cannot change the directory, and a worker thread does not receive SIGCHLD.
       if (addChdir === undefined || !isMainThread || begin(actions) !== 0) return undefined;
       try {
-        const failure = addStdio(stdio) || addChdir(actions, workingDir) || spawn(answer, launch, actions, attributes);
+        const failure =
+          addStdio(stdio) || addChdir(actions, workingDir) || spawn(outParameters, launch, actions, attributes);
         if (failure !== 0) return undefined;
       } finally {
         end(actions);
       }
-      const [pid = 0] = answer;
+      const [pid = 0] = outParameters;
       children.set(pid, exited);
       return pid;
     },
@@ -201,8 +203,8 @@ async function load(): Promise<Libc> {
     createKillTimer() {
       // struct sigevent has 64 bytes. The signal follows an 8-byte value, and SIGEV_SIGNAL is 0.
       const event = new Int32Array(16).with(2, SIGKILL);
-      if (createTimer(SYS_timer_create, CLOCK_MONOTONIC, event, answer) !== 0) return undefined;
-      const [timer] = answer;
+      if (createTimer(SYS_timer_create, CLOCK_MONOTONIC, event, outParameters) !== 0) return undefined;
+      const [timer] = outParameters;
       return (ms) => {
         // struct itimerspec: the interval, then the expiry, each in seconds and nanoseconds.
         const times = [0, 0, Math.floor(ms / 1000), Math.floor((ms % 1000) * 1e6)];

@@ -39,10 +39,10 @@ test("SIGTERM kills all executions, reports the executor as the cause, and leave
   const executor = await startTestExecutor(socketPath);
   const client = new GrpcExecutorClient(socketPath);
   const { request } = shellSubject(client, `${directory}/programs`);
-  const polite = await request(forever);
-  const stubborn = await request({ ...forever, onSigterm: "ignores" });
+  const obeysSigterm = await request(forever);
+  const ignoresSigterm = await request({ ...forever, onSigterm: "ignores" });
   const ends: Promise<ExecutionEvent[]>[] = [];
-  for (const execution of [polite, stubborn]) {
+  for (const execution of [obeysSigterm, ignoresSigterm]) {
     await client.execute(execution);
     await untilFirstOutput(client, execution);
     const events: ExecutionEvent[] = [];
@@ -82,19 +82,19 @@ test("an executor that stops responding is killed, so that its container restart
 });
 
 test("a local node can stop an executor's leftovers, and nothing else", async () => {
-  const [mine, other] = await Promise.all(
+  const [own, other] = await Promise.all(
     [`${directory}/mine`, `${directory}/other`].map((path) => startTestExecutor(path)),
   );
-  if (mine === undefined || other === undefined) throw new Error("two executors");
-  const clients = [mine, other].map((executor) => new GrpcExecutorClient(executor.socketPath));
+  if (own === undefined || other === undefined) throw new Error("two executors");
+  const clients = [own, other].map((executor) => new GrpcExecutorClient(executor.socketPath));
   for (const client of clients) {
     const execution = await shellSubject(client, `${directory}/programs`).request(forever);
     await client.execute(execution);
     await untilFirstOutput(client, execution);
   }
-  await mine.end("SIGKILL");
-  expect(await killExecutorProcesses(mine.socketPath)).toBeGreaterThan(0);
-  expect(childrenOf(mine.socketPath)).toEqual([]);
+  await own.end("SIGKILL");
+  expect(await killExecutorProcesses(own.socketPath)).toBeGreaterThan(0);
+  expect(childrenOf(own.socketPath)).toEqual([]);
   expect(childrenOf(other.socketPath)).toHaveLength(1);
   for (const client of clients) client.close();
   await other.end("SIGTERM");
@@ -205,10 +205,10 @@ test("an aborted call does not wait, and a client reconnects to a new executor",
 });
 
 /** Advances time until the work is done. */
-async function passing<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
-  const over = new AbortController();
-  void work.finally(() => over.abort());
-  while (!over.signal.aborted) {
+async function whileAdvancing<T>(clock: VirtualClock, work: Promise<T>): Promise<T> {
+  const finished = new AbortController();
+  void work.finally(() => finished.abort());
+  while (!finished.signal.aborted) {
     await clock.elapse(10);
     await turn();
   }
@@ -219,14 +219,14 @@ test("a program's exit is pushed, so it is known without time passing", async ()
   const socketPath = `${directory}/pushed`;
   const clock = new VirtualClock();
   const options = { socketPath, interpreter: "bash", log: silentLogger, clock } as const;
-  const executor = await passing(clock, startExecutor(options));
+  const executor = await whileAdvancing(clock, startExecutor(options));
   const client = new GrpcExecutorClient(socketPath);
   const id = { runUid: "pushed", attempt: 1 };
   // From here on the clock is stopped, so polling detects nothing.
   await client.execute({ ...id, bootId: executor.bootId, workingDir: directory, args: ["true"], env: {} });
   expect(exitOf(await eventsOf(client, id)).exitCode).toBe(0);
   client.close();
-  await passing(clock, executor.stop(0));
+  await whileAdvancing(clock, executor.stop(0));
 });
 
 test("an executor exits with its processes when its directory is removed", async () => {

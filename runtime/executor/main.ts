@@ -8,7 +8,7 @@ import type { LimitAmounts, StorageBudget } from "#api/runs/limits.ts";
 import { podPaths } from "#api/runtimes/pod-layout.ts";
 import { Background } from "#runtime/executor/background.ts";
 import { type ConfinementOptions, setUpConfinement } from "#runtime/executor/confinement/setup.ts";
-import type { ExecutionWorld } from "#runtime/executor/execution.ts";
+import type { ExecutionDeps } from "#runtime/executor/execution.ts";
 import { Executions } from "#runtime/executor/executions.ts";
 import { findInterpreter, type InterpreterName } from "#runtime/executor/interpreter.ts";
 import { type Libc, loadLibc } from "#runtime/executor/libc.ts";
@@ -65,7 +65,7 @@ export interface RunningExecutor {
 }
 
 /** How long watchers get to take the last events of a stopping executor. */
-const goodbyeMs = 1000;
+const closeGraceMs = 1000;
 /** The default grace period for executions when the executor itself is terminated. */
 const stopGraceMs = 2000;
 
@@ -106,7 +106,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     scan: () => scanProcesses(watchdog?.renew),
   });
   // Do this before starting any process, because a process would prevent splitting the cgroup.
-  const { memory, ...ofMemory } = systemMemory(`${socketPath}.largest`, { clock, processes }, log);
+  const { memory, ...memoryHealth } = systemMemory(`${socketPath}.largest`, { clock, processes }, log);
   const background = new Background({ clock, processes });
   const pipes = libc === undefined ? new NamedPipes(`${socketPath}.pipes`, path) : plainPipes(libc.pipe);
   const confinement =
@@ -121,7 +121,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
     sampler: new ProcessSampler(socketPath, tags, watchdog?.renew),
     disk,
   });
-  const world: ExecutionWorld = {
+  const deps: ExecutionDeps = {
     accounts,
     clock,
     processes,
@@ -139,7 +139,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       shortenTmp: tmpShortener(systemLinks(containerEnv.KRUNTIMES_TMP_PREFIX)),
     }),
   };
-  const executions = new Executions(bootId, world);
+  const executions = new Executions(bootId, deps);
   const found = await executions.clearPredecessors();
   if (found > 0) log.warn("killed processes left by a previous executor", { processes: found });
 
@@ -158,7 +158,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       operations: true,
       backgroundOwners: liveOwnersOnly ? background.liveOwners(socketPath) : background.owners,
       openAttempts: executions.openAttempts,
-      ...ofMemory,
+      ...memoryHealth,
       ...accounts.health,
       confinement: confinement?.report,
     };
@@ -184,7 +184,7 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
       accounts.stop();
       stopping ??= executions
         .stop(graceMs)
-        .then(() => server.close(goodbyeMs))
+        .then(() => server.close(closeGraceMs))
         .finally(() => pipes.close())
         .finally(() => confinement?.domains?.close())
         .finally(() => watchdog?.stop());
@@ -215,6 +215,6 @@ export async function runExecutor(options: ExecutorOptions): Promise<void> {
 /** Resolves with an exit code when no process is left that could stop the executor. Node.js has no event for a parent's exit. */
 function abandoned(socketPath: string, starter: number): Promise<number> {
   // A mounted directory stays at its path when it is removed, but has no links.
-  const isGone = () => process.ppid !== starter || !statSync(dirname(socketPath), { throwIfNoEntry: false })?.nlink;
-  return new Promise((done) => setInterval(() => isGone() && done(1), 1000).unref());
+  const isOrphaned = () => process.ppid !== starter || !statSync(dirname(socketPath), { throwIfNoEntry: false })?.nlink;
+  return new Promise((done) => setInterval(() => isOrphaned() && done(1), 1000).unref());
 }

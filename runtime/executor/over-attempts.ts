@@ -8,7 +8,7 @@ import { BoundedMap } from "#util/bounded-map.ts";
  * cases that a table of live executions misses: a start that arrives after the attempt was forgotten, or after its own
  * cancellation. Session operations have unordered names, so the most recent ones are remembered individually.
  */
-export class OverAttempts {
+export class FinishedAttempts {
   readonly #highest: BoundedMap<string, number>;
   readonly #operations = new Map<string, BoundedMap<string, true>>();
   readonly #limit: number;

@@ -53,7 +53,7 @@ export class NamedPipes implements PipeSource {
   readonly #directory: string;
   readonly #path: string | undefined;
   readonly #names: string[] = [];
-  #made = 0;
+  #createdCount = 0;
   #refill: Promise<void> | undefined;
   #unavailable = false;
 
@@ -108,7 +108,7 @@ export class NamedPipes implements PipeSource {
   }
 
   #make(): Promise<void> {
-    const names = Array.from({ length: batch }, () => `${this.#directory}/${this.#made++}`);
+    const names = Array.from({ length: batch }, () => `${this.#directory}/${this.#createdCount++}`);
     return new Promise((resolve) => {
       const child = spawn("mkfifo", ["-m", "600", ...names], { stdio: "ignore", env: { PATH: this.#path } });
       child.on("error", () => {

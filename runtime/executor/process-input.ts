@@ -44,9 +44,9 @@ export class ProcessInput {
 
   async #take(offset: number, data: Uint8Array, end: boolean): Promise<number> {
     if (offset > this.#taken || this.#ended) return this.#taken;
-    const fresh = data.subarray(this.#taken - offset);
-    if (fresh.byteLength > 0) await this.#write(fresh);
-    this.#taken += fresh.byteLength;
+    const newBytes = data.subarray(this.#taken - offset);
+    if (newBytes.byteLength > 0) await this.#write(newBytes);
+    this.#taken += newBytes.byteLength;
     if (end) {
       this.#ended = true;
       this.#sink.end();

@@ -21,7 +21,7 @@ function openIn(directory: string): string[] {
 test.each([
   ["does not exist", { file: "/nowhere/at-all", args: [] }],
   ["has arguments that no program can have", { file: "/bin/true", args: ["a\0b"] }],
-])("a program that %s leaves no pipe open", async (_, what) => {
+])("a program that %s leaves no pipe open", async (_, description) => {
   const directory = mkdtempSync(join(tmpdir(), "ends-"));
   const end = (name: string) => openSync(join(directory, name), "w");
   const pipes = [
@@ -29,7 +29,7 @@ test.each([
     { readEnd: end("3"), writeEnd: end("4") },
   ] as const;
   expect(openIn(directory)).toHaveLength(4);
-  await expect(startProcess({ ...what, workingDir: "/", env: {} }, pipes, listener)).rejects.toThrow();
+  await expect(startProcess({ ...description, workingDir: "/", env: {} }, pipes, listener)).rejects.toThrow();
   expect(openIn(directory)).toEqual([]);
   rmSync(directory, { recursive: true });
 });

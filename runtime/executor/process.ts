@@ -2,7 +2,7 @@
 import { Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { BlockingEnds } from "#runtime/executor/blocking.ts";
-import { type Child, type Command, type Exited, forkChild, spawnChild } from "#runtime/executor/children.ts";
+import { type Child, type Command, type ExitListener, forkChild, spawnChild } from "#runtime/executor/children.ts";
 import type { Libc } from "#runtime/executor/libc.ts";
 import { closePipe, flushOutput, type Pipe } from "#runtime/executor/pipes.ts";
 import { ProcessInput } from "#runtime/executor/process-input.ts";
@@ -40,7 +40,7 @@ export async function startProcess(
   listener: ProcessListener,
   libc?: Libc,
 ): Promise<RunningProcess> {
-  const exited: Exited = (code, signal) => {
+  const exited: ExitListener = (code, signal) => {
     ends.close();
     listener.exited(code, signal);
   };
@@ -59,7 +59,7 @@ export async function startProcess(
   for (const [index, stream] of streams.entries()) {
     const name = index === 0 ? "stdout" : "stderr";
     stream.on("data", (bytes: Buffer) => {
-      ends.look();
+      ends.check();
       listener.output(name, bytes);
     });
     stream.on("error", () => {}); // a reset means that the other side has ended, and `close` follows

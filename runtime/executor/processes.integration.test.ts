@@ -13,7 +13,7 @@ let directory = "";
 let executor: RunningExecutor;
 let client: GrpcExecutorClient;
 let bootId = "";
-let made = 0;
+let nextId = 0;
 
 beforeAll(async () => {
   directory = await mkdtemp(`${tmpdir()}/processes-`);
@@ -30,18 +30,18 @@ afterAll(async () => {
   await rm(directory, { recursive: true });
 });
 
-async function start(over: Partial<ExecuteRequest>): Promise<ExecutionId> {
-  const id = { runUid: over.runUid ?? `run-${made++}`, attempt: 1 };
-  await client.execute({ ...id, bootId, workingDir: directory, args: [], env: {}, ...over });
+async function start(overrides: Partial<ExecuteRequest>): Promise<ExecutionId> {
+  const id = { runUid: overrides.runUid ?? `run-${nextId++}`, attempt: 1 };
+  await client.execute({ ...id, bootId, workingDir: directory, args: [], env: {}, ...overrides });
   return id;
 }
 
 /** Runs a script as a Run with inline source does. */
-async function startScript(text: string, over: Partial<ExecuteRequest> = {}): Promise<ExecutionId> {
-  const runUid = `run-${made++}`;
+async function startScript(text: string, overrides: Partial<ExecuteRequest> = {}): Promise<ExecutionId> {
+  const runUid = `run-${nextId++}`;
   const script = `${directory}/script-${runUid}`;
   await writeFile(script, text, { mode: 0o755 });
-  return await start({ runUid, script, ...over });
+  return await start({ runUid, script, ...overrides });
 }
 
 async function outcome(id: ExecutionId) {
@@ -265,20 +265,20 @@ test.concurrent("a command without a script is any program", async () => {
   });
 });
 
-const failures: Record<string, { over: Partial<ExecuteRequest>; exitCode: number; expectedMessage: string }> = {
+const failures: Record<string, { overrides: Partial<ExecuteRequest>; exitCode: number; expectedMessage: string }> = {
   "a program that does not exist": {
-    over: { args: ["no-such-program"] },
+    overrides: { args: ["no-such-program"] },
     exitCode: 127,
     expectedMessage: "no-such-program was not found",
   },
-  "a directory": { over: { args: ["/"] }, exitCode: 126, expectedMessage: "not executable" },
+  "a directory": { overrides: { args: ["/"] }, exitCode: 126, expectedMessage: "not executable" },
   "a working directory that is gone": {
-    over: { args: ["true"], workingDir: "/none" },
+    overrides: { args: ["true"], workingDir: "/none" },
     exitCode: 127,
     expectedMessage: "/none does not exist",
   },
   "an argument exceed the kernel's size limit": {
-    over: { args: ["true", "x".repeat(200_000)] },
+    overrides: { args: ["true", "x".repeat(200_000)] },
     exitCode: 126,
     expectedMessage: "exceed the kernel's size limit",
   },
@@ -286,8 +286,8 @@ const failures: Record<string, { over: Partial<ExecuteRequest>; exitCode: number
 
 test.concurrent.each(Object.entries(failures))(
   "%s ends the execution with a code and a message",
-  async (_, { over, exitCode, expectedMessage }) => {
-    const result = await outcome(await start(over));
+  async (_, { overrides, exitCode, expectedMessage }) => {
+    const result = await outcome(await start(overrides));
     expect(result).toMatchObject({ cause: "start-failed", exitCode });
     expect(result.message).toContain(expectedMessage);
   },
@@ -297,7 +297,7 @@ test.concurrent("an unread program pauses at the output limit, and resumes when 
   const id = await startScript("for ((i = 1; i <= 256; i++)); do printf '%016384d' $i; echo $i > $OUT; done", {
     env: { OUT: `${directory}/progress` },
   });
-  await until("it stands still", () => standsStill(id));
+  await until("it stands still", () => isStalled(id));
   // 256 KiB retained, plus the contents of the pipe, one read and one write. That is far less than the 4 MiB that it wants to
   // write.
   expect(Number(await readFile(`${directory}/progress`, "utf8"))).toBeLessThan(40);
@@ -306,7 +306,7 @@ test.concurrent("an unread program pauses at the output limit, and resumes when 
 });
 
 /** Whether its first process sleeps in the middle of a write to a full pipe. */
-async function standsStill(id: ExecutionId): Promise<boolean> {
+async function isStalled(id: ExecutionId): Promise<boolean> {
   const [leader] = processesOf(id);
   if (leader === undefined) return false;
   return (await readFile(`/proc/${leader.pid}/wchan`, "latin1")).includes("pipe");

@@ -8,7 +8,7 @@ import { serveDirectly } from "#runtime/link/direct-server.ts";
 import { serveGrpc } from "#runtime/link/grpc-server.ts";
 
 /** The path of a Unix socket must fit in `sockaddr_un`, including its terminating zero byte. */
-const longestSocketPath = 107;
+const maxSocketPathBytes = 107;
 
 export interface ServerOptions extends ServiceOptions {
   readonly socketPath: string;
@@ -38,31 +38,31 @@ export async function serve(options: ServerOptions): Promise<ExecutorServer> {
     chmodSync(path, 0o660); // the agent runs under the same group, and needs access regardless of the umask
     return listening;
   }
-  const all = requiresKey ? [] : [await open(socketPath, serveGrpc)];
+  const listeners = requiresKey ? [] : [await open(socketPath, serveGrpc)];
   try {
-    if (!requiresKey) all.push(await open(directPath(socketPath), serveDirectly));
+    if (!requiresKey) listeners.push(await open(directPath(socketPath), serveDirectly));
   } catch (error) {
     log.warn("the direct socket is unavailable; the agent will use gRPC, which is slower", { error });
   }
   if (requiresKey || (options.abstractSocket ?? hidesSockets(dirname(socketPath)))) {
     const { address, admit, publish } = keyedSocket(socketPath, clock);
-    all.push(await serveDirectly(address, service, admit));
+    listeners.push(await serveDirectly(address, service, admit));
     publish();
   }
   return {
     async close(ms) {
       const cancel = clock.after(ms, () => {
-        for (const one of all) one.abort();
+        for (const listener of listeners) listener.abort();
       });
-      await Promise.all(all.map((one) => one.close()));
+      await Promise.all(listeners.map((listener) => listener.close()));
       cancel();
     },
   };
 }
 
 function clearPath(path: string): void {
-  if (Buffer.byteLength(path) > longestSocketPath) {
-    throw new Error(`the socket path ${path} is longer than ${longestSocketPath} bytes; use a shorter directory`);
+  if (Buffer.byteLength(path) > maxSocketPathBytes) {
+    throw new Error(`the socket path ${path} is longer than ${maxSocketPathBytes} bytes; use a shorter directory`);
   }
   const present = lstatSync(path, { throwIfNoEntry: false });
   if (present === undefined) return;

@@ -78,7 +78,7 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
         throw new OvertakenError(
           "the requested events were discarded, because another watch has already acknowledged them",
         );
-      if (outcome === "gone" && !watcher.gone.aborted) throw new ExecutionNotFoundError(id);
+      if (outcome === "gone" && !watcher.cancelled.aborted) throw new ExecutionNotFoundError(id);
     },
     failureOf(error): Failure {
       const failure = error instanceof Error ? error : new Error(String(error));

@@ -7,7 +7,7 @@
 import { closeSync } from "node:fs";
 import { createRequire } from "node:module";
 import { ReadStream } from "node:tty";
-import { type Command, type Exited, signalNames, spawnProgram } from "#runtime/executor/children.ts";
+import { type Command, type ExitListener, signalNames, spawnProgram } from "#runtime/executor/children.ts";
 import type { Libc } from "#runtime/executor/libc.ts";
 import { flushOutput, holdOpen, writeAvailable } from "#runtime/executor/pipes.ts";
 import type { ProcessListener, RunningProcess } from "#runtime/executor/process.ts";
@@ -67,7 +67,7 @@ export function startOnTerminal(
   const pty = nativePty();
   const env = { PWD: command.workingDir, ...command.env, TERM: command.env.TERM ?? "xterm-256color" };
   let hasExited = false;
-  const exited: Exited = (...end) => {
+  const exited: ExitListener = (...end) => {
     hasExited = true;
     // As with SSH, background processes that still hold the terminal do not delay the end. `abandonOutput` reads the rest.
     listener.closed();
@@ -95,7 +95,7 @@ export function startOnTerminal(
       stream.removeAllListeners("data").resume();
       release();
     },
-    input: new ProcessInput(keyboard(master.fd, isOpen, clock), ({ columns, rows }) => {
+    input: new ProcessInput(terminalInput(master.fd, isOpen, clock), ({ columns, rows }) => {
       if (isOpen()) pty.resize(master.fd, columns, rows);
     }),
   };
@@ -103,7 +103,7 @@ export function startOnTerminal(
 
 type Master = ReturnType<NativePty["fork"]>;
 
-function forkOnTerminal({ file, args, env, workingDir }: Command, size: TerminalSize, exited: Exited): Master {
+function forkOnTerminal({ file, args, env, workingDir }: Command, size: TerminalSize, exited: ExitListener): Master {
   const variables = Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : `${name}=${value}`));
   const onExit = (code: number, signal: number) =>
     exited(code, signal ? (signalNames.get(signal) ?? String(signal)) : null);
@@ -111,7 +111,7 @@ function forkOnTerminal({ file, args, env, workingDir }: Command, size: Terminal
 }
 
 /** node-pty forks the calling thread, which is not confined. */
-function spawnOnTerminal(libc: Libc, command: Command, { columns, rows }: TerminalSize, exited: Exited): Master {
+function spawnOnTerminal(libc: Libc, command: Command, { columns, rows }: TerminalSize, exited: ExitListener): Master {
   const { master, slave, pty } = nativePty().open(columns, rows);
   try {
     for (const fd of [master, slave]) libc.closeOnExec(fd);
@@ -129,15 +129,15 @@ function spawnOnTerminal(libc: Libc, command: Command, { columns, rows }: Termin
 /** Ctrl-D, which ends the input of a terminal. */
 const endOfInput = Buffer.of(4);
 /** Node cannot wait for a terminal to become writable, so a full terminal is polled with a backoff up to this interval. */
-const longestRetryMs = 50;
+const maxRetryMs = 50;
 
 /** Writes without blocking. A write completes when the terminal has accepted all of its bytes, or the program has exited. */
-function keyboard(fd: number, isOpen: () => boolean, clock: Clock): InputSink {
+function terminalInput(fd: number, isOpen: () => boolean, clock: Clock): InputSink {
   async function type(data: Uint8Array): Promise<void> {
     for (let offset = 0, retryMs = 1; offset < data.byteLength && isOpen(); ) {
       const written = writeAvailable(fd, data.subarray(offset));
       offset += written;
-      retryMs = written > 0 ? 1 : Math.min(2 * retryMs, longestRetryMs);
+      retryMs = written > 0 ? 1 : Math.min(2 * retryMs, maxRetryMs);
       if (written === 0) await sleep(clock, retryMs);
     }
   }

@@ -9,22 +9,22 @@ const clock = new VirtualClock();
 const exit = { cause: "exited", exitCode: 0, outOfMemory: false, leftoverProcesses: 0, message: "" } as const;
 
 function reader(stop = new AbortController()) {
-  const seen: number[] = [];
+  const received: number[] = [];
   const messages: number[] = [];
   let gate = Promise.withResolvers<void>();
   let open = true;
   const port: Reader = {
     write(events) {
       messages.push(events.length);
-      seen.push(...events.map((event) => event.seq));
+      received.push(...events.map((event) => event.seq));
       return open;
     },
     drained: () => gate.promise,
-    gone: stop.signal,
+    cancelled: stop.signal,
   };
   return {
     port,
-    seen,
+    received,
     messages,
     stop,
     close() {
@@ -42,12 +42,12 @@ test("batches available events, sends later ones as they arrive, and stops at th
   const log = new EventLog(1e6, () => {});
   log.started(1);
   log.output(1, "stdout", new Uint8Array(3));
-  const { port, seen, messages } = reader();
+  const { port, received, messages } = reader();
   const end = deliver(log, 0, port, () => true, clock);
   expect(messages).toEqual([2]);
   log.exited(2, exit);
   expect(await end).toBe("complete");
-  expect(seen).toEqual([1, 2, 3]);
+  expect(received).toEqual([1, 2, 3]);
 });
 
 test("a reader under backpressure gets nothing more until it has drained", async () => {
@@ -58,10 +58,10 @@ test("a reader under backpressure gets nothing more until it has drained", async
   const end = deliver(log, 0, slow.port, () => true, clock);
   log.exited(2, exit);
   await Promise.resolve();
-  expect(slow.seen).toEqual([1]);
+  expect(slow.received).toEqual([1]);
   slow.drain();
   expect(await end).toBe("complete");
-  expect(slow.seen).toEqual([1, 2]);
+  expect(slow.received).toEqual([1, 2]);
 });
 
 test("releases a reader that disconnects while the execution is idle", async () => {
@@ -106,7 +106,7 @@ test("reading from a sequence number acknowledges the earlier events", async () 
 test("small chunks in quick succession are batched until a short delay or a size limit", async () => {
   const time = new VirtualClock();
   const log = new EventLog(1e6, () => {});
-  const { port, seen, messages } = reader();
+  const { port, received, messages } = reader();
   log.started(1);
   const end = deliver(log, 0, port, () => true, time);
   let written = 0;
@@ -128,7 +128,7 @@ test("small chunks in quick succession are batched until a short delay or a size
   log.exited(2, exit);
   expect(await end).toBe("complete");
   expect(messages).toEqual([1, 3, 2, 1, 2]);
-  expect(seen).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
+  expect(received).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
   expect(time.pending).toBe(0);
 });
 

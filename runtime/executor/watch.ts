@@ -10,7 +10,7 @@ export interface Reader {
   write(events: readonly ExecutionEvent[]): boolean;
   drained(): Promise<void>;
   /** Aborted when the reader disconnects. */
-  readonly gone: AbortSignal;
+  readonly cancelled: AbortSignal;
 }
 
 /**
@@ -41,20 +41,23 @@ export async function deliver(
 ): Promise<WatchEnd> {
   log.acknowledge(fromSeq - 1);
   const wake = () => log.wake();
-  reader.gone.addEventListener("abort", wake);
+  reader.cancelled.addEventListener("abort", wake);
   try {
     let seq = Math.max(fromSeq, log.firstSeq);
     let lastSent = Number.NEGATIVE_INFINITY;
     let inputs = 0;
     let messagesSinceInput = responseMessages;
-    while (!reader.gone.aborted && known()) {
+    while (!reader.cancelled.aborted && known()) {
       if (seq < log.firstSeq) return "overtaken";
       if (seq > log.lastSeq) {
         if (log.ended) return "complete";
         const before = log.totalCost;
         await log.changed();
         const isBusy = log.totalCost - before >= outputChunkBytes;
-        if (log.inputs > inputs) [inputs, messagesSinceInput] = [log.inputs, 0];
+        if (log.inputs > inputs) {
+          inputs = log.inputs;
+          messagesSinceInput = 0;
+        }
         if (!isBusy && messagesSinceInput < responseMessages) continue;
         await gather(log, before, isBusy ? gatherMs : lastSent + gatherMs - clock.monotonic(), reader, clock);
         continue;
@@ -68,7 +71,7 @@ export async function deliver(
     }
     return "gone";
   } finally {
-    reader.gone.removeEventListener("abort", wake);
+    reader.cancelled.removeEventListener("abort", wake);
   }
 }
 
@@ -80,6 +83,6 @@ async function gather(log: EventLog, before: number, ms: number, reader: Reader,
     log.wake();
   });
   const mayGrow = () => !log.ended && !log.full && log.totalCost - before < messageBytes;
-  while (open && mayGrow() && !reader.gone.aborted) await log.changed();
+  while (open && mayGrow() && !reader.cancelled.aborted) await log.changed();
   cancel();
 }

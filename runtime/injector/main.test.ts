@@ -7,11 +7,12 @@ import { main } from "./main.ts";
 
 const files = ["app/chunk.mjs", "app/kruntimes.mjs", "kruntimes", "lib/ld.so", "lib/libc.so.6", "node", "tini"];
 
-async function world() {
+async function setup() {
   const directory = await mkdtemp(join(tmpdir(), "inject-"));
   const source = join(directory, "source");
   const target = join(directory, "target");
-  for (const made of [join(source, "app"), join(source, "lib"), target]) await mkdir(made, { recursive: true });
+  for (const subdirectory of [join(source, "app"), join(source, "lib"), target])
+    await mkdir(subdirectory, { recursive: true });
   for (const file of files) {
     await writeFile(join(source, file), `first ${file}`);
     await chmod(join(source, file), 0o755);
@@ -34,42 +35,42 @@ async function inject(source: string, target: string): Promise<void> {
 }
 
 test("the launcher is copied first, with a marker that makes it wait", async () => {
-  await using made = await world();
-  copyLauncher(made.source, made.target);
-  expect(await filesBelow(made.target)).toEqual([incompleteMarker, "kruntimes", "tini"]);
+  await using fixture = await setup();
+  copyLauncher(fixture.source, fixture.target);
+  expect(await filesBelow(fixture.target)).toEqual([incompleteMarker, "kruntimes", "tini"]);
 });
 
 test("copies what the executor needs as executable and read-only", async () => {
-  await using made = await world();
-  await inject(made.source, made.target);
-  expect(await filesBelow(made.target)).toEqual(files);
-  expect((await stat(join(made.target, "node"))).mode & 0o777).toBe(0o555);
+  await using fixture = await setup();
+  await inject(fixture.source, fixture.target);
+  expect(await filesBelow(fixture.target)).toEqual(files);
+  expect((await stat(join(fixture.target, "node"))).mode & 0o777).toBe(0o555);
 });
 
 test("a repeated injection finishes an interrupted one, and keeps the files that may be in use", async () => {
-  await using made = await world();
-  copyLauncher(made.source, made.target);
-  await writeFile(join(made.target, "node"), "half", { mode: 0o555 });
-  await inject(made.source, made.target);
-  await writeFile(join(made.source, "node"), "second node");
-  await inject(made.source, made.target);
-  expect(await readFile(join(made.target, "node"), "utf8")).toBe("first node");
-  expect(await readFile(join(made.target, "tini"), "utf8")).toBe("first tini");
-  expect(await filesBelow(made.target)).toEqual(files);
+  await using fixture = await setup();
+  copyLauncher(fixture.source, fixture.target);
+  await writeFile(join(fixture.target, "node"), "half", { mode: 0o555 });
+  await inject(fixture.source, fixture.target);
+  await writeFile(join(fixture.source, "node"), "second node");
+  await inject(fixture.source, fixture.target);
+  expect(await readFile(join(fixture.target, "node"), "utf8")).toBe("first node");
+  expect(await readFile(join(fixture.target, "tini"), "utf8")).toBe("first tini");
+  expect(await filesBelow(fixture.target)).toEqual(files);
 });
 
 test("reports an incomplete source before anything is copied", async () => {
-  await using made = await world();
-  await rm(join(made.source, "lib/ld.so"));
-  await expect(inject(made.source, made.target)).rejects.toThrow(
+  await using fixture = await setup();
+  await rm(join(fixture.source, "lib/ld.so"));
+  await expect(inject(fixture.source, fixture.target)).rejects.toThrow(
     /source does not contain lib\/ld.so; .*kruntimes image/,
   );
-  expect(await filesBelow(made.target)).toEqual([]);
+  expect(await filesBelow(fixture.target)).toEqual([]);
 });
 
 test("reports an unmounted target with advice", async () => {
-  await using made = await world();
-  await expect(inject(made.source, join(made.target, "none"))).rejects.toThrow(
+  await using fixture = await setup();
+  await expect(inject(fixture.source, join(fixture.target, "none"))).rejects.toThrow(
     /none is not a directory; mount the executor's volume/,
   );
 });
@@ -80,6 +81,6 @@ test("the flag is required, and spelled as the pool writes it", async () => {
 });
 
 test("the source tree is not an image", async () => {
-  await using made = await world();
-  await expect(main([`--target=${made.target}`])).rejects.toThrow(/does not contain tini; inject works only in/);
+  await using fixture = await setup();
+  await expect(main([`--target=${fixture.target}`])).rejects.toThrow(/does not contain tini; inject works only in/);
 });

@@ -15,7 +15,7 @@ const retryMs = 5000;
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseStrings(component, ["target", "part"], args);
   const target = neededFlag(component, "target", flags.target);
-  if (choiceFlag(component, "part", flags.part ?? "all", ["all", "rest"]) === "rest") return copyPatiently(target);
+  if (choiceFlag(component, "part", flags.part ?? "all", ["all", "rest"]) === "rest") return copyWithRetries(target);
   try {
     if (copyLauncher(programs, target)) copyRest(programs, target);
   } catch (error) {
@@ -26,7 +26,7 @@ export async function main(args: readonly string[]): Promise<void> {
 }
 
 /** Nothing restarts the background process, so it retries. Meanwhile, the launcher reports that the copy is incomplete. */
-async function copyPatiently(target: string): Promise<void> {
+async function copyWithRetries(target: string): Promise<void> {
   for (;;) {
     try {
       return copyRest(programs, target);

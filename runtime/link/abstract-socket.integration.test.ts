@@ -46,14 +46,14 @@ async function listen(address: string, accept: Parameters<typeof createServer>[1
 }
 
 test("the agent reaches an executor whose socket files it cannot see, and then the next executor", async () => {
-  const ask = health();
-  await expect(ask()).rejects.toMatchObject({ code: status.UNAVAILABLE });
+  const checkHealth = health();
+  await expect(checkHealth()).rejects.toMatchObject({ code: status.UNAVAILABLE });
   const first = await executor();
-  expect(await ask()).toMatchObject({ bootId: first.bootId });
+  expect(await checkHealth()).toMatchObject({ bootId: first.bootId });
   expect(statSync(keyPath(socketPath)).mode & 0o777).toBe(0o640);
   await first.stop(0);
   const { bootId } = await executor();
-  await expect.poll(ask, { timeout: 30_000 }).toMatchObject({ bootId });
+  await expect.poll(checkHealth, { timeout: 30_000 }).toMatchObject({ bootId });
 });
 
 test("an executor on an ordinary volume has no abstract socket", async () => {
@@ -67,10 +67,10 @@ test("a client without the key receives nothing, and a silent client is disconne
   let served = 0;
   const server = await listen(address, (socket) => admit(socket, () => served++));
   expect(await buffer(createConnection(address).end(Buffer.alloc(32)))).toHaveLength(0);
-  const silent = buffer(createConnection(address));
+  const idleClient = buffer(createConnection(address));
   await once(server, "connection");
   await clock.advance(5000);
-  expect(await silent).toHaveLength(0);
+  expect(await idleClient).toHaveLength(0);
   expect(served).toBe(0);
 });
 

@@ -57,7 +57,7 @@ export interface Watcher {
   write(message: Messages["WatchResponse"]): boolean;
   drained(): Promise<void>;
   /** Aborted when the caller disconnects. */
-  readonly gone: AbortSignal;
+  readonly cancelled: AbortSignal;
 }
 
 /** The handler of any method, without the types that link it to its method. */

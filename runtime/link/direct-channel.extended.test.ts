@@ -34,12 +34,12 @@ function open(clock = new VirtualClock()) {
 }
 
 /** @returns the frame heads that the server has received */
-async function server(answer: (call: unknown, send: Send, socket: Socket) => void): Promise<Frame["head"][]> {
+async function server(respond: (call: unknown, send: Send, socket: Socket) => void): Promise<Frame["head"][]> {
   const heads: Frame["head"][] = [];
   const listener = createServer((socket) => {
     const send = carryFrames(socket, ({ head }) => {
       heads.push(head);
-      if (head.path !== undefined) answer(head.call, send, socket);
+      if (head.path !== undefined) respond(head.call, send, socket);
     });
   });
   await once(listener.listen(directPath(socketPath)), "listening");
@@ -72,11 +72,11 @@ test("an unanswered call ends at its deadline or by its signal, and is cancelled
   const clock = new VirtualClock();
   const channel = open(clock);
   const leaving = new AbortController();
-  const late = expect(channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000)).rejects.toMatchObject(
-    {
-      code: status.DEADLINE_EXCEEDED,
-    },
-  );
+  const timedOut = expect(
+    channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 1000),
+  ).rejects.toMatchObject({
+    code: status.DEADLINE_EXCEEDED,
+  });
   const left = expect(
     channel.call(Health, { liveOwnersOnly: false, freeingSpace: false }, 9000, leaving.signal),
   ).rejects.toMatchObject({
@@ -84,7 +84,7 @@ test("an unanswered call ends at its deadline or by its signal, and is cancelled
   });
   await expect.poll(() => heads.length).toBe(2);
   await clock.advance(1000);
-  await late;
+  await timedOut;
   leaving.abort();
   await left;
   await expect.poll(() => heads.slice(2)).toEqual([{ call: 1 }, { call: 2 }]);

@@ -20,16 +20,16 @@ import type { Clock } from "#system/ports.ts";
  * The limit on bytes buffered for a stream's reader. An executor retains 256 KiB for a running program, and 1 MiB more when it
  * exits.
  */
-const mostWaitingBytes = 4 * 1024 * 1024;
+const maxWaitingBytes = 4 * 1024 * 1024;
 /** The limit on bytes buffered for a server that is not reading. Aborted calls still count towards it. */
-const mostUnsentBytes = 4 * messageBytes;
+const maxUnsentBytes = 4 * messageBytes;
 /** The fixed cost of a message, in addition to its bytes. */
 const overheadBytes = 64;
 
 const cancelled: Failure = { code: status.CANCELLED, details: "cancelled" };
 
-/** @param otherwise handles the calls while nothing listens on the socket, because the server is Custom or is down. */
-export function directChannel(socketPath: string, otherwise: Channel, clock: Clock): Channel {
+/** @param fallback handles the calls while nothing listens on the socket, because the server is Custom or is down. */
+export function directChannel(socketPath: string, fallback: Channel, clock: Clock): Channel {
   let connecting: Promise<Connection | undefined> | undefined;
   let isClosed = false;
 
@@ -51,13 +51,13 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
   return {
     async call(method, request, deadlineMs, signal) {
       const open = await connection();
-      if (open === undefined) return otherwise.call(method, request, deadlineMs, signal);
+      if (open === undefined) return fallback.call(method, request, deadlineMs, signal);
       const { promise, resolve, reject } = Promise.withResolvers<Buffer>();
       const fail = open.begin(method.path, codec.encode(method.request, request), signal, {
         end: (failure, body) => (failure === undefined ? resolve(body) : reject(callError(failure))),
       });
-      const late = { code: status.DEADLINE_EXCEEDED, details: `no response within ${deadlineMs} ms` };
-      const cancel = clock.after(deadlineMs, () => fail(late));
+      const deadlineExceeded = { code: status.DEADLINE_EXCEEDED, details: `no response within ${deadlineMs} ms` };
+      const cancel = clock.after(deadlineMs, () => fail(deadlineExceeded));
       try {
         return codec.decode(method.response, await promise);
       } finally {
@@ -67,7 +67,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
 
     async *stream(method, request, signal) {
       const open = await connection();
-      if (open === undefined) return yield* otherwise.stream(method, request, signal);
+      if (open === undefined) return yield* fallback.stream(method, request, signal);
       const waiting: Buffer[] = [];
       let waitingBytes = 0;
       let end: { readonly failure: Failure | undefined } | undefined;
@@ -76,7 +76,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
         message(body) {
           waitingBytes += body.length + overheadBytes;
           // The peer is untrusted. A buffered slice would retain the whole buffer that it was read with.
-          if (waitingBytes > mostWaitingBytes)
+          if (waitingBytes > maxWaitingBytes)
             fail({ code: status.RESOURCE_EXHAUSTED, details: "too much data from the executor is unread" });
           else waiting.push(waiting.length > 0 && 2 * body.length < body.buffer.byteLength ? copyOf(body) : body);
           wake();
@@ -104,7 +104,7 @@ export function directChannel(socketPath: string, otherwise: Channel, clock: Clo
     close() {
       isClosed = true;
       void connecting?.then((open) => open?.close());
-      otherwise.close();
+      fallback.close();
     },
   };
 }
@@ -161,7 +161,7 @@ class Connection {
         receiver.end(failure, body);
       },
     });
-    if (this.#socket.writableLength > mostUnsentBytes) this.close();
+    if (this.#socket.writableLength > maxUnsentBytes) this.close();
     if (signal?.aborted) this.#end(call, cancelled);
     else if (!this.#socket.writable) this.#end(call, lost);
     else if (request.length > messageBytes) {

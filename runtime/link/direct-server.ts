@@ -23,7 +23,7 @@ export async function serveDirectly(
   const connections = new Map<Socket, () => void>();
   const server = createServer((socket) => {
     connections.set(socket, () => socket.destroy());
-    admit(socket, () => connections.set(socket, attend(socket, service)));
+    admit(socket, () => connections.set(socket, serveConnection(socket, service)));
     socket.on("close", () => connections.delete(socket));
   });
   await once(server.listen(path), "listening");
@@ -43,7 +43,7 @@ export async function serveDirectly(
  * Serves the calls of one connection.
  * @returns a function that closes the connection as soon as no call is in progress
  */
-function attend(socket: Socket, service: Service): () => void {
+function serveConnection(socket: Socket, service: Service): () => void {
   /** The controllers that abort each watch when its caller disconnects, by call number. */
   const watches = new Map<unknown, AbortController>();
   let inFlight = 0;
@@ -51,18 +51,18 @@ function attend(socket: Socket, service: Service): () => void {
   let drained: PromiseWithResolvers<void> | undefined;
   const send = carryFrames(socket, ({ head: { call, path }, body }) => {
     if (path === undefined) watches.get(call)?.abort("cancelled");
-    else void answer(call, path, body);
+    else void handleCall(call, path, body);
   });
   const open = () => {
     drained?.resolve();
     drained = undefined;
   };
   socket.on("drain", open).on("close", () => {
-    for (const gone of watches.values()) gone.abort("closed");
+    for (const cancelled of watches.values()) cancelled.abort("closed");
     open();
   });
 
-  async function answer(call: unknown, path: unknown, body: Buffer): Promise<void> {
+  async function handleCall(call: unknown, path: unknown, body: Buffer): Promise<void> {
     inFlight++;
     try {
       const method = methods.get(path);
@@ -84,8 +84,8 @@ function attend(socket: Socket, service: Service): () => void {
   }
 
   async function watch(call: unknown, body: Buffer): Promise<void> {
-    const gone = new AbortController();
-    watches.set(call, gone);
+    const cancelled = new AbortController();
+    watches.set(call, cancelled);
     try {
       await service.watch(codec.decode(Watch.request, body), {
         write: (message) => send({ call }, codec.encode(Watch.response, message)),
@@ -94,7 +94,7 @@ function attend(socket: Socket, service: Service): () => void {
           drained ??= Promise.withResolvers();
           await drained.promise;
         },
-        gone: gone.signal,
+        cancelled: cancelled.signal,
       });
     } finally {
       watches.delete(call);

@@ -44,17 +44,17 @@ export async function serveGrpc(socketPath: string, service: Service): Promise<L
 }
 
 function unary(service: Service, handle: AnyHandler) {
-  return async (call: ServerUnaryCall<Messages[Name], unknown>, answer: sendUnaryData<unknown>) => {
+  return async (call: ServerUnaryCall<Messages[Name], unknown>, callback: sendUnaryData<unknown>) => {
     try {
-      answer(null, await handle(call.request));
+      callback(null, await handle(call.request));
     } catch (error) {
-      answer(callError(service.failureOf(error)));
+      callback(callError(service.failureOf(error)));
     }
   };
 }
 
 async function watch(service: Service, call: WatchCall): Promise<void> {
-  const gone = new AbortController();
+  const cancelled = new AbortController();
   let drained = Promise.withResolvers<void>();
   const open = () => {
     drained.resolve();
@@ -63,15 +63,15 @@ async function watch(service: Service, call: WatchCall): Promise<void> {
   call.on("drain", open);
   for (const end of ["cancelled", "close", "error"]) {
     call.on(end, () => {
-      gone.abort(end);
+      cancelled.abort(end);
       open();
     });
   }
   try {
     await service.watch(call.request, {
       write: (message) => call.write(message),
-      drained: () => (gone.signal.aborted ? Promise.resolve() : drained.promise),
-      gone: gone.signal,
+      drained: () => (cancelled.signal.aborted ? Promise.resolve() : drained.promise),
+      cancelled: cancelled.signal,
     });
     call.end();
   } catch (error) {

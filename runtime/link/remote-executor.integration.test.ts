@@ -5,7 +5,7 @@ import { recordBytes } from "#api/logs/record.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
-import { Printed } from "#runtime/logs/printed.ts";
+import { OutputTracker } from "#runtime/logs/printed.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { eventToWire } from "#runtime/proto/convert.ts";
 import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
@@ -41,7 +41,7 @@ async function expectAllPrinted(writes: readonly Write[], messageBytes: number):
   const id = { runUid: "u", attempt: 1 };
   const sink = new MemorySink();
   const log = new RunLog({ ...id, sink, clock: new VirtualClock(), limits: defaultLogLimits, secrets: [] });
-  const printed = new Printed(log);
+  const printed = new OutputTracker(log);
   await new RemoteExecutor(channel).watch(id, 1, printed.take.bind(printed), undefined, () => printed.upTo);
   await log.end();
   for (const name of ["stdout", "stderr"]) {

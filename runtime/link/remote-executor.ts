@@ -148,11 +148,11 @@ export class RemoteExecutor implements ExecutorClient {
 
   async input({ offset, data, end = false, terminal, ...id }: InputRequest): Promise<number> {
     const request = { ...idToWire(id), offset, data, end, terminal };
-    const answer = await this.#channel.call(Input, request, inputDeadlineMs).catch((error: CallError) => {
+    const response = await this.#channel.call(Input, request, inputDeadlineMs).catch((error: CallError) => {
       if (error.code === status.NOT_FOUND) throw new ExecutionNotFoundError(id, { cause: error });
       return unavailable(error);
     });
-    return answer.offset;
+    return response.offset;
   }
 
   async signal(request: SignalRequest): Promise<void> {

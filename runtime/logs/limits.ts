@@ -33,7 +33,7 @@ export interface Output extends Piece {
 }
 
 /** Output that was held back. */
-export interface Released {
+export interface ReleasedOutput {
   readonly output: Output;
   /** Reports the gap before this output. */
   readonly notice?: string;
@@ -79,7 +79,7 @@ export class LogLimiter {
   }
 
   /** Returns the held output in the order in which it arrived. */
-  release(now: number): Released[] {
+  release(now: number): ReleasedOutput[] {
     this.#refill(now);
     const released = [...this.#held.values()].flatMap((held) => held.end());
     this.#held.clear();
@@ -94,7 +94,7 @@ export class LogLimiter {
   }
 }
 
-interface HeldPiece extends Released {
+interface HeldPiece extends ReleasedOutput {
   readonly arrival: number;
 }
 

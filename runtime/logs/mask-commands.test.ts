@@ -8,9 +8,9 @@ import { RunLog } from "./run-log.ts";
 
 function arrange(capacity: number) {
   const sink = new MemorySink();
-  const named: string[] = [];
+  const maskedValues: string[] = [];
   const onMasks = async (values: readonly string[]) =>
-    named.push(...values) > capacity ? undefined : secretPatterns(named);
+    maskedValues.push(...values) > capacity ? undefined : secretPatterns(maskedValues);
   const clock = new VirtualClock();
   const log = new RunLog({ runUid: "u", attempt: 1, sink, clock, limits: defaultLogLimits, secrets: [], onMasks });
   return { log, sink };

@@ -21,7 +21,7 @@ export class MaskCommands {
   push(chunk: Uint8Array, isLast = false): { readonly bytes: Uint8Array; readonly values: readonly string[] } {
     const data = this.#held.length === 0 ? bufferOf(chunk) : Buffer.concat([this.#held, chunk]);
     const values: string[] = [];
-    let until = isLast ? data.length : data.length - begun(data);
+    let until = isLast ? data.length : data.length - partialCommandLength(data);
     for (let at = data.indexOf(command); at >= 0; ) {
       const end = data.indexOf(newline, at);
       if (end < 0 && !isLast && data.length - at < maxLineBytes) {
@@ -37,7 +37,7 @@ export class MaskCommands {
 }
 
 /** Returns how many trailing bytes may be the start of the command. */
-function begun(data: Buffer): number {
+function partialCommandLength(data: Buffer): number {
   let length = Math.min(command.length - 1, data.length);
   while (length > 0 && !data.subarray(-length).equals(command.subarray(0, length))) length--;
   return length;

@@ -39,10 +39,10 @@ export class Masker {
   readonly #currentPatterns: () => readonly Buffer[];
   #indexed: readonly Buffer[];
   #patterns: PatternIndex;
-  readonly #onMask: (shown: number, taken: number) => void;
+  readonly #onMask: (emitted: number, consumed: number) => void;
   /** The number of bytes emitted, and the number of input bytes that they represent. */
-  #shown = 0;
-  #taken = 0;
+  #emitted = 0;
+  #consumed = 0;
   #held: Buffer = Buffer.alloc(0);
   /** The number of held bytes that belong to a secret whose mask is already written. */
   #masked = 0;
@@ -53,7 +53,7 @@ export class Masker {
    */
   constructor(
     patterns: readonly Buffer[] | (() => readonly Buffer[]),
-    onMask: (shown: number, taken: number) => void = () => {},
+    onMask: (emitted: number, consumed: number) => void = () => {},
   ) {
     this.#currentPatterns = typeof patterns === "function" ? patterns : () => patterns;
     this.#indexed = this.#currentPatterns();
@@ -76,40 +76,40 @@ export class Masker {
   /** Accepts a chunk, and returns the bytes that can be shown now. */
   push(chunk: Uint8Array): Uint8Array {
     this.#refresh();
-    if (this.#patterns.longest === 0) {
-      this.#shown += chunk.length;
-      this.#taken += chunk.length;
+    if (this.#patterns.maxLength === 0) {
+      this.#emitted += chunk.length;
+      this.#consumed += chunk.length;
       return chunk;
     }
     const data = Buffer.concat([this.#held, chunk]);
-    return this.#show(data, this.#patterns.openFrom(data));
+    return this.#emit(data, this.#patterns.openFrom(data));
   }
 
   /** Returns the remaining bytes at the end of the stream. */
   end(): Uint8Array {
     this.#refresh();
-    return this.#show(this.#held, this.#held.length);
+    return this.#emit(this.#held, this.#held.length);
   }
 
-  #show(data: Buffer, until: number): Uint8Array {
+  #emit(data: Buffer, until: number): Uint8Array {
     const parts: Uint8Array[] = [];
     let at = 0;
     let masked = this.#masked - until;
     for (const { start, end } of this.#spans(data)) {
       if (start >= until) break;
       parts.push(data.subarray(at, start));
-      this.#shown += start - at;
+      this.#emitted += start - at;
       if (start > 0 || this.#masked === 0) {
         parts.push(maskBytes);
-        this.#shown += maskBytes.length;
+        this.#emitted += maskBytes.length;
       }
       at = Math.min(end, until);
-      this.#onMask(this.#shown, this.#taken + at);
+      this.#onMask(this.#emitted, this.#consumed + at);
       masked = end - until;
     }
     parts.push(data.subarray(at, until));
-    this.#shown += until - at;
-    this.#taken += until;
+    this.#emitted += until - at;
+    this.#consumed += until;
     this.#held = data.subarray(until);
     this.#masked = Math.max(0, masked);
     return Buffer.concat(parts);

@@ -10,16 +10,16 @@ const startOf = (data: Buffer, at: number) =>
  * bundle, can have thousands of lines.
  */
 export class PatternIndex {
-  readonly longest: number;
-  readonly #all: readonly Buffer[];
+  readonly maxLength: number;
+  readonly #patterns: readonly Buffer[];
   /** Whether any pattern starts with each byte. One lookup rules out most offsets. */
   readonly #firstBytes = new Uint8Array(256);
   readonly #byStart = new Map<number, Buffer[]>();
 
   /** @param patterns of {@link minPatternBytes} bytes or more */
   constructor(patterns: readonly Buffer[]) {
-    this.#all = patterns;
-    this.longest = patterns.reduce((longest, { length }) => Math.max(longest, length), 0);
+    this.#patterns = patterns;
+    this.maxLength = patterns.reduce((maxLength, { length }) => Math.max(maxLength, length), 0);
     for (const pattern of patterns) {
       this.#firstBytes[pattern[0] ?? 0] = 1;
       const start = startOf(pattern, 0);
@@ -47,10 +47,10 @@ export class PatternIndex {
 
   /** Returns the first offset at which a pattern begins that extends past the end of the data, or the end if there is none. */
   openFrom(data: Buffer): number {
-    for (let at = Math.max(0, data.length - this.longest + 1); at < data.length; at++) {
+    for (let at = Math.max(0, data.length - this.maxLength + 1); at < data.length; at++) {
       if (this.#firstBytes[data[at] as number] === 0) continue;
       const rest = data.length - at;
-      const candidates = rest < minPatternBytes ? this.#all : (this.#byStart.get(startOf(data, at)) ?? []);
+      const candidates = rest < minPatternBytes ? this.#patterns : (this.#byStart.get(startOf(data, at)) ?? []);
       for (const pattern of candidates) {
         if (pattern.length > rest && pattern.compare(data, at, data.length, 0, rest) === 0) return at;
       }

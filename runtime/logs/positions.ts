@@ -3,38 +3,38 @@
  * secret.
  */
 export class Positions {
-  /** Pairs of a shown offset and the corresponding offset in the program's output, in order. */
-  #marks: { readonly shown: number; readonly written: number }[] = [];
+  /** Pairs of an emitted offset and the corresponding offset in the program's output, in order. */
+  #marks: { readonly emitted: number; readonly written: number }[] = [];
   #base: number | undefined;
-  #shown = 0;
+  #emitted = 0;
 
-  /** Sets how many bytes the program had written before the first byte shown here. Only the first call has an effect. */
+  /** Sets how many bytes the program had written before the first byte emitted here. Only the first call has an effect. */
   begin(offset: number): void {
     this.#base ??= offset;
   }
 
   /**
-   * @param shown the number of bytes up to the end of a mask
-   * @param taken the number of program bytes that they represent
+   * @param emitted the number of bytes up to the end of a mask
+   * @param consumed the number of program bytes that they represent
    */
-  readonly mark = (shown: number, taken: number): void => {
-    this.#marks.push({ shown, written: taken });
+  readonly mark = (emitted: number, consumed: number): void => {
+    this.#marks.push({ emitted, written: consumed });
   };
 
-  /** Returns whether a mask ends within the given number of shown bytes. */
+  /** Returns whether a mask ends within the given number of emitted bytes. */
   hasMask(bytes: number): boolean {
-    return this.#marks.some(({ shown }) => shown > this.#shown && shown <= this.#shown + bytes);
+    return this.#marks.some(({ emitted }) => emitted > this.#emitted && emitted <= this.#emitted + bytes);
   }
 
-  /** Advances by a number of shown bytes. @returns the corresponding offset in the program's output */
+  /** Advances by a number of emitted bytes. @returns the corresponding offset in the program's output */
   advance(bytes: number): number {
-    this.#shown += bytes;
-    if (this.#marks.length === 0) return (this.#base ?? 0) + this.#shown;
+    this.#emitted += bytes;
+    if (this.#marks.length === 0) return (this.#base ?? 0) + this.#emitted;
     let passed = 0;
-    while ((this.#marks[passed + 1]?.shown ?? Number.POSITIVE_INFINITY) <= this.#shown) passed++;
+    while ((this.#marks[passed + 1]?.emitted ?? Number.POSITIVE_INFINITY) <= this.#emitted) passed++;
     this.#marks.splice(0, passed);
     const mark = this.#marks[0];
-    const before = mark !== undefined && mark.shown <= this.#shown ? mark : { shown: 0, written: 0 };
-    return (this.#base ?? 0) + before.written + (this.#shown - before.shown);
+    const before = mark !== undefined && mark.emitted <= this.#emitted ? mark : { emitted: 0, written: 0 };
+    return (this.#base ?? 0) + before.written + (this.#emitted - before.emitted);
   }
 }

@@ -3,12 +3,12 @@ import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";
 import { MemorySink } from "#runtime/testing/memory-sink.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { defaultLogLimits } from "./limits.ts";
-import { Printed } from "./printed.ts";
+import { OutputTracker } from "./printed.ts";
 import { RunLog } from "./run-log.ts";
 
 function setup() {
   const sink = new MemorySink();
-  const printed = new Printed(
+  const printed = new OutputTracker(
     new RunLog({ runUid: "u", attempt: 1, sink, clock: new VirtualClock(), limits: defaultLogLimits, secrets: [] }),
   );
   /** @returns the last event that does not need to be replayed */

@@ -4,7 +4,7 @@ import { KeptEvents } from "#runtime/proto/kept-events.ts";
 import { outputChunkBytes, retainedBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
 /** Less than an executor retains, and more than the two events that a line may span. */
-const mostWaitingBytes = retainedBytes - outputChunkBytes;
+const maxWaitingBytes = retainedBytes - outputChunkBytes;
 
 type Output = ExecutionEvent & { readonly kind: "output" };
 
@@ -12,18 +12,18 @@ type Output = ExecutionEvent & { readonly kind: "output" };
  * Writes the events of one execution to its log, and tracks which events are permanently written. An open line is not permanent,
  * because its beginning must be replayed if the agent dies.
  */
-export class Printed {
+export class OutputTracker {
   readonly #log: RunLog;
   /** The first event with bytes in an open line. */
   readonly #open: Record<OutputStream, number | undefined> = { stdout: undefined, stderr: undefined };
   readonly #ends = new Map<OutputStream, number>();
   /** The last event that went into the log. */
-  #seen = 0;
+  #lastSeq = 0;
   /**
    * The following events, which have the same stream and time. They are written together, so that they complete the lines that
    * they share.
    */
-  #together: Output[] = [];
+  #batch: Output[] = [];
   /** The events after {@link upTo}. */
   readonly #waiting = new KeptEvents();
 
@@ -34,7 +34,7 @@ export class Printed {
   /** The sequence number of the last event that does not need to be replayed. */
   get upTo(): number {
     const { stdout = Number.POSITIVE_INFINITY, stderr = Number.POSITIVE_INFINITY } = this.#open;
-    return Math.min(this.#seen, stdout - 1, stderr - 1);
+    return Math.min(this.#lastSeq, stdout - 1, stderr - 1);
   }
 
   /**
@@ -44,16 +44,16 @@ export class Printed {
    * @throws Error if output is missing, which means that the server violates the contract
    */
   async take(event: ExecutionEvent, hasNext = false): Promise<void> {
-    if (event.seq > (this.#together.at(-1)?.seq ?? this.#seen)) {
-      if (!this.#isTogether(event)) await this.#write();
+    if (event.seq > (this.#batch.at(-1)?.seq ?? this.#lastSeq)) {
+      if (!this.#belongsToBatch(event)) await this.#write();
       if (event.kind === "output") this.#add(event);
-      else this.#seen = event.seq;
+      else this.#lastSeq = event.seq;
     }
     if (!hasNext) await this.#write();
   }
 
-  #isTogether(event: ExecutionEvent): boolean {
-    const [first] = this.#together;
+  #belongsToBatch(event: ExecutionEvent): boolean {
+    const [first] = this.#batch;
     if (first === undefined) return true;
     return event.kind === "output" && event.stream === first.stream && event.time - first.time <= sharedTimestampMs;
   }
@@ -67,22 +67,22 @@ export class Printed {
       );
     }
     this.#ends.set(stream, offset + bytes.byteLength);
-    this.#together.push(event);
+    this.#batch.push(event);
   }
 
   async #write(): Promise<void> {
-    const events = this.#together;
+    const events = this.#batch;
     const [first] = events;
     if (first === undefined) return;
-    this.#together = [];
+    this.#batch = [];
     const chunks = events.map(({ bytes }) => bytes);
     await this.#log.write(first.stream, chunks, first.time, first.offset);
     this.#noteOpen(first.stream, events);
-    this.#seen = (events.at(-1) ?? first).seq;
+    this.#lastSeq = (events.at(-1) ?? first).seq;
     for (const event of events) this.#waiting.add(event);
     this.#waiting.drop(this.upTo);
     // Otherwise an open line would pause a program that prints a lot on its other stream.
-    if (this.#waiting.cost < mostWaitingBytes) return;
+    if (this.#waiting.cost < maxWaitingBytes) return;
     await this.#log.flush();
     // A partial character or the possible start of a secret may remain, but that is not worth pausing the program.
     this.#open.stdout = undefined;

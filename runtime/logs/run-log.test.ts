@@ -136,13 +136,13 @@ test("batched lines produce the same records as single lines, with masks and und
   await fc.assert(
     fc.asyncProperty(chunks, cap, cap, async (chunks, bytesPerSecond, burstBytes) => {
       const options = { secrets: ["hunter2"], limits: { burstBytes, bytesPerSecond } };
-      const together = setup(options);
-      const apart = setup(options);
+      const batched = setup(options);
+      const separate = setup(options);
       const bytesOf = (lines: readonly string[]) => Buffer.from(lines.map((text) => `${text}\n`).join(""), "latin1");
-      await together.log.write("stdout", chunks.map(bytesOf));
-      for (const text of chunks.flat()) await apart.log.write("stdout", bytesOf([text]));
-      await Promise.all([together.log.end(), apart.log.end()]);
-      expect(together.sink.records).toEqual(apart.sink.records);
+      await batched.log.write("stdout", chunks.map(bytesOf));
+      for (const text of chunks.flat()) await separate.log.write("stdout", bytesOf([text]));
+      await Promise.all([batched.log.end(), separate.log.end()]);
+      expect(batched.sink.records).toEqual(separate.sink.records);
     }),
   );
 });
@@ -244,13 +244,13 @@ test("writes and the end of a log only resolve once everything has left the proc
   const pipe = new Writable({ highWaterMark: 1_000_000, write: (_, __, done) => void pending.push(done) });
   const { log } = setup({ sink: createStreamSink(pipe) });
   for (const work of [() => log.write("stdout", bytes("words\nlast words")), () => log.end()]) {
-    let isOver = false;
+    let isDone = false;
     const working = work().then(() => {
-      isOver = true;
+      isDone = true;
     });
     for (let n = 0; n < 20; n++) await Promise.resolve();
-    expect(isOver).toBe(false);
-    while (!isOver) {
+    expect(isDone).toBe(false);
+    while (!isDone) {
       pending.shift()?.();
       await new Promise((resolve) => setImmediate(resolve));
     }

@@ -5,7 +5,7 @@ import { MaskCommands } from "#runtime/logs/mask-commands.ts";
 import { Masker, secretPatterns } from "#runtime/logs/masker.ts";
 import { Positions } from "#runtime/logs/positions.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
-import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
+import { LineSplitter, type Piece, splitLines } from "#runtime/logs/splitter.ts";
 import { quoteStderr, searchedBytes, Tail } from "#runtime/logs/tail.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
@@ -28,7 +28,7 @@ export interface RunLogOptions {
 /** An unterminated line, such as a prompt or a progress bar, is shown after this long. */
 const idleFlushMs = 1000;
 
-const nothing = new Uint8Array();
+const noBytes = new Uint8Array();
 
 interface Stream {
   readonly commands: MaskCommands;
@@ -92,11 +92,11 @@ export class RunLog {
     positions.begin(offset);
     const chunks = [bytes].flat();
     if (this.#options.onMasks)
-      for (const [index, chunk] of chunks.entries()) chunks[index] = await this.#obey(stream, chunk);
+      for (const [index, chunk] of chunks.entries()) chunks[index] = await this.#applyMaskCommands(stream, chunk);
     const pieces = chunks.flatMap((chunk) => {
-      const shown = masker.push(chunk);
-      if (stream === "stderr") this.#tail.push(shown);
-      return splitter.push(shown);
+      const maskedChunk = masker.push(chunk);
+      if (stream === "stderr") this.#tail.push(maskedChunk);
+      return splitter.push(maskedChunk);
     });
     await this.#send(stream, pieces, time);
     if (this.#isWithheld) await this.#reportWithheld();
@@ -122,7 +122,7 @@ export class RunLog {
   /** Writes a message from kruntimes to the `system` stream. */
   async system(message: string): Promise<void> {
     const splitter = new LineSplitter();
-    const pieces = splitter.push(Buffer.from(`${message}\n`)).flatMap(apart);
+    const pieces = splitter.push(Buffer.from(`${message}\n`)).flatMap(splitLines);
     const now = timestamp(this.#options.clock.now());
     await this.#emit([...this.#release(), ...pieces.map((piece) => this.#record("system", piece, now))]);
   }
@@ -132,12 +132,12 @@ export class RunLog {
    *
    * @param summary the program's summary, which is masked like its output
    */
-  async end(summary: Uint8Array = nothing): Promise<void> {
+  async end(summary: Uint8Array = noBytes): Promise<void> {
     this.#cancelFlush?.();
     await this.#flushed;
     for (const stream of ["stdout", "stderr"] as const) {
       const { commands, masker, splitter } = this.#streams[stream];
-      const held = commands.heldBytes > 0 ? masker.push(await this.#obey(stream, nothing, true)) : nothing;
+      const held = commands.heldBytes > 0 ? masker.push(await this.#applyMaskCommands(stream, noBytes, true)) : noBytes;
       const rest = Buffer.concat([held, masker.end()]);
       if (stream === "stderr") this.#tail.push(rest);
       await this.#send(stream, [...splitter.push(rest), ...splitter.end()], this.#options.clock.now());
@@ -173,14 +173,14 @@ export class RunLog {
   }
 
   /** Processes mask commands, and returns the output for the masker, which by then knows the new values. */
-  async #obey(stream: "stdout" | "stderr", chunk: Uint8Array, isLast = false): Promise<Uint8Array> {
-    if (this.#isWithheld) return nothing;
+  async #applyMaskCommands(stream: "stdout" | "stderr", chunk: Uint8Array, isLast = false): Promise<Uint8Array> {
+    if (this.#isWithheld) return noBytes;
     const { bytes, values } = this.#streams[stream].commands.push(chunk, isLast);
     if (values.length === 0) return bytes;
     const patterns = await this.#options.onMasks?.(values);
     if (patterns === undefined) {
       this.#isWithheld = true;
-      return nothing;
+      return noBytes;
     }
     this.#secrets = patterns;
     this.maskTokens(this.#tokens);
@@ -203,7 +203,7 @@ export class RunLog {
     for (const piece of pieces) {
       // A mask changes the length of its line, so such lines need separate offsets.
       const hasMask = piece.lines !== undefined && positions.hasMask(piece.bytes.length + 1);
-      for (const { bytes, partial, lines } of hasMask ? apart(piece) : [piece]) {
+      for (const { bytes, partial, lines } of hasMask ? splitLines(piece) : [piece]) {
         const end = positions.advance(bytes.length + (partial ? 0 : 1));
         const admitted = this.#limiter.admit({ bytes, partial, lines, stream, time: at, end }, now);
         if (admitted !== undefined) records.push(this.#printable(admitted));

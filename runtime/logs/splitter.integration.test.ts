@@ -1,16 +1,16 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeMessage, encodeRecord, maxMessageBytes } from "#api/logs/record.ts";
-import { apart, LineSplitter, type Piece } from "#runtime/logs/splitter.ts";
+import { LineSplitter, type Piece, splitLines } from "#runtime/logs/splitter.ts";
 
 function split(chunks: Iterable<Uint8Array>): Piece[] {
   const splitter = new LineSplitter();
   const pieces: Piece[] = [];
   for (const chunk of chunks) pieces.push(...splitter.push(chunk));
-  return [...pieces, ...splitter.end()].flatMap(apart);
+  return [...pieces, ...splitter.end()].flatMap(splitLines);
 }
 
-const shown = (pieces: readonly Piece[]) =>
+const render = (pieces: readonly Piece[]) =>
   pieces.map(({ bytes, partial }) => Buffer.from(bytes).toString() + (partial ? "" : "\n"));
 const rejoin = (pieces: readonly Piece[]) =>
   Buffer.concat(pieces.flatMap(({ bytes, partial }) => [bytes, Buffer.from(partial ? "" : "\n")]));
@@ -64,7 +64,7 @@ test("joining the pieces gives the input, for any output in any chunks, and ever
 test("the pieces do not depend on the chunks", () => {
   fc.assert(
     fc.property(output, sizes, (data, chunkSizes) => {
-      expect(shown(split(chunksOf(data, chunkSizes)))).toEqual(shown(split([data])));
+      expect(render(split(chunksOf(data, chunkSizes)))).toEqual(render(split([data])));
     }),
     { numRuns: 200 },
   );
@@ -92,39 +92,39 @@ const cases: Record<string, { chunks: string[]; want: string[] }> = {
 };
 
 test.each(Object.entries(cases))("%s", (_, { chunks, want }) => {
-  expect(shown(split(chunks.map((chunk) => Buffer.from(chunk))))).toEqual(want);
+  expect(render(split(chunks.map((chunk) => Buffer.from(chunk))))).toEqual(want);
 });
 
 test("a complete line is emitted immediately, and an open line only when flushed", () => {
   const splitter = new LineSplitter();
-  expect(shown(splitter.push(Buffer.from("done\nName: ")))).toEqual(["done\n"]);
+  expect(render(splitter.push(Buffer.from("done\nName: ")))).toEqual(["done\n"]);
   expect(splitter.pendingBytes).toBe(6);
-  expect(shown(splitter.flush())).toEqual(["Name: "]);
+  expect(render(splitter.flush())).toEqual(["Name: "]);
   expect(splitter.flush()).toEqual([]);
-  expect(shown(splitter.push(Buffer.from("\n")))).toEqual(["\n"]);
+  expect(render(splitter.push(Buffer.from("\n")))).toEqual(["\n"]);
 });
 
 test("a flush holds back an incomplete character", () => {
   const splitter = new LineSplitter();
   const euro = Buffer.from("€");
   splitter.push(Buffer.concat([Buffer.from("x"), euro.subarray(0, 2)]));
-  expect(shown(splitter.flush())).toEqual(["x"]);
+  expect(render(splitter.flush())).toEqual(["x"]);
   expect(splitter.flush()).toEqual([]);
   splitter.push(euro.subarray(2));
-  expect(shown(splitter.flush())).toEqual(["€"]);
+  expect(render(splitter.flush())).toEqual(["€"]);
 });
 
 test("a line of 2 MiB without newline is cut into full text records, while it arrives", () => {
   const splitter = new LineSplitter();
   const line = Buffer.from("äöü€".repeat(2 ** 21 / 9));
   const pieces: Piece[] = [];
-  let most = 0;
+  let peak = 0;
   for (const chunk of chunksOf(line, [65_536])) {
     pieces.push(...splitter.push(chunk));
-    most = Math.max(most, splitter.pendingBytes);
+    peak = Math.max(peak, splitter.pendingBytes);
   }
   pieces.push(...splitter.end());
-  expect(most).toBeLessThanOrEqual(maxMessageBytes);
+  expect(peak).toBeLessThanOrEqual(maxMessageBytes);
   expect(rejoin(pieces).equals(line)).toBe(true);
   expect(pieces.every(({ bytes }) => encodeMessage(bytes).encoding === undefined)).toBe(true);
   expect(pieces.length).toBe(Math.ceil(line.length / (maxMessageBytes - 4)));

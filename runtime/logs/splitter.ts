@@ -15,7 +15,7 @@ export interface Piece {
 const newline = 0x0a;
 
 /** Splits a piece into one piece per record. */
-export function apart(piece: Piece): Piece[] {
+export function splitLines(piece: Piece): Piece[] {
   if (piece.lines === undefined) return [piece];
   const data = bufferOf(piece.bytes);
   let start = 0;

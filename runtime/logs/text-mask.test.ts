@@ -19,10 +19,14 @@ test("an attempt's log masks values in strings, errors, stacks and causes", () =
   const [[message, fields] = []] = lines;
   expect(message).toBe("*** failed");
   expect(fields).toMatchObject({ run: "a/b", count: 1, path: "/***" });
-  const shown = fields?.error;
-  if (!(shown instanceof Error) || !(shown.cause instanceof Error)) throw new Error("no error was logged");
-  expect([shown.name, shown.message, shown.cause.message]).toEqual(["TypeError", "no file ***", "ENOENT ***"]);
-  expect(`${shown.stack}${shown.cause.stack}`).not.toContain("s3cret");
+  const loggedError = fields?.error;
+  if (!(loggedError instanceof Error) || !(loggedError.cause instanceof Error)) throw new Error("no error was logged");
+  expect([loggedError.name, loggedError.message, loggedError.cause.message]).toEqual([
+    "TypeError",
+    "no file ***",
+    "ENOENT ***",
+  ]);
+  expect(`${loggedError.stack}${loggedError.cause.stack}`).not.toContain("s3cret");
 });
 
 test.each([

@@ -20,13 +20,13 @@ export function textMask(secrets: readonly string[]): TextMask {
 
 /** Returns a logger that masks its strings and errors. */
 export function maskedLogger(logger: Logger, mask: TextMask): Logger {
-  const shown = (fields: Readonly<Record<string, unknown>> = {}) =>
+  const maskFields = (fields: Readonly<Record<string, unknown>> = {}) =>
     Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, masked(value, mask)]));
   return {
-    debug: (message, fields) => logger.debug(mask(message), shown(fields)),
-    info: (message, fields) => logger.info(mask(message), shown(fields)),
-    warn: (message, fields) => logger.warn(mask(message), shown(fields)),
-    error: (message, fields) => logger.error(mask(message), shown(fields)),
+    debug: (message, fields) => logger.debug(mask(message), maskFields(fields)),
+    info: (message, fields) => logger.info(mask(message), maskFields(fields)),
+    warn: (message, fields) => logger.warn(mask(message), maskFields(fields)),
+    error: (message, fields) => logger.error(mask(message), maskFields(fields)),
   };
 }
 
@@ -34,8 +34,11 @@ function masked(value: unknown, mask: TextMask): unknown {
   if (typeof value === "string") return mask(value);
   if (Array.isArray(value)) return value.map((item) => masked(item, mask));
   if (!(value instanceof Error)) return value;
-  const shown = new Error(mask(value.message), value.cause === undefined ? {} : { cause: masked(value.cause, mask) });
-  shown.name = value.name;
-  if (value.stack !== undefined) shown.stack = mask(value.stack);
-  return shown;
+  const maskedError = new Error(
+    mask(value.message),
+    value.cause === undefined ? {} : { cause: masked(value.cause, mask) },
+  );
+  maskedError.name = value.name;
+  if (value.stack !== undefined) maskedError.stack = mask(value.stack);
+  return maskedError;
 }

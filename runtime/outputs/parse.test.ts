@@ -122,7 +122,7 @@ const bad: Record<string, { file: Buffer; reason: string; message: RegExp }> = {
   },
 };
 
-test.each(Object.entries(bad))("refused: %s", (_, { file, reason, message }) => {
+test.each(Object.entries(bad))("rejected: %s", (_, { file, reason, message }) => {
   const parsed = parseOutputs(file);
   expect(parsed).toMatchObject({ ok: false, reason });
   expect(!parsed.ok && parsed.message).toMatch(message);

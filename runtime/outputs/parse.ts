@@ -34,7 +34,7 @@ export type ParsedOutputs =
 
 type Limits = Readonly<Record<"keys" | "valueBytes", number>>;
 type Shorten = (text: string) => string;
-type Refusal = ParsedOutputs & { readonly ok: false };
+type Rejection = ParsedOutputs & { readonly ok: false };
 
 /**
  * Parses the contents of the file `KRUNTIME_OUTPUTS`. The caller passes at most {@link outputReadBytes} bytes.
@@ -53,13 +53,13 @@ export function parseOutputs(
   if (!Array.isArray(lines)) return lines;
 
   const entries = [...scanEntries(lines, (text) => shortened(mask(text)), outputLimits)];
-  const refusal = entries.find((entry) => entry.refusal)?.refusal;
+  const rejection = entries.find((entry) => entry.rejection)?.rejection;
   const injectedAt = findInjection(lines, entries, values);
-  if (injectedAt === undefined) return refusal ?? { ok: true, outputs: outputsOf(entries) };
+  if (injectedAt === undefined) return rejection ?? { ok: true, outputs: outputsOf(entries) };
   const problem = `a line break in a value would add an entry to $KRUNTIME_OUTPUTS. ${injectionAdvice}`;
-  const earlier = entries.filter((entry) => entry.last < injectedAt && !entry.refusal);
+  const earlier = entries.filter((entry) => entry.last < injectedAt && !entry.rejection);
   return {
-    ...(refusal ?? invalid(injectedAt + 1, problem)),
+    ...(rejection ?? invalid(injectedAt + 1, problem)),
     ...(earlier.length > 0 && { outputs: outputsOf(earlier) }),
   };
 }
@@ -72,7 +72,7 @@ export interface ScannedEntry extends EntryLines {
   readonly value: string;
   /** Set for a single line without a valid key. */
   readonly isStray?: boolean;
-  readonly refusal?: Refusal | undefined;
+  readonly rejection?: Rejection | undefined;
 }
 
 /** Yields the entries of a file, and continues after an invalid entry. */
@@ -82,11 +82,11 @@ export function* scanEntries(lines: readonly string[], shorten: Shorten, limits:
     if (lines[index]?.trim() === "") continue;
     const entry = entryAt(lines, index, shorten);
     const { key, value } = entry;
-    let refusal = entry.refusal ?? checkValue(index + 1, key, value, limits);
+    let rejection = entry.rejection ?? checkValue(index + 1, key, value, limits);
     if (keys.size === limits.keys && !keys.has(key))
-      refusal ??= tooLarge(index + 1, `the key "${shorten(key)}" exceeds the limit of ${limits.keys} keys`);
-    if (refusal === undefined) keys.add(key);
-    yield { ...entry, refusal };
+      rejection ??= tooLarge(index + 1, `the key "${shorten(key)}" exceeds the limit of ${limits.keys} keys`);
+    if (rejection === undefined) keys.add(key);
+    yield { ...entry, rejection };
     index = entry.last;
   }
 }
@@ -94,23 +94,23 @@ export function* scanEntries(lines: readonly string[], shorten: Shorten, limits:
 function entryAt(lines: readonly string[], first: number, shorten: Shorten): ScannedEntry {
   const number = first + 1;
   const line = withoutReturn(lines[first] ?? "");
-  const stray = (refusal: Refusal) => ({ first, last: first, key: "", value: "", isStray: true, refusal });
+  const stray = (rejection: Rejection) => ({ first, last: first, key: "", value: "", isStray: true, rejection });
   const operator = /=|<</.exec(line);
   if (operator === null) return stray(invalid(number, `"${shorten(line)}" is neither KEY=VALUE nor KEY<<DELIMITER`));
 
   const key = line.slice(0, operator.index);
   const rest = line.slice(operator.index + operator[0].length);
-  const refusal = checkKey(number, key, shorten);
-  if (operator[0] === "=") return refusal ? stray(refusal) : { first, last: first, key, value: rest };
+  const rejection = checkKey(number, key, shorten);
+  if (operator[0] === "=") return rejection ? stray(rejection) : { first, last: first, key, value: rest };
 
   const last = rest === "" ? -1 : findDelimiter(lines, first + 1, rest);
-  if (last >= 0) return { first, last, key, value: lines.slice(first + 1, last).join("\n"), refusal };
+  if (last >= 0) return { first, last, key, value: lines.slice(first + 1, last).join("\n"), rejection };
   const problem =
     rest === ""
       ? `the delimiter after "${shorten(key)}<<" is missing`
       : `the closing delimiter "${shorten(rest)}" was not found on a separate line`;
   // The remaining lines were meant as a value, so they must not become entries.
-  return { first, last: lines.length - 1, key, value: "", refusal: invalid(number, problem) };
+  return { first, last: lines.length - 1, key, value: "", rejection: invalid(number, problem) };
 }
 
 function findDelimiter(lines: readonly string[], from: number, delimiter: string): number {
@@ -118,7 +118,7 @@ function findDelimiter(lines: readonly string[], from: number, delimiter: string
   return -1;
 }
 
-function checkKey(line: number, key: string, shorten: Shorten): Refusal | undefined {
+function checkKey(line: number, key: string, shorten: Shorten): Rejection | undefined {
   if (key === "") return invalid(line, "the key before the = or << is empty");
   if (/[\s\p{Cc}]/u.test(key)) {
     return invalid(line, `the key "${shorten(key)}" contains a space or control character`);
@@ -128,14 +128,14 @@ function checkKey(line: number, key: string, shorten: Shorten): Refusal | undefi
   return tooLarge(line, `the key "${shorten(key)}" has ${bytes} bytes, over the limit of ${outputLimits.keyBytes}`);
 }
 
-function checkValue(line: number, key: string, value: string, limits: Limits): Refusal | undefined {
+function checkValue(line: number, key: string, value: string, limits: Limits): Rejection | undefined {
   const bytes = Buffer.byteLength(value);
   if (bytes <= limits.valueBytes) return undefined;
   return tooLarge(line, `the value of "${key}" has ${bytes} bytes, over the limit of ${limits.valueBytes}`);
 }
 
 /** Returns the lines of the file without their newlines, or the first line that is not UTF-8. */
-function decodeLines(file: Uint8Array): string[] | Refusal {
+function decodeLines(file: Uint8Array): string[] | Rejection {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(file).split("\n");
   } catch {
@@ -168,20 +168,20 @@ function withoutReturn(line: string): string {
   return line.endsWith("\r") ? line.slice(0, -1) : line;
 }
 
-function invalid(line: number, what: string): Refusal {
-  return { ok: false, reason: "OutputsInvalid", message: `outputs line ${line}: ${what}` };
+function invalid(line: number, problem: string): Rejection {
+  return { ok: false, reason: "OutputsInvalid", message: `outputs line ${line}: ${problem}` };
 }
 
-function tooLarge(line: number, what: string): Refusal {
+function tooLarge(line: number, problem: string): Rejection {
   return {
     ok: false,
     reason: "OutputsTooLarge",
-    message: `outputs line ${line}: ${what}; use an artifact for larger data`,
+    message: `outputs line ${line}: ${problem}; use an artifact for larger data`,
   };
 }
 
 /** Shortens a string for a message, and removes characters that would garble it. */
 function shortened(text: string): string {
-  const shown = text.length <= 60 ? text : `${text.slice(0, 57).toWellFormed()}...`;
-  return shown.replace(/\p{Cc}/gu, "\uFFFD");
+  const excerpt = text.length <= 60 ? text : `${text.slice(0, 57).toWellFormed()}...`;
+  return excerpt.replace(/\p{Cc}/gu, "\uFFFD");
 }

@@ -40,7 +40,7 @@ function plain(value: unknown): unknown {
 
 function arbitrary(name: string): fc.Arbitrary<Record<string, unknown>> {
   const fields = schema.messages[name] ?? [];
-  const always = fields.filter((field) => field.oneof === undefined);
+  const plainFields = fields.filter((field) => field.oneof === undefined);
   const oneofs = Map.groupBy(
     fields.filter((field) => field.oneof !== undefined),
     (field) => field.oneof,
@@ -49,7 +49,7 @@ function arbitrary(name: string): fc.Arbitrary<Record<string, unknown>> {
     fc.oneof(fc.constant({}), ...members.map((field) => fc.record({ [field.name]: fieldValue(field) }))),
   );
   return fc
-    .tuple(fc.record(Object.fromEntries(always.map((field) => [field.name, fieldValue(field)]))), ...choices)
+    .tuple(fc.record(Object.fromEntries(plainFields.map((field) => [field.name, fieldValue(field)]))), ...choices)
     .map((parts) => Object.assign({}, ...parts));
 }
 
@@ -157,8 +157,8 @@ test("fields and enum values of a newer contract are skipped", () => {
 
 test("absent fields get their zero values", () => {
   const typed = createCodec<Messages>(schema);
-  const nothing = { stream: "STREAM_UNSPECIFIED", data: [], offset: 0 };
-  expect(plain(typed.decode("Output", Buffer.alloc(0)))).toEqual(nothing);
+  const emptyOutput = { stream: "STREAM_UNSPECIFIED", data: [], offset: 0 };
+  expect(plain(typed.decode("Output", Buffer.alloc(0)))).toEqual(emptyOutput);
 });
 
 test("the last member of a oneof wins", () => {
@@ -185,17 +185,17 @@ test("a variable called __proto__ is an ordinary variable", () => {
     readIntervalMs: 0,
   };
   const typed = createCodec<Messages>(schema);
-  const back = typed.decode(
+  const decoded = typed.decode(
     "ExecuteRequest",
     typed.encode("ExecuteRequest", { ...request, ...task, env, platformEnv: {} }),
   );
-  expect(Object.entries(back.env)).toEqual([["__proto__", "value"]]);
+  expect(Object.entries(decoded.env)).toEqual([["__proto__", "value"]]);
 });
 
 test("numbers that a double cannot hold are rejected, not rounded", () => {
   const typed = createCodec<Messages>(schema);
-  const beyond = Buffer.from("18ffffffffffffffffff01", "hex"); // from_seq = 2^64 - 1
-  expect(() => typed.decode("WatchRequest", beyond)).toThrow(MalformedMessageError);
+  const outOfRange = Buffer.from("18ffffffffffffffffff01", "hex"); // from_seq = 2^64 - 1
+  expect(() => typed.decode("WatchRequest", outOfRange)).toThrow(MalformedMessageError);
   expect(() => typed.encode("WatchRequest", { runUid: "", attempt: 1, fromSeq: 2 ** 60, operation: "" })).toThrow(
     RangeError,
   );

@@ -44,16 +44,19 @@ export async function programEnvironment(
 
 /** Converts a value to a string that a variable can hold. Error messages never include the value. */
 function textOf(bytes: Uint8Array, name: string, kind: ReferenceKind, ref: { name: string; key: string }): string {
-  const refuse = (problem: string, advice: string) =>
+  const invalidValue = (problem: string, advice: string) =>
     new MissingReferenceError(
       `key ${ref.key} of ${kind} ${ref.name} cannot be the value of variable ${name}: ${problem}; ${advice}`,
     );
   const maxValueBytes = maxVariableBytes - name.length - 2;
   if (bytes.byteLength > maxValueBytes) {
-    throw refuse(`it has ${bytes.byteLength} bytes, more than ${maxValueBytes}`, "put it in the image or the source");
+    throw invalidValue(
+      `it has ${bytes.byteLength} bytes, more than ${maxValueBytes}`,
+      "put it in the image or the source",
+    );
   }
-  if (bytes.includes(0)) throw refuse("it contains a NUL byte", "store it as base64 text");
-  if (!isUtf8(bytes)) throw refuse("it is not UTF-8 text", "store it as base64 text");
+  if (bytes.includes(0)) throw invalidValue("it contains a NUL byte", "store it as base64 text");
+  if (!isUtf8(bytes)) throw invalidValue("it is not UTF-8 text", "store it as base64 text");
   return Buffer.from(bytes).toString("utf8");
 }
 

@@ -3,7 +3,7 @@ import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 import { MissingReferenceError, type ReferenceData, type References } from "./port.ts";
 
 /** Explains how long a change takes to reach a Pod. */
-const soon = "changes take a minute or two to reach the Pods";
+const propagationHint = "changes take a minute or two to reach the Pods";
 
 /** Reads the objects that a Run refers to. Each object is read once, so that its values are consistent. */
 export class Lookup {
@@ -33,12 +33,12 @@ export class Lookup {
       });
     });
     if (data !== undefined) return data;
-    const then =
+    const advice =
       this.#workspace === undefined
         ? ""
         : `, then use a new workspace, because the Pod of workspace ${this.#workspace} does not receive the change`;
     throw new MissingReferenceError(
-      `${kind} ${name} is not available to Runs of Runtime ${this.#runtime}; add it to spec.${listedIn[kind]} of the Runtime${then}`,
+      `${kind} ${name} is not available to Runs of Runtime ${this.#runtime}; add it to spec.${listedIn[kind]} of the Runtime${advice}`,
     );
   }
 
@@ -49,8 +49,8 @@ export class Lookup {
     if (value !== undefined) return value;
     throw new MissingReferenceError(
       data.size === 0
-        ? `${kind} ${name} with key ${key} was not found; create it (${soon})`
-        : `${kind} ${name} has no key ${key}; add it (${soon})`,
+        ? `${kind} ${name} with key ${key} was not found; create it (${propagationHint})`
+        : `${kind} ${name} has no key ${key}; add it (${propagationHint})`,
     );
   }
 }

@@ -69,16 +69,17 @@ export class LimitCounter {
 
   addBytes(bytes: number): void {
     this.#bytes += bytes;
-    if (this.#bytes > this.#limits.bytes) throw tooMuch(`${showBytes(this.#limits.bytes)} of files`);
+    if (this.#bytes > this.#limits.bytes) throw limitExceeded(`${showBytes(this.#limits.bytes)} of files`);
   }
 
   addEntry(path: string): void {
     const { entries, depth } = this.#limits;
-    if (++this.#entries > entries) throw tooMuch(`${entries} files and directories`);
+    if (++this.#entries > entries) throw limitExceeded(`${entries} files and directories`);
     // The first segment is the name of the saved directory.
-    if (path.length > depth && path.split("/").length > depth + 1) throw tooMuch(`${depth} levels of directories`);
+    if (path.length > depth && path.split("/").length > depth + 1)
+      throw limitExceeded(`${depth} levels of directories`);
   }
 }
 
-export const tooMuch = (limit: string): Error =>
+export const limitExceeded = (limit: string): Error =>
   new ArtifactInvalidError(`a snapshot can contain at most ${limit}; remove the files that you do not need`);

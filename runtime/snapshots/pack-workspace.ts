@@ -3,7 +3,7 @@ import type { Extent, FoundEntry, TreeEntry } from "#files/trees.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { rechunk } from "#util/rechunk.ts";
-import { LimitCounter, type SessionFiles, savedDirectories, snapshotLimits, tooMuch } from "./format.ts";
+import { LimitCounter, limitExceeded, type SessionFiles, savedDirectories, snapshotLimits } from "./format.ts";
 import { originOf, portableTarget } from "./relocate.ts";
 import { encodeEntry, encodeNumbers, encodeRecord, maxNumber, maxPieceBytes, signature } from "./workspace-format.ts";
 
@@ -27,7 +27,7 @@ async function* partsOf(workspace: SessionFiles, limits: TreeLimits): AsyncGener
       const { inode } = found;
       const path = found.path === "" ? name : `${name}/${found.path}`;
       counter.addEntry(path);
-      if (found.sizeBytes > maxNumber) throw tooMuch(`${showBytes(maxNumber)} in one sparse file`);
+      if (found.sizeBytes > maxNumber) throw limitExceeded(`${showBytes(maxNumber)} in one sparse file`);
       const isKnown = inode !== undefined && linkIds.has(inode);
       if (inode !== undefined && !isKnown) linkIds.set(inode, linkIds.size);
       const entry: TreeEntry = {

@@ -7,13 +7,13 @@ import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import {
   LimitCounter,
+  limitExceeded,
   maxHeaderBytes,
   outputsName,
   type SessionFiles,
   savedDirectories,
   snapshotLimits,
   snapshotMode,
-  tooMuch,
 } from "./format.ts";
 import { originOf, portableTarget } from "./relocate.ts";
 
@@ -28,7 +28,8 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
   let headerBytes = used;
   const take = () => {
     const full = chunk.subarray(0, used);
-    [chunk, used] = [Buffer.allocUnsafe(chunkBytes), 0];
+    chunk = Buffer.allocUnsafe(chunkBytes);
+    used = 0;
     return full;
   };
   for await (const entry of entriesOf(session)) {
@@ -40,7 +41,7 @@ export async function* packSnapshot(session: SessionFiles, limits = snapshotLimi
     const type = kind === "Symlink" ? "SymbolicLink" : kind;
     const head = tarHeader({ path, type, mode, size, modifiedAt, linkpath: target && portableTarget(target, session) });
     headerBytes += head.length;
-    if (headerBytes > maxHeaderBytes(limits)) throw tooMuch(`${showBytes(maxHeaderBytes(limits))} of file names`);
+    if (headerBytes > maxHeaderBytes(limits)) throw limitExceeded(`${showBytes(maxHeaderBytes(limits))} of file names`);
     if (used + head.length > chunkBytes) yield take();
     used += head.copy(chunk, used);
     for (let position = 0; position < size; ) {

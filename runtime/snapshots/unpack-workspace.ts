@@ -29,11 +29,11 @@ export async function unpackWorkspace(
   const { files, scratch } = workspace;
   const reader = new BlockReader(bytes);
   try {
-    if (!signature.equals(await reader.exactly(signature.length))) throw damaged("it is not a saved workspace");
+    if (!signature.equals(await reader.readExactly(signature.length))) throw damaged("it is not a saved workspace");
     await files.remove(scratch);
     await files.makeDirectory(scratch, 0o700);
     await restoreEntries(workspace, reader, { counter: new LimitCounter(limits), claim });
-    if ((await reader.some(1)) !== undefined) throw damaged("there is data after its end");
+    if ((await reader.readUpTo(1)) !== undefined) throw damaged("there is data after its end");
   } finally {
     await reader.close().catch(() => {}); // the original error is already being reported
     await files.remove(scratch);
@@ -94,7 +94,7 @@ async function* readContent(
     if (start > end) yield start - end;
     end = start + length;
     for (let left = length; left > 0; ) {
-      const chunk = await reader.some(left);
+      const chunk = await reader.readUpTo(left);
       if (chunk === undefined) throw damaged(`it ends inside "${path}"`);
       left -= chunk.length;
       yield chunk;
@@ -138,7 +138,7 @@ async function* relocated(
 }
 
 async function readNumber(reader: BlockReader): Promise<number> {
-  const bytes = await reader.exactly(numberBytes);
+  const bytes = await reader.readExactly(numberBytes);
   if (bytes.length < numberBytes) throw damaged("it ends without its end marker");
   return bytes.readUIntBE(0, numberBytes);
 }
@@ -148,7 +148,7 @@ async function readRecord(reader: BlockReader): Promise<unknown> {
   const length = await readNumber(reader);
   if (length === 0) return undefined;
   if (length > maxRecordBytes) throw damaged(`a record has more than ${maxRecordBytes} bytes`);
-  const json = (await reader.exactly(length)).toString();
+  const json = (await reader.readExactly(length)).toString();
   const record: unknown = tryOrUndefined(() => JSON.parse(json));
   if (record === undefined) throw damaged("a record is not valid JSON");
   return record;

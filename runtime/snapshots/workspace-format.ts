@@ -67,4 +67,4 @@ export function decodeEntry(record: unknown): TreeEntry {
   return { path, kind, mode, modifiedAtNs: BigInt(time), sizeBytes, target, linkId };
 }
 
-export const damaged = (what: string): Error => new ArtifactInvalidError(`the archive is damaged: ${what}`);
+export const damaged = (problem: string): Error => new ArtifactInvalidError(`the archive is damaged: ${problem}`);

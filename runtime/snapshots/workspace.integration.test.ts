@@ -64,8 +64,8 @@ function treeScripts(digits: number, earliest: number): fc.Arbitrary<string> {
       fc.tuple(modeWith(0o500), time).map(([mode, at]) => `chmod ${mode} ${path}; touch -d ${at} ${path}`),
     ),
   );
-  return fc.tuple(fc.array(file, { maxLength: 5 }), attributes).map(([all, last]) => {
-    const lines = all.flatMap(({ parent, name, parts, links, mode, time: at }, index) => {
+  return fc.tuple(fc.array(file, { maxLength: 5 }), attributes).map(([fileSpecs, last]) => {
+    const lines = fileSpecs.flatMap(({ parent, name, parts, links, mode, time: at }, index) => {
       const path = `${parent}/${name}${index}`;
       return [
         `: > ${path}`,
@@ -191,11 +191,11 @@ test.each<[string, string, (outside: string) => Buffer[]]>([
   ["no end", "without its end marker", () => [entry("work/a", "File")]],
 ])("an archive with %s is rejected", async (_, message, records) => {
   const { copy, outside } = await arrange();
-  const look = () => copy.sh(`cd ${outside}; ls; stat -c '%h %a %y %s' secret`);
-  const before = look();
+  const describeOutside = () => copy.sh(`cd ${outside}; ls; stat -c '%h %a %y %s' secret`);
+  const before = describeOutside();
   const archive = Buffer.concat([signature, encodeRecord(""), entry("work", "Directory"), ...records(outside), end]);
   await expect(unpackWorkspace(copy, only(archive))).rejects.toThrow(message);
-  expect(look()).toBe(before);
+  expect(describeOutside()).toBe(before);
 });
 
 test("a reader of version 1 rejects the archive before it writes anything", async () => {

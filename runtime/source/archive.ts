@@ -13,7 +13,9 @@ import { locateUpload } from "#stores/uploads.ts";
 
 /** @throws SourceFailedError */
 export function unpackInlineArchive(files: Files, archive: string, directory: string, signal: AbortSignal) {
-  return blameSource("source.archive", () => unpack(files, only(Buffer.from(archive, "base64")), directory, signal));
+  return mapSourceErrors("source.archive", () =>
+    unpack(files, only(Buffer.from(archive, "base64")), directory, signal),
+  );
 }
 
 /**
@@ -33,7 +35,7 @@ export function unpackUpload(
   }: { readonly directory: string; readonly scratch: string; readonly reserve?: ReserveSpace },
   signal: AbortSignal,
 ): Promise<void> {
-  return blameSource("source.upload", async () => {
+  return mapSourceErrors("source.upload", async () => {
     if (store === undefined) {
       throw new ArtifactInvalidError(
         "the Runtime has no artifactStore; use a Runtime with the store that has the upload",
@@ -66,7 +68,7 @@ async function unpack(
   await unpackTarGz(files, abortable(bytes, signal), directory, sourceLimits, { allowsDotPrefix: true, claim });
 }
 
-async function blameSource(field: string, work: () => Promise<void>): Promise<void> {
+async function mapSourceErrors(field: string, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (cause) {

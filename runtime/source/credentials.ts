@@ -17,10 +17,10 @@ export function gitCredentials(repoURL: string, secret: string, data: ReferenceD
   const needs = (key: string): Uint8Array => {
     const value = data.get(key);
     if (value !== undefined && value.byteLength > 0) return value;
-    const what = parseGitUrl(repoURL).transport === "ssh" ? "an SSH repository" : "an HTTPS repository";
+    const description = parseGitUrl(repoURL).transport === "ssh" ? "an SSH repository" : "an HTTPS repository";
     const state =
       data.size === 0 ? `Secret ${secret} is missing or has no key` : `Secret ${secret} has no value for key`;
-    throw new MissingReferenceError(`${state} ${key}, which ${what} needs; ${advice[key]}`);
+    throw new MissingReferenceError(`${state} ${key}, which ${description} needs; ${advice[key]}`);
   };
   if (parseGitUrl(repoURL).transport === "ssh") {
     return { transport: "ssh", key: withNewline(needs("ssh-privatekey")), knownHosts: needs("known_hosts") };

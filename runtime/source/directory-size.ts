@@ -26,13 +26,13 @@ async function fileSize(path: string): Promise<number> {
 export function watchSize(clock: Clock, path: string, maxBytes: number, onExceeded: () => void): Cancel {
   let stopped = false;
   let cancel: Cancel = () => {};
-  const look = async () => {
+  const check = async () => {
     const size = await directorySize(path, maxBytes);
     if (stopped) return;
     if (size > maxBytes) onExceeded();
-    else cancel = clock.after(intervalMs, () => void look());
+    else cancel = clock.after(intervalMs, () => void check());
   };
-  cancel = clock.after(intervalMs, () => void look());
+  cancel = clock.after(intervalMs, () => void check());
   return () => {
     stopped = true;
     cancel();

@@ -4,7 +4,7 @@ import type { GitCredentials } from "#runtime/source/port.ts";
 /** Describes how git is invoked. System and user configuration is ignored, and prompts are disabled. */
 
 /** The agent's environment variables that are passed to git, for finding programs, proxies and certificate authorities. */
-const passedOn = [
+const inheritedVariables = [
   "PATH",
   "http_proxy",
   "https_proxy",
@@ -47,7 +47,7 @@ export function gitEnvironment(
   { home, url, credentials }: GitEnvironment,
 ): Record<string, string> {
   const env: Record<string, string> = {};
-  for (const name of passedOn) {
+  for (const name of inheritedVariables) {
     const value = agent[name];
     if (value !== undefined) env[name] = value;
   }

@@ -62,36 +62,38 @@ test("the clone contains no data from the Secret", async () => {
   await rm(temporary, { recursive: true });
 });
 
-const wrong: Record<string, { values?: Record<string, string>; expectedMessage: RegExp }> = {
+const failures: Record<string, { values?: Record<string, string>; expectedMessage: RegExp }> = {
   "a wrong password": { values: { username: "ada", password: "wr0ng-p4ss" }, expectedMessage: /Authentication failed/ },
   "no credentials": { expectedMessage: /could not read Username/ },
 };
 
-test.each(Object.entries(wrong))("%s is reported with git's message, without the password", async (_, one) => {
-  const values = one.values && { ...one.values, "ca.crt": server.ca };
-  const trusting = await git({ ...process.env, GIT_SSL_CAINFO: join(server.repository, "../tls.crt") });
-  const error = await trusting
+test.each(Object.entries(failures))("%s is reported with git's message, without the password", async (_, testCase) => {
+  const values = testCase.values && { ...testCase.values, "ca.crt": server.ca };
+  const trustingFetcher = await git({ ...process.env, GIT_SSL_CAINFO: join(server.repository, "../tls.crt") });
+  const error = await trustingFetcher
     .fetch({ url: server.url, directory, ...(values && { credentials: secret(values) }) })
     .catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(SourceFailedError);
-  expect((error as Error).message).toMatch(one.expectedMessage);
+  expect((error as Error).message).toMatch(testCase.expectedMessage);
   expect((error as Error).message).not.toContain("wr0ng");
 });
 
 test("the password is masked in server messages", async () => {
-  await using rude = await startGitServer({
+  await using misbehavingServer = await startGitServer({
     login: { username: "ada", password },
     commits: [{ script: "" }],
     refusal: "the password wr0ng-p4ss is wrong",
   });
-  const values = { username: "ada", password: "wr0ng-p4ss", "ca.crt": rude.ca };
+  const values = { username: "ada", password: "wr0ng-p4ss", "ca.crt": misbehavingServer.ca };
   const credentials = gitCredentials(
-    rude.url,
+    misbehavingServer.url,
     "git",
     new Map(Object.entries(values).map(([k, v]) => [k, Buffer.from(v)])),
   );
-  const error = await (await git()).fetch({ url: rude.url, directory, credentials }).catch((reason: unknown) => reason);
-  expect(rude.passwords).toContain("wr0ng-p4ss");
+  const error = await (await git())
+    .fetch({ url: misbehavingServer.url, directory, credentials })
+    .catch((reason: unknown) => reason);
+  expect(misbehavingServer.passwords).toContain("wr0ng-p4ss");
   expect((error as Error).message).toContain("the password *** is wrong");
 });
 

@@ -32,7 +32,7 @@ test.each([
   ["https://example.com/a\nb", /control characters/],
   ["https://example.com/a b", /spaces/],
   ["--upload-pack=id", /not a URL/],
-])("refused: %s", (url, message) => {
+])("rejected: %s", (url, message) => {
   expect(() => parseGitUrl(url)).toThrow(message);
   expect(() => parseGitUrl(url)).toThrow(SourceFailedError);
 });

@@ -17,11 +17,11 @@ const scpForm = /^[A-Za-z0-9_][A-Za-z0-9._-]*@([A-Za-z0-9][A-Za-z0-9.-]*):([^/].
  * @throws SourceFailedError with advice on how to correct the URL
  */
 export function parseGitUrl(url: string, allowFiles = false): GitUrl {
-  if (!url.isWellFormed() || /[\p{Cc}\s]/u.test(url)) throw refuse(url, "contains spaces or control characters");
+  if (!url.isWellFormed() || /[\p{Cc}\s]/u.test(url)) throw invalidUrl(url, "contains spaces or control characters");
   const scp = scpForm.exec(url);
   if (scp !== null) return { transport: "ssh", host: scp[1] ?? "" };
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
-  if (parsed === undefined) throw refuse(url, "is not a URL");
+  if (parsed === undefined) throw invalidUrl(url, "is not a URL");
   switch (parsed.protocol) {
     case "https:":
       if (parsed.username !== "" || parsed.password !== "") {
@@ -37,13 +37,14 @@ export function parseGitUrl(url: string, allowFiles = false): GitUrl {
           "repoURL contains a password; store an SSH key in a Secret and set source.credentialsSecretName",
         );
       }
-      if (!/^[A-Za-z0-9[]/.test(parsed.host) || parsed.username.startsWith("-")) throw refuse(url, "has no valid host");
+      if (!/^[A-Za-z0-9[]/.test(parsed.host) || parsed.username.startsWith("-"))
+        throw invalidUrl(url, "has no valid host");
       return { transport: "ssh", host: parsed.host };
     case "file:":
       if (allowFiles) return { transport: "file", host: "" };
-      throw refuse(url, "refers to a local file");
+      throw invalidUrl(url, "refers to a local file");
     default:
-      throw refuse(url, `uses ${parsed.protocol}//, which is not allowed`);
+      throw invalidUrl(url, `uses ${parsed.protocol}//, which is not allowed`);
   }
 }
 
@@ -57,11 +58,11 @@ export function checkGitRef(ref: string): void {
   }
 }
 
-function refuse(url: string, what: string): SourceFailedError {
+function invalidUrl(url: string, problem: string): SourceFailedError {
   return new SourceFailedError(
     `repoURL "${url
       .slice(0, 200)
       .toWellFormed()
-      .replace(/\p{Cc}/gu, "\uFFFD")}" ${what}; ${advice}`,
+      .replace(/\p{Cc}/gu, "\uFFFD")}" ${problem}; ${advice}`,
   );
 }

@@ -11,7 +11,7 @@ import { pooledDisk } from "#files/disk.ts";
 import { GitIndex } from "./git-index.ts";
 
 /** Number of files copied concurrently. This overlaps thread pool calls and still leaves threads for other work. */
-const together = 8;
+const concurrency = 8;
 
 /**
  * A larger index is copied unchanged to save memory, and git then reads the files again. About 100,000 files produce half this
@@ -50,7 +50,7 @@ async function installEntries(level: Level, index: GitIndex | undefined, signal:
   for (let at = 0; at < entries.length; ) {
     signal.throwIfAborted();
     const files: TreeEntry[] = [];
-    for (const entry of entries.slice(at, at + together)) {
+    for (const entry of entries.slice(at, at + concurrency)) {
       if (entry.isDirectory) break;
       files.push(entry);
     }

@@ -60,7 +60,7 @@ test.each([
   ["an absolute entrypoint", { url, entrypoint: "/bin/sh" }, /is absolute/],
   ["no entrypoint where there is no script", { url, ref: "v1" }, /no file "script" at v1; set mode.task.entrypoint/],
   ["a ref that does not exist", { url, ref: "v2" }, /could not fetch v2/],
-])("refused: %s", async (_, source, message) => {
+])("rejected: %s", async (_, source, message) => {
   const { files, layout } = await setup();
   const fetching = fetchGitSource(files, createSimulatedGit(files, repositories), layout, source);
   await expect(fetching).rejects.toThrow(message);

@@ -49,7 +49,7 @@ beforeAll(async () => {
 afterAll(() => rm(base, { recursive: true, force: true }));
 
 let target = "";
-async function fresh(): Promise<string> {
+async function newDirectory(): Promise<string> {
   target = await mkdtemp(join(base, "target-"));
   return target;
 }
@@ -60,7 +60,7 @@ const fetcher = (options: Partial<SystemGitOptions> = {}) =>
 const url = () => `file://${repository}`;
 
 test("the default branch is fetched without history and checked out", async () => {
-  const { commit } = await fetcher().fetch({ url: url(), directory: await fresh() });
+  const { commit } = await fetcher().fetch({ url: url(), directory: await newDirectory() });
   expect(commit).toBe(git(repository, "rev-parse", "main"));
   expect(await readFile(join(target, "script"), "utf8")).toBe("echo two\n");
   expect(git(target, "rev-list", "--count", "HEAD")).toBe("1");
@@ -71,7 +71,7 @@ test.each(["v1", "refs/tags/v1", "commit"])("fetches exactly the requested ref: 
   const { commit } = await fetcher().fetch({
     url: url(),
     ref: ref === "commit" ? first : ref,
-    directory: await fresh(),
+    directory: await newDirectory(),
   });
   expect(commit).toBe(first);
   expect(await readFile(join(target, "script"), "utf8")).toBe("echo one\n");
@@ -79,38 +79,38 @@ test.each(["v1", "refs/tags/v1", "commit"])("fetches exactly the requested ref: 
 
 test("reports a missing ref, with advice for short commit ids", async () => {
   const fetching = (ref: string, directory: string) => fetcher().fetch({ url: url(), ref, directory });
-  await expect(fetching("nope", await fresh())).rejects.toThrow(
+  await expect(fetching("nope", await newDirectory())).rejects.toThrow(
     /could not fetch nope: .*nope.*needs source.credentialsSecretName/s,
   );
-  await expect(fetching(first.slice(0, 8), await fresh())).rejects.toThrow(/by its full SHA/);
-  await expect(fetching("nope", await fresh())).rejects.toBeInstanceOf(SourceFailedError);
+  await expect(fetching(first.slice(0, 8), await newDirectory())).rejects.toThrow(/by its full SHA/);
+  await expect(fetching("nope", await newDirectory())).rejects.toBeInstanceOf(SourceFailedError);
 });
 
 test("reports a missing repository", async () => {
-  await expect(fetcher().fetch({ url: `file://${base}/none`, directory: await fresh() })).rejects.toThrow(
+  await expect(fetcher().fetch({ url: `file://${base}/none`, directory: await newDirectory() })).rejects.toThrow(
     /could not fetch HEAD: .*none/,
   );
 });
 
 test("file URLs are for tests only", async () => {
-  await expect(fetcher({ allowFileUrls: false }).fetch({ url: url(), directory: await fresh() })).rejects.toThrow(
-    /refers to a local file/,
-  );
+  await expect(
+    fetcher({ allowFileUrls: false }).fetch({ url: url(), directory: await newDirectory() }),
+  ).rejects.toThrow(/refers to a local file/);
 });
 
 test("rejects a non-empty directory", async () => {
-  await writeFile(join(await fresh(), "x"), "");
+  await writeFile(join(await newDirectory(), "x"), "");
   await expect(fetcher().fetch({ url: url(), directory: target })).rejects.toThrow(/is not empty/);
 });
 
 test("a repository over the limit is stopped while it is fetched", async () => {
-  const fetching = fetcher({ maxBytes: 200_000 }).fetch({ url: url(), ref: "big", directory: await fresh() });
+  const fetching = fetcher({ maxBytes: 200_000 }).fetch({ url: url(), ref: "big", directory: await newDirectory() });
   await expect(fetching).rejects.toThrow(/larger than 200000 bytes|at most 200000 bytes/);
   expect(await readdir(target)).toEqual([]);
 });
 
 test("files that expand beyond the limit are never checked out", async () => {
-  const fetching = fetcher({ maxBytes: 200_000 }).fetch({ url: url(), ref: "bomb", directory: await fresh() });
+  const fetching = fetcher({ maxBytes: 200_000 }).fetch({ url: url(), ref: "bomb", directory: await newDirectory() });
   await expect(fetching).rejects.toThrow(/larger than 200000 bytes/);
   expect(await readdir(target)).toEqual([]);
 });
@@ -128,7 +128,7 @@ test("ignores system hooks and configuration, and does not fetch submodules", as
   git(withModule, "commit", "--quiet", "-m", "module");
   await fetcher({ environment: { ...process.env, HOME: home, GIT_CONFIG_GLOBAL: join(home, ".gitconfig") } }).fetch({
     url: `file://${withModule}`,
-    directory: await fresh(),
+    directory: await newDirectory(),
   });
   expect(await readdir(base)).not.toContain("hook-ran");
   expect(await readdir(join(target, "module"))).toEqual([]);
@@ -160,7 +160,7 @@ printf '[filter "x"]\\nsmudge = "${command}; cat"\\nclean = "${command}; cat"\\n
 `;
 
 test("a program that writes to the volume during a fetch cannot make the agent run a command", async () => {
-  const directory = await fresh();
+  const directory = await newDirectory();
   const ran = join(base, "taken-over");
   const { environment } = await fakeSsh(`${takeover(`${directory}/.git`, `touch ${ran}`)}\nexec sh -c "$last"`);
   const url = `ssh://git@example.com${repository}`;
@@ -172,17 +172,17 @@ test("a program that writes to the volume during a fetch cannot make the agent r
 });
 
 test("git never runs on the volume, and symlinks there cannot redirect writes", async () => {
-  const directory = await fresh();
-  const elsewhere = await mkdtemp(join(base, "elsewhere-"));
-  const seen = join(base, "seen");
+  const directory = await newDirectory();
+  const otherDirectory = await mkdtemp(join(base, "elsewhere-"));
+  const recordPath = join(base, "seen");
   const { environment } = await fakeSsh(
-    `ls -A ${directory} >> ${seen}; pwd >> ${seen}; rmdir ${directory}; ln -s ${elsewhere} ${directory}; exec sh -c "$last"`,
+    `ls -A ${directory} >> ${recordPath}; pwd >> ${recordPath}; rmdir ${directory}; ln -s ${otherDirectory} ${directory}; exec sh -c "$last"`,
   );
   const url = `ssh://git@example.com${repository}`;
   const credentials = secret(url, { "ssh-privatekey": "KEY", known_hosts: "example.com ...\n" });
   await expect(fetcher({ environment }).fetch({ url, credentials, directory })).rejects.toThrow(/symbolic link/);
-  expect(await readdir(elsewhere)).toEqual([]);
-  const lines = (await readFile(seen, "utf8")).trim().split("\n");
+  expect(await readdir(otherDirectory)).toEqual([]);
+  const lines = (await readFile(recordPath, "utf8")).trim().split("\n");
   expect(lines).toEqual([expect.stringMatching(/kruntimes-git-\w+\/checkout$/)]);
   await rm(directory);
 });
@@ -197,7 +197,7 @@ test("the program gets a complete, unmodified repository with its symlinks, mode
   await symlink("../nowhere", join(work, "a", "link"));
   git(work, "add", ".");
   git(work, "commit", "--quiet", "-m", "odd");
-  await fetcher().fetch({ url: `file://${work}`, directory: await fresh() });
+  await fetcher().fetch({ url: `file://${work}`, directory: await newDirectory() });
   // This command compares only the stat data in the index, and does not read the files.
   expect(git(target, "diff-files", "--name-only")).toBe("");
   expect(git(target, "status", "--porcelain")).toBe("");
@@ -214,7 +214,7 @@ test("partial clones from a previous agent are removed at startup", async () => 
   await writeFile(join(privateRoot, "other"), "");
   await removeLeftClones(privateRoot);
   expect(await readdir(privateRoot)).toEqual(["other"]);
-  await fetcher({ privateRoot }).fetch({ url: url(), directory: await fresh() });
+  await fetcher({ privateRoot }).fetch({ url: url(), directory: await newDirectory() });
   expect(await readdir(privateRoot)).toEqual(["other"]);
 });
 
@@ -227,7 +227,7 @@ test("ssh uses the Secret's key only with known hosts, keeps it private, and del
   const url = `ssh://git@example.com${repository}`;
   const credentials = secret(url, { "ssh-privatekey": "KEY", known_hosts: "example.com ...\n" });
   const request = { url, ref: "v1", credentials };
-  const { commit } = await fetcher({ environment }).fetch({ ...request, directory: await fresh() });
+  const { commit } = await fetcher({ environment }).fetch({ ...request, directory: await newDirectory() });
   expect(commit).toBe(first);
   const called = await readFile(log, "utf8");
   expect(called).toMatch(/^-rw------- .*key$/m);
@@ -283,7 +283,7 @@ test("an abort kills git and its helpers at once", async () => {
   const url = "git@example.com:a";
   const credentials = secret(url, { "ssh-privatekey": "K", known_hosts: "example.com ..." });
   const abort = new AbortController();
-  const request = { url, credentials, directory: await fresh() };
+  const request = { url, credentials, directory: await newDirectory() };
   const fetching = fetcher({ environment }).fetch(request, abort.signal);
   await expect.poll(() => readFile(log, "utf8").catch(() => "")).toContain("example.com");
   await expect.poll(() => processes("sleep", forever(1))).not.toEqual([]);
@@ -296,7 +296,7 @@ test("times out if the server does not respond", async () => {
   const { environment } = await fakeSsh(`exec sleep ${forever(2)}`);
   const url = "git@example.com:a";
   const credentials = secret(url, { "ssh-privatekey": "K", known_hosts: "example.com ..." });
-  const request = { url, credentials, directory: await fresh() };
+  const request = { url, credentials, directory: await newDirectory() };
   await expect(fetcher({ environment, fetchTimeoutMs: 200 }).fetch(request)).rejects.toThrow(
     /could not fetch HEAD: git timed out/,
   );
@@ -308,7 +308,7 @@ test("truncates excessive error output", async () => {
   const url = "git@example.com:a";
   const credentials = secret(url, { "ssh-privatekey": "K", known_hosts: "example.com ..." });
   const error = await fetcher({ environment })
-    .fetch({ url, credentials, directory: await fresh() })
+    .fetch({ url, credentials, directory: await newDirectory() })
     .catch((reason: unknown) => reason);
   expect(error).toBeInstanceOf(SourceFailedError);
   expect(error instanceof Error && error.message.length).toBeLessThan(3000);

@@ -82,7 +82,7 @@ async function fetchInto(
   const url = parseGitUrl(request.url, settings.allowFileUrls);
   const ref = request.ref ?? "HEAD";
   checkGitRef(ref);
-  await handingOver(async () => {
+  await mapInstallErrors(async () => {
     if ((await settings.files.hold(request.directory, (held) => readdir(held))).length === 0) return;
     throw new SourceFailedError(`${request.directory} is not empty, so the repository cannot be checked out there`);
   });
@@ -90,7 +90,7 @@ async function fetchInto(
   await mkdir(checkout);
   const environment = await access(request, url, home);
   const tooLarge = new AbortController();
-  const both = AbortSignal.any([tooLarge.signal, ...(signal ? [signal] : [])]);
+  const combinedSignal = AbortSignal.any([tooLarge.signal, ...(signal ? [signal] : [])]);
   const git = async (args: readonly string[], timeoutMs: number, onOutput?: (chunk: Uint8Array) => void) =>
     await runGit({
       args: [...gitOptions(environment), ...args],
@@ -99,43 +99,45 @@ async function fetchInto(
       maxFileBytes: settings.maxBytes,
       timeoutMs,
       clock: settings.clock,
-      signal: both,
+      signal: combinedSignal,
       secrets: secretsOf(request.credentials),
       ...(onOutput && { onOutput }),
     });
 
   const { fetchTimeoutMs, checkoutTimeoutMs, maxBytes } = settings;
-  await must("prepare the directory", git(gitCommands.init, checkoutTimeoutMs));
-  await must("prepare the directory", git(gitCommands.remote(request.url), checkoutTimeoutMs));
+  await requireSuccess("prepare the directory", git(gitCommands.init, checkoutTimeoutMs));
+  await requireSuccess("prepare the directory", git(gitCommands.remote(request.url), checkoutTimeoutMs));
 
   const stopWatching = watchSize(settings.clock, checkout, maxBytes, () => tooLarge.abort(oversize(maxBytes)));
   try {
-    await must(`fetch ${ref}`, git(gitCommands.fetch(ref), fetchTimeoutMs), fetchAdvice(request, maxBytes));
+    await requireSuccess(`fetch ${ref}`, git(gitCommands.fetch(ref), fetchTimeoutMs), fetchAdvice(request, maxBytes));
   } finally {
     stopWatching();
   }
 
   const tree = new TreeSize();
-  await must(
+  await requireSuccess(
     "read the commit",
     git(gitCommands.sizes, checkoutTimeoutMs, (chunk) => tree.push(chunk)),
   );
   if (tree.bytes > maxBytes) throw oversize(maxBytes);
   if (tree.files > maxFiles)
     throw new SourceFailedError(`the repository has ${tree.files} files, more than ${maxFiles}`);
-  await must(`check out ${ref}`, git(gitCommands.checkout, checkoutTimeoutMs));
+  await requireSuccess(`check out ${ref}`, git(gitCommands.checkout, checkoutTimeoutMs));
 
   const id: Uint8Array[] = [];
-  await must(
+  await requireSuccess(
     "read the commit",
     git(gitCommands.commit, checkoutTimeoutMs, (chunk) => id.push(chunk)),
   );
-  await handingOver(() => settings.files.hold(request.directory, (held) => installCheckout(checkout, held, both)));
+  await mapInstallErrors(() =>
+    settings.files.hold(request.directory, (held) => installCheckout(checkout, held, combinedSignal)),
+  );
   return { commit: Buffer.concat(id).toString().trim() };
 }
 
 /** Reports a failure at the destination as a source failure. */
-async function handingOver(work: () => Promise<void>): Promise<void> {
+async function mapInstallErrors(work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (error) {
@@ -153,7 +155,7 @@ async function access(request: GitRequest, url: GitUrl, home: string): Promise<G
   return { home, url, ...(credentials && { credentials }) };
 }
 
-async function must(what: string, running: Promise<GitExit>, advice = ""): Promise<void> {
+async function requireSuccess(description: string, running: Promise<GitExit>, advice = ""): Promise<void> {
   const { ok, timedOut, stderr } = await running.catch((error: unknown) => {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") {
       throw new SourceFailedError("git cannot be started: /bin/sh or the directory is missing", { cause: error });
@@ -162,7 +164,7 @@ async function must(what: string, running: Promise<GitExit>, advice = ""): Promi
   });
   if (ok) return;
   const why = timedOut ? "git timed out" : printable(stderr) || "git failed without a message";
-  throw new SourceFailedError(`could not ${what}: ${why}${advice}`);
+  throw new SourceFailedError(`could not ${description}: ${why}${advice}`);
 }
 
 function fetchAdvice({ ref, credentials }: GitRequest, maxBytes: number): string {

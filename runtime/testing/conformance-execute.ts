@@ -72,8 +72,8 @@ export const executeChecks: readonly Check[] = [
     name: "a repeated Execute starts nothing, whether it is concurrent, later or after the exit",
     async run({ client, request }) {
       const execution = await request({ durationMs: 50, output: [{ data: "once\n" }] });
-      const answers = await Promise.all([1, 2, 3].map(() => client.execute(execution)));
-      assert.equal(answers.filter((answer) => !answer.alreadyRunning).length, 1);
+      const responses = await Promise.all([1, 2, 3].map(() => client.execute(execution)));
+      assert.equal(responses.filter((response) => !response.alreadyRunning).length, 1);
       assert.deepEqual(await client.execute(execution), { alreadyRunning: true });
       assert.equal(outputOf(await eventsOf(client, execution)).toString(), "once\n");
       assert.deepEqual(await client.execute(execution), { alreadyRunning: true });
@@ -141,11 +141,11 @@ export const executeChecks: readonly Check[] = [
       await client.execute(running);
       await client.execute(finished);
       await until("the short one is over", async () => (await find(client, finished))?.exit !== undefined);
-      const seen = await find(client, running);
-      assert.ok(seen !== undefined && seen.exit === undefined && seen.startTime > 0);
-      const over = await find(client, finished);
-      assert.equal(over?.exit?.exitCode, 5);
-      assert.ok((over?.exitTime ?? 0) >= (over?.startTime ?? Number.NaN));
+      const runningSummary = await find(client, running);
+      assert.ok(runningSummary !== undefined && runningSummary.exit === undefined && runningSummary.startTime > 0);
+      const finishedSummary = await find(client, finished);
+      assert.equal(finishedSummary?.exit?.exitCode, 5);
+      assert.ok((finishedSummary?.exitTime ?? 0) >= (finishedSummary?.startTime ?? Number.NaN));
       await client.forget(finished);
       assert.equal(await find(client, finished), undefined);
       await client.cancel(running, 0);

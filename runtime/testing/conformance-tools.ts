@@ -39,10 +39,14 @@ export async function find(client: ExecutorClient, id: ExecutionId): Promise<Exe
 }
 
 /** Polls until the condition holds. */
-export async function until(what: string, holds: () => Promise<boolean>, clock: Clock = systemClock): Promise<void> {
+export async function until(
+  description: string,
+  holds: () => Promise<boolean>,
+  clock: Clock = systemClock,
+): Promise<void> {
   const deadline = clock.monotonic() + 10_000;
   while (!(await holds())) {
-    assert.ok(clock.monotonic() < deadline, `timed out after 10 s waiting until ${what}`);
+    assert.ok(clock.monotonic() < deadline, `timed out after 10 s waiting until ${description}`);
     await sleep(clock, 5);
   }
 }

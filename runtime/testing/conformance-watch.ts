@@ -58,18 +58,18 @@ export const watchChecks: readonly Check[] = [
       const execution = await request({ durationMs: 60_000, output: [{ data: "early" }] });
       await client.execute(execution);
       const stop = new AbortController();
-      const seen: ExecutionEvent[] = [];
+      const received: ExecutionEvent[] = [];
       await client.watch(
         execution,
         0,
         (event) => {
-          seen.push(event);
+          received.push(event);
           if (event.kind === "output") stop.abort();
         },
         stop.signal,
       );
       assert.deepEqual(
-        seen.map((event) => event.kind),
+        received.map((event) => event.kind),
         ["started", "output"],
       );
       await client.cancel(execution, 0);
@@ -83,25 +83,25 @@ export const watchChecks: readonly Check[] = [
         output: [{ data: "one" }, { atMs: 30, stream: "stderr", data: "two" }, { atMs: 60, data: "three" }],
       });
       await client.execute(execution);
-      const all: ExecutionEvent[] = [];
-      for (let seq = 1; all.at(-1)?.kind !== "exited"; seq++) {
+      const allEvents: ExecutionEvent[] = [];
+      for (let seq = 1; allEvents.at(-1)?.kind !== "exited"; seq++) {
         const stop = new AbortController();
         await client.watch(
           execution,
           seq,
           (event) => {
-            all.push(event);
+            allEvents.push(event);
             stop.abort(); // one event for each watch
           },
           stop.signal,
         );
       }
       assert.deepEqual(
-        all.map((event) => event.seq),
-        all.map((_, index) => index + 1),
+        allEvents.map((event) => event.seq),
+        allEvents.map((_, index) => index + 1),
       );
-      assert.equal(outputOf(all).toString(), "onethree");
-      assert.equal(outputOf(all, "stderr").toString(), "two");
+      assert.equal(outputOf(allEvents).toString(), "onethree");
+      assert.equal(outputOf(allEvents, "stderr").toString(), "two");
     },
   },
   {
@@ -114,7 +114,7 @@ export const watchChecks: readonly Check[] = [
       await client.execute(execution);
       const sizes = { stdout: 0, stderr: 0 };
       let seq = 0;
-      for (let over = false; !over; ) {
+      for (let hasExited = false; !hasExited; ) {
         const stop = new AbortController();
         await client.watch(
           execution,
@@ -125,7 +125,7 @@ export const watchChecks: readonly Check[] = [
               assert.equal(event.offset, sizes[event.stream]);
               sizes[event.stream] += event.bytes.byteLength;
             }
-            over = event.kind === "exited";
+            hasExited = event.kind === "exited";
             stop.abort(); // one event for each watch
           },
           stop.signal,

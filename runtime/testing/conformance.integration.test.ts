@@ -32,26 +32,27 @@ test("reports each failed check of a server that only pretends to conform", asyn
   server.addService(
     { Health: definitionOf(Health), Execute: definitionOf(Execute), List: definitionOf(List) },
     {
-      Health: (_: unknown, answer: (error: null, value: unknown) => void) =>
-        answer(null, { healthy: true, message: "", bootId: "fixed", bootTimeMicros: 1 }),
-      Execute: (_: unknown, answer: (error: null, value: unknown) => void) => answer(null, { alreadyRunning: false }),
-      List: (_: unknown, answer: (error: null, value: unknown) => void) => answer(null, { executions: [] }),
+      Health: (_: unknown, callback: (error: null, value: unknown) => void) =>
+        callback(null, { healthy: true, message: "", bootId: "fixed", bootTimeMicros: 1 }),
+      Execute: (_: unknown, callback: (error: null, value: unknown) => void) =>
+        callback(null, { alreadyRunning: false }),
+      List: (_: unknown, callback: (error: null, value: unknown) => void) => callback(null, { executions: [] }),
     },
   );
   await new Promise((done) => server.bindAsync(`unix:${directory}/s`, ServerCredentials.createInsecure(), done));
-  const chosen = [
+  const selectedChecks = [
     "Health reports healthy, with a stable boot ID and boot time",
     "Execute with another boot ID is rejected and starts nothing",
     "the exit code is reported unchanged",
   ];
   const results = await runConformance(`${directory}/s`, `${directory}/programs`, (check) =>
-    chosen.includes(check.name),
+    selectedChecks.includes(check.name),
   );
   server.forceShutdown();
   await rm(directory, { recursive: true });
   expect(results.map((result) => [result.name, result.error?.name])).toEqual([
-    [chosen[0], undefined],
-    [chosen[2], "ExecutorUnavailableError"],
-    [chosen[1], "AssertionError"],
+    [selectedChecks[0], undefined],
+    [selectedChecks[2], "ExecutorUnavailableError"],
+    [selectedChecks[1], "AssertionError"],
   ]);
 });

@@ -50,12 +50,12 @@ export async function runConformance(
 /** Wraps a server that runs real processes. Programs are written as shell scripts under `directory`. */
 export function shellSubject(client: ExecutorClient, directory: string): Subject {
   const unique = crypto.randomUUID();
-  let made = 0;
+  let nextId = 0;
   return {
     client,
     async request(program, id = {}) {
       const { bootId } = await client.health();
-      const number = made++;
+      const number = nextId++;
       const checkDirectory = `${directory}/${unique}/${number}`;
       mkdirSync(checkDirectory, { recursive: true });
       const ids = { runUid: id.runUid ?? `conformance-${unique}-${number}`, attempt: id.attempt ?? 1 };
@@ -72,13 +72,13 @@ export function shellSubject(client: ExecutorClient, directory: string): Subject
 }
 
 async function withDeadline(check: Promise<void>, clock: Clock): Promise<Error | undefined> {
-  const over = new AbortController();
-  const late = sleep(clock, checkDeadlineMs, over.signal).then(
+  const finished = new AbortController();
+  const timeout = sleep(clock, checkDeadlineMs, finished.signal).then(
     () => new Error(`took longer than ${checkDeadlineMs} ms`),
   );
   const outcome = check.then(
     () => undefined,
     (error) => (error instanceof Error ? error : new Error(String(error))),
   );
-  return await Promise.race([outcome, late]).finally(() => over.abort());
+  return await Promise.race([outcome, timeout]).finally(() => finished.abort());
 }

@@ -45,10 +45,10 @@ export function describeExecutorContract(name: string, start: (directory: string
       await client.execute(execution);
       const started = Promise.withResolvers<ExecutionEvent>();
       const watching = client.watch(execution, 0, (event) => started.resolve(event));
-      const refused = expect(watching).rejects.toThrow(ExecutorUnavailableError);
+      const rejection = expect(watching).rejects.toThrow(ExecutorUnavailableError);
       await started.promise;
       await subject.crash();
-      await refused;
+      await rejection;
       await expect(client.health()).rejects.toThrow(ExecutorUnavailableError);
       await expect(client.execute(execution)).rejects.toThrow(ExecutorUnavailableError);
 

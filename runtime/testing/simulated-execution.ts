@@ -16,7 +16,7 @@ import { type SimulatedProgram, type SimulatedStep, stepsOf } from "#runtime/tes
 import { type Cancel, type Clock, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
-export interface SimulatedWorld {
+export interface SimulatedExecutionDeps {
   readonly clock: Clock;
   readonly retainedBytes: number;
   readonly writeFile: (path: string, content: Uint8Array) => Promise<void>;
@@ -26,7 +26,7 @@ export class SimulatedExecution {
   readonly id: ExecutionId;
   readonly #request: ExecuteRequest;
   readonly #program: SimulatedProgram;
-  readonly #world: SimulatedWorld;
+  readonly #deps: SimulatedExecutionDeps;
   readonly #startTime: number;
   readonly #log: EventLog;
   /** Aborted when the program is killed or its executor is lost. */
@@ -35,22 +35,22 @@ export class SimulatedExecution {
   #writable = Promise.withResolvers<void>();
   #exit: { readonly exit: ExecutionExit; readonly time: number } | undefined;
   #kill: { readonly cause: KillCause; cancelTimer: Cancel; due: number } | undefined;
-  #gone: "forgotten" | "crashed" | undefined;
+  #removalCause: "forgotten" | "crashed" | undefined;
 
-  constructor(request: ExecuteRequest, program: SimulatedProgram, world: SimulatedWorld) {
+  constructor(request: ExecuteRequest, program: SimulatedProgram, deps: SimulatedExecutionDeps) {
     const { runUid, attempt, operation } = request;
     this.id = { runUid, attempt, ...(operation !== undefined && { operation }) };
     this.#request = request;
     this.#program = program;
-    this.#world = world;
-    this.#startTime = world.clock.now();
-    this.#log = new EventLog(world.retainedBytes, () => {
+    this.#deps = deps;
+    this.#startTime = deps.clock.now();
+    this.#log = new EventLog(deps.retainedBytes, () => {
       this.#writable.resolve();
       this.#writable = Promise.withResolvers();
     });
   }
 
-  get over(): boolean {
+  get isFinished(): boolean {
     return this.#exit !== undefined;
   }
 
@@ -60,7 +60,7 @@ export class SimulatedExecution {
       this.#end({ cause: "start-failed", exitCode: startFailure.exitCode, message: startFailure.message });
       return;
     }
-    this.#log.started(this.#world.clock.now());
+    this.#log.started(this.#deps.clock.now());
     void this.#run();
   }
 
@@ -81,8 +81,8 @@ export class SimulatedExecution {
     signal?.addEventListener("abort", wake);
     try {
       for (let seq = Math.max(fromSeq, this.#log.firstSeq); !signal?.aborted; ) {
-        if (this.#gone === "crashed") throw new ExecutorUnavailableError("the simulated executor crashed");
-        if (this.#gone === "forgotten") throw new ExecutionNotFoundError(this.id);
+        if (this.#removalCause === "crashed") throw new ExecutorUnavailableError("the simulated executor crashed");
+        if (this.#removalCause === "forgotten") throw new ExecutionNotFoundError(this.id);
         const [event] = this.#log.read(seq, 1);
         if (event === undefined) {
           if (this.#log.ended) return;
@@ -103,14 +103,14 @@ export class SimulatedExecution {
   }
 
   kill(graceMs: number, cause: KillCause): Promise<void> {
-    if (this.over) return Promise.resolve();
-    const { clock } = this.#world;
+    if (this.isFinished) return Promise.resolve();
+    const { clock } = this.#deps;
     const due = clock.now() + graceMs;
     if (this.#kill === undefined) {
       this.#kill = { cause, cancelTimer: () => {}, due: Number.POSITIVE_INFINITY };
       if (graceMs > 0) this.#sigterm();
     }
-    if (!this.over && due < this.#kill.due) {
+    if (!this.isFinished && due < this.#kill.due) {
       this.#kill.cancelTimer();
       this.#kill.due = due;
       if (graceMs <= 0) this.#sigkill();
@@ -120,8 +120,8 @@ export class SimulatedExecution {
   }
 
   /** Simulates the loss of the executor. No exit is reported. */
-  vanish(): void {
-    this.#gone = "crashed";
+  crash(): void {
+    this.#removalCause = "crashed";
     this.#stop.abort();
     this.#kill?.cancelTimer();
     this.#log.wake();
@@ -129,7 +129,7 @@ export class SimulatedExecution {
   }
 
   forget(): void {
-    this.#gone = "forgotten";
+    this.#removalCause = "forgotten";
     this.#log.wake();
   }
 
@@ -137,7 +137,7 @@ export class SimulatedExecution {
     const { signal } = this.#stop;
     let now = 0;
     const until = async (atMs: number) => {
-      if (atMs > now) await sleep(this.#world.clock, atMs - now, signal);
+      if (atMs > now) await sleep(this.#deps.clock, atMs - now, signal);
       now = Math.max(now, atMs);
     };
     for (const step of stepsOf(this.#program)) {
@@ -158,14 +158,14 @@ export class SimulatedExecution {
 
   async #perform(step: SimulatedStep): Promise<void> {
     if (step.kind === "file") {
-      await this.#world.writeFile(this.#resolve(step.path), step.content);
+      await this.#deps.writeFile(this.#resolve(step.path), step.content);
       return;
     }
     for (let at = 0; at < step.data.byteLength; at += outputChunkBytes) {
       while (this.#log.full && !this.#stop.signal.aborted)
         await Promise.race([this.#writable.promise, this.#ended.promise]);
       if (this.#stop.signal.aborted) return;
-      this.#log.output(this.#world.clock.now(), step.stream, step.data.subarray(at, at + outputChunkBytes));
+      this.#log.output(this.#deps.clock.now(), step.stream, step.data.subarray(at, at + outputChunkBytes));
     }
   }
 
@@ -174,7 +174,7 @@ export class SimulatedExecution {
     if (this.#stop.signal.aborted) return;
     const path = step.kind === "file" ? this.#resolve(step.path) : "";
     const text = `${path}: ${errorMessage(error)}\n`;
-    this.#log.output(this.#world.clock.now(), "stderr", new TextEncoder().encode(text));
+    this.#log.output(this.#deps.clock.now(), "stderr", new TextEncoder().encode(text));
     this.#end({ cause: "exited", exitCode: 1 });
   }
 
@@ -192,17 +192,17 @@ export class SimulatedExecution {
       this.#end({ cause: "exited", signal: "SIGTERM" });
       return;
     }
-    this.#world.clock.after(reaction.afterMs, () => {
-      if (!this.over && !this.#stop.signal.aborted) this.#end({ cause: "exited", exitCode: reaction.exitCode });
+    this.#deps.clock.after(reaction.afterMs, () => {
+      if (!this.isFinished && !this.#stop.signal.aborted) this.#end({ cause: "exited", exitCode: reaction.exitCode });
     });
   }
 
   #sigkill(): void {
-    if (!this.over && !this.#stop.signal.aborted) this.#end({ cause: "exited", signal: "SIGKILL" });
+    if (!this.isFinished && !this.#stop.signal.aborted) this.#end({ cause: "exited", signal: "SIGKILL" });
   }
 
   #end(how: Partial<ExecutionExit> & Pick<ExecutionExit, "cause">): void {
-    const time = this.#world.clock.now();
+    const time = this.#deps.clock.now();
     const exit: ExecutionExit = {
       outOfMemory: false,
       leftoverProcesses: 0,

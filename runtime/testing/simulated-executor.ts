@@ -3,7 +3,7 @@
  */
 
 import { checkRequest } from "#runtime/executor/check-request.ts";
-import { OverAttempts } from "#runtime/executor/over-attempts.ts";
+import { FinishedAttempts } from "#runtime/executor/over-attempts.ts";
 import {
   AttemptOverError,
   BootIdChangedError,
@@ -52,7 +52,7 @@ export class SimulatedExecutor implements ExecutorClient {
   readonly #options: SimulatedExecutorOptions;
   readonly #starts = new Map<string, number>();
   #executions = new Map<string, SimulatedExecution>();
-  #over = new OverAttempts();
+  #finishedAttempts = new FinishedAttempts();
   #up = true;
   #bootId: string;
   #bootTime: number;
@@ -71,7 +71,7 @@ export class SimulatedExecutor implements ExecutorClient {
 
   /** Attempts whose processes would exist now. */
   get running(): readonly ExecutionId[] {
-    return [...this.#executions.values()].filter((execution) => !execution.over).map((execution) => execution.id);
+    return [...this.#executions.values()].filter((execution) => !execution.isFinished).map((execution) => execution.id);
   }
 
   get bootId(): string {
@@ -85,9 +85,9 @@ export class SimulatedExecutor implements ExecutorClient {
   /** Simulates a crash of the executor and its processes. Every call and open watch fails until {@link boot}. */
   crash(): void {
     this.#up = false;
-    for (const execution of this.#executions.values()) execution.vanish();
+    for (const execution of this.#executions.values()) execution.crash();
     this.#executions = new Map();
-    this.#over = new OverAttempts();
+    this.#finishedAttempts = new FinishedAttempts();
   }
 
   /** Restarts the executor with a new boot id and no state. */
@@ -116,13 +116,13 @@ export class SimulatedExecutor implements ExecutorClient {
       checkRequest(request);
       const key = executionKey(request);
       if (this.#executions.has(key)) return { alreadyRunning: true };
-      if (this.#over.has(request)) throw new AttemptOverError(request);
-      this.#over.add({ runUid: request.runUid, attempt: request.attempt - 1 });
+      if (this.#finishedAttempts.has(request)) throw new AttemptOverError(request);
+      this.#finishedAttempts.add({ runUid: request.runUid, attempt: request.attempt - 1 });
       this.#starts.set(key, (this.#starts.get(key) ?? 0) + 1);
       const execution = new SimulatedExecution(request, this.#options.program(request), {
         clock: this.#options.clock,
         retainedBytes: this.#options.retainedBytes ?? retainedBytes,
-        writeFile: this.#options.writeFile ?? refuseFiles,
+        writeFile: this.#options.writeFile ?? rejectFileWrites,
       });
       this.#executions.set(key, execution);
       execution.start();
@@ -154,8 +154,8 @@ export class SimulatedExecutor implements ExecutorClient {
 
   cancel(id: ExecutionId, graceMs: number, cause: KillCause = "cancelled"): Promise<void> {
     return this.#call("cancel", id, () => {
-      this.#over.add(id);
-      return Promise.all(this.#of(id).map((execution) => execution.kill(graceMs, cause))).then(() => {});
+      this.#finishedAttempts.add(id);
+      return Promise.all(this.#matching(id).map((execution) => execution.kill(graceMs, cause))).then(() => {});
     });
   }
 
@@ -174,10 +174,10 @@ export class SimulatedExecutor implements ExecutorClient {
 
   forget(id: ExecutionId): Promise<void> {
     return this.#call("forget", id, () => {
-      const known = this.#of(id);
-      const running = known.find((execution) => !execution.over);
+      const known = this.#matching(id);
+      const running = known.find((execution) => !execution.isFinished);
       if (running !== undefined) throw new StillRunningError(running.id);
-      if (known.length > 0) this.#over.add(id);
+      if (known.length > 0) this.#finishedAttempts.add(id);
       for (const execution of known) {
         this.#executions.delete(executionKey(execution.id));
         execution.forget();
@@ -186,9 +186,9 @@ export class SimulatedExecutor implements ExecutorClient {
   }
 
   /** Returns the specified execution or, for an attempt with operations, all of its operations. */
-  #of(id: ExecutionId): readonly SimulatedExecution[] {
-    const named = this.#executions.get(executionKey(id));
-    if (named !== undefined) return [named];
+  #matching(id: ExecutionId): readonly SimulatedExecution[] {
+    const exactMatch = this.#executions.get(executionKey(id));
+    if (exactMatch !== undefined) return [exactMatch];
     if (id.operation !== undefined) return [];
     return [...this.#executions.values()].filter((one) => one.id.runUid === id.runUid && one.id.attempt === id.attempt);
   }
@@ -197,10 +197,10 @@ export class SimulatedExecutor implements ExecutorClient {
     await this.#options.before?.(method, id);
     this.#assertUp();
     const boot = this.#bootId;
-    const answer = await effect();
+    const result = await effect();
     await this.#options.after?.(method, id);
     this.#assertUp(boot);
-    return answer;
+    return result;
   }
 
   /** A call interrupted by a crash gets no response, even if the executor has restarted. */
@@ -210,6 +210,6 @@ export class SimulatedExecutor implements ExecutorClient {
   }
 }
 
-async function refuseFiles(): Promise<void> {
+async function rejectFileWrites(): Promise<void> {
   throw new Error("this simulation has no files: pass writeFile to the executor");
 }

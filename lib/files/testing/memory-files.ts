@@ -141,18 +141,18 @@ export class MemoryFiles implements Files {
     for (const [index, segment] of segments.entries()) {
       const next = node.children.get(key(segment));
       if (next === undefined) {
-        const made = this.#node("Directory", index === segments.length - 1 ? mode : 0o755);
-        node.children.set(key(segment), made);
-        node.modifiedAt = made.modifiedAt;
-        node = made;
+        const newDirectory = this.#node("Directory", index === segments.length - 1 ? mode : 0o755);
+        node.children.set(key(segment), newDirectory);
+        node.modifiedAt = newDirectory.modifiedAt;
+        node = newDirectory;
       } else {
-        node = mustBe(next, "Directory", path);
+        node = requireKind(next, "Directory", path);
       }
     }
   }
 
   async readFile(path: string, maxBytes: number): Promise<Uint8Array> {
-    return mustBe(this.#require(path), "File", path).content.slice(0, maxBytes);
+    return requireKind(this.#require(path), "File", path).content.slice(0, maxBytes);
   }
 
   async writeFile(path: string, content: Uint8Array, mode = 0o644): Promise<void> {
@@ -168,7 +168,7 @@ export class MemoryFiles implements Files {
   }
 
   async appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number> {
-    const node = mustBe(this.#require(path), "File", path);
+    const node = requireKind(this.#require(path), "File", path);
     if (node.links > 1) throw fail("Denied", path, "has hard links");
     const added = await readAll(content);
     this.#take(path, added.length);
@@ -178,7 +178,7 @@ export class MemoryFiles implements Files {
   }
 
   async openFile(path: string): Promise<OpenedFile> {
-    const node = mustBe(this.#require(path), "File", path);
+    const node = requireKind(this.#require(path), "File", path);
     return {
       info: infoOf(node),
       async *read(start = 0, end = Number.POSITIVE_INFINITY) {
@@ -212,7 +212,7 @@ export class MemoryFiles implements Files {
 
   async setMode(path: string, mode: number): Promise<void> {
     const node = this.#require(path);
-    if (node.kind !== "File" && node.kind !== "Directory") throw notPlain(path, node.kind);
+    if (node.kind !== "File" && node.kind !== "Directory") throw unsupportedKindError(path, node.kind);
     node.mode = mode;
   }
 
@@ -244,7 +244,7 @@ export class MemoryFiles implements Files {
     const { parent, leaf } = splitLeaf(this.root, path);
     const above = this.#find(parent);
     if (above === undefined) return;
-    const { children } = mustBe(above, "Directory", parent);
+    const { children } = requireKind(above, "Directory", parent);
     const node = children.get(key(leaf));
     if (node === undefined) return;
     this.#release(node);
@@ -254,7 +254,8 @@ export class MemoryFiles implements Files {
   async removeDirectory(path: string): Promise<void> {
     const node = this.#find(path);
     if (node === undefined) return;
-    if (mustBe(node, "Directory", path).children.size > 0) throw fail("NotEmpty", path, "the directory is not empty");
+    if (requireKind(node, "Directory", path).children.size > 0)
+      throw fail("NotEmpty", path, "the directory is not empty");
     await this.remove(path);
   }
 
@@ -269,7 +270,7 @@ export class MemoryFiles implements Files {
   #find(path: string): Node | undefined {
     let node = this.#top;
     for (const segment of segmentsBelow(this.root, path)) {
-      const next = mustBe(node, "Directory", path).children.get(key(segment));
+      const next = requireKind(node, "Directory", path).children.get(key(segment));
       if (next === undefined) return undefined;
       node = next;
     }
@@ -283,7 +284,7 @@ export class MemoryFiles implements Files {
   }
 
   #directory(path: string): Node {
-    return mustBe(this.#require(path), "Directory", path);
+    return requireKind(this.#require(path), "Directory", path);
   }
 
   #take(path: string, bytes: number): void {
@@ -305,13 +306,13 @@ function infoOf({ kind, content, mode, links, modifiedAt }: Node): FileInfo {
   return { kind, sizeBytes: content.length, mode, links, modifiedAt, changedAt: modifiedAt, uid: 1000, gid: 1000 };
 }
 
-function mustBe(node: Node, kind: "File" | "Directory", path: string): Node {
+function requireKind(node: Node, kind: "File" | "Directory", path: string): Node {
   if (node.kind === kind) return node;
-  if (node.kind === "Symlink" || node.kind === "Other") throw notPlain(path, node.kind);
+  if (node.kind === "Symlink" || node.kind === "Other") throw unsupportedKindError(path, node.kind);
   throw fail("WrongKind", path, `is not a ${kind.toLowerCase()}`);
 }
 
-function notPlain(path: string, kind: EntryKind): FilesError {
+function unsupportedKindError(path: string, kind: EntryKind): FilesError {
   return fail(
     "Unsafe",
     path,

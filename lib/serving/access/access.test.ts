@@ -6,15 +6,15 @@ import { AccessControl } from "./access.ts";
 import { tokenReviews } from "./token-review.ts";
 
 /** An API server that knows one token and some permissions, and counts its requests. */
-function world() {
+function setup() {
   const clock = new VirtualClock();
   const permissions = new Set(["call a"]);
-  const asked: string[] = [];
+  const reviews: string[] = [];
   const state = { valid: true, down: false };
   const transport = {
     async request({ path, body }: { path: string; body: { spec: Record<string, unknown> } }) {
       if (state.down) throw new TransportError("down");
-      asked.push(path.split("/").at(-1) ?? "");
+      reviews.push(path.split("/").at(-1) ?? "");
       if (path.endsWith("tokenreviews")) {
         const authenticated = state.valid && body.spec.token === "good";
         return { status: { authenticated, ...(authenticated && { user: { username: "ada", groups: ["team"] } }) } };
@@ -34,13 +34,13 @@ function world() {
       return error instanceof StatusError ? error.code : String(error);
     }
   };
-  return { clock, permissions, asked, state, access, call };
+  return { clock, permissions, reviews, state, access, call };
 }
 
 test("the token and the separate permission to call are each reviewed once for several seconds of calls", async () => {
-  const { call, asked } = world();
+  const { call, reviews } = setup();
   expect(await Promise.all(Array.from({ length: 50 }, () => call("a")))).toEqual(Array(50).fill(200));
-  expect(asked).toEqual(["tokenreviews", "subjectaccessreviews"]);
+  expect(reviews).toEqual(["tokenreviews", "subjectaccessreviews"]);
   expect(await call("b")).toBe(403);
   expect(await call("a", "Bearer bad")).toBe(401);
   expect(await call("a", "Basic good")).toBe(401);
@@ -48,7 +48,7 @@ test("the token and the separate permission to call are each reviewed once for s
 });
 
 test("a revoked permission or token stops working within seconds", async () => {
-  const { call, permissions, state, clock } = world();
+  const { call, permissions, state, clock } = setup();
   expect(await call("a")).toBe(200);
   permissions.clear();
   clock.advance(5000);
@@ -62,7 +62,7 @@ test("a revoked permission or token stops working within seconds", async () => {
 });
 
 test("requests are denied while the API server does not respond, and the next request asks again", async () => {
-  const { call, state } = world();
+  const { call, state } = setup();
   state.down = true;
   expect(await call("a")).toMatch("down");
   state.down = false;
@@ -70,7 +70,7 @@ test("requests are denied while the API server does not respond, and the next re
 });
 
 test("a denial names the missing permission", async () => {
-  const { access } = world();
+  const { access } = setup();
   const user: Requester = { username: "ada", groups: ["team"] };
   await expect(access.demand(user, "call", { namespace: "n", name: "b" })).rejects.toThrow(
     "ada may not call Run n/b: this requires the verb call on runs.kruntimes.io (no role)",

@@ -22,9 +22,9 @@ const permissions = {
 export type RunVerb = keyof typeof permissions;
 
 /** How long an approval is cached, in milliseconds. A revoked permission stops working within seconds. */
-const yesMs = 5000;
+const allowedTtlMs = 5000;
 /** A denial is cached more briefly, because an administrator may be about to grant the permission. */
-const noMs = 1000;
+const deniedTtlMs = 1000;
 const maxEntries = 4096;
 /** Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before. */
 const maxNewTokenReviews = 64;
@@ -61,7 +61,7 @@ export class AccessControl {
     const token = tokenOf(authorization);
     // The token itself is not kept.
     const key = hash("sha256", token, "base64");
-    const ttl = (user: Requester | undefined) => (user === undefined ? noMs : yesMs);
+    const ttl = (user: Requester | undefined) => (user === undefined ? deniedTtlMs : allowedTtlMs);
     const user = await this.#users.get(key, ttl, () => this.#review(key, token));
     if (user === undefined) throw unauthorized("the token is invalid or has expired; get a new token");
     return user;
@@ -83,18 +83,18 @@ export class AccessControl {
   ): Promise<void> {
     const { namespace, name } = object;
     const key = JSON.stringify([verb, namespace, name, user]);
-    const ttl = (why: string | undefined) => (why === undefined ? yesMs : noMs);
-    const refusal = await this.#permissions.get(key, ttl, async () => {
+    const ttl = (why: string | undefined) => (why === undefined ? allowedTtlMs : deniedTtlMs);
+    const denial = await this.#permissions.get(key, ttl, async () => {
       const attributes = { ...permissions[verb], resource: "runs", ...object };
-      const answer = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs);
-      return answer.allowed ? undefined : answer.why;
+      const review = await reviewAccess(this.#transport, user, attributes, reviewTimeoutMs);
+      return review.allowed ? undefined : review.why;
     });
-    if (refusal === undefined) return;
-    const what = name === undefined ? `runs in ${namespace}` : `Run ${namespace}/${name}`;
+    if (denial === undefined) return;
+    const description = name === undefined ? `runs in ${namespace}` : `Run ${namespace}/${name}`;
     const permission = permissions[verb];
     const resource = `runs.${permission.group}${"subresource" in permission ? `/${permission.subresource}` : ""}`;
-    const message = `${user.username} may not ${verb} ${what}: this requires the verb ${permission.verb} on ${resource}`;
-    throw new StatusError(failure(403, "Forbidden", refusal === "" ? message : `${message} (${refusal})`));
+    const message = `${user.username} may not ${verb} ${description}: this requires the verb ${permission.verb} on ${resource}`;
+    throw new StatusError(failure(403, "Forbidden", denial === "" ? message : `${message} (${denial})`));
   }
 }
 

@@ -8,13 +8,13 @@ const timeoutMs = 2000;
 /** Authenticates tokens with a TokenReview. */
 export function tokenReviews(transport: Transport): Authenticate {
   return async (token) => {
-    const answer = await transport.request({
+    const response = await transport.request({
       method: "POST",
       path: `/apis/${apiVersion}/tokenreviews`,
       timeoutMs,
       body: { apiVersion, kind: "TokenReview", spec: { token } },
     });
-    const { authenticated, user } = Object(Object(answer).status) as { [field: string]: unknown };
+    const { authenticated, user } = Object(Object(response).status) as { [field: string]: unknown };
     return authenticated === true ? readRequester(user) : undefined;
   };
 }

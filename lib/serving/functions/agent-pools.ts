@@ -14,7 +14,7 @@ const connections = 256;
 /** A node that fails closes no connections. An agent that is silent for this long after a call's timeout is considered lost. */
 const silenceMs = 10_000;
 
-interface Known {
+interface PoolEntry {
   readonly pool: Pool;
   agent: AgentPod;
   cancel: () => void;
@@ -23,7 +23,7 @@ interface Known {
 export class AgentPools {
   readonly #clock: Clock;
   readonly #link: AgentLink;
-  readonly #pools = new Map<string, Known>();
+  readonly #pools = new Map<string, PoolEntry>();
 
   constructor(clock: Clock, link: AgentLink) {
     this.#clock = clock;
@@ -38,10 +38,10 @@ export class AgentPools {
 
   #pool(agent: AgentPod): Pool {
     const key = agent.uid;
-    const known = this.#pools.get(key);
+    const entry = this.#pools.get(key);
     // New connections use the most recently published endpoint.
-    if (known !== undefined) known.agent = agent;
-    if (known !== undefined) return known.pool;
+    if (entry !== undefined) entry.agent = agent;
+    if (entry !== undefined) return entry.pool;
     const pool: Pool = new Pool("http://localhost", {
       connections,
       pipelining: 1,
@@ -49,15 +49,15 @@ export class AgentPools {
       // Each function enforces its own timeout.
       bodyTimeout: 0,
       connect: (_, done) => {
-        this.#link(made.agent).then(
+        this.#link(newEntry.agent).then(
           (socket) => done(null, socket as Socket),
           (error: Error) => done(error, null),
         );
       },
     });
-    const made: Known = { pool, agent, cancel: () => {} };
-    this.#pools.set(key, made);
-    this.#watch(key, made);
+    const newEntry: PoolEntry = { pool, agent, cancel: () => {} };
+    this.#pools.set(key, newEntry);
+    this.#watch(key, newEntry);
     return pool;
   }
 
@@ -69,15 +69,15 @@ export class AgentPools {
   }
 
   /** Drops the pool when all of its connections have been idle until undici closed them. */
-  #watch(key: string, known: Known): void {
-    known.cancel = this.#clock.after(idleMs, () => {
-      const { connected, running, pending } = known.pool.stats;
+  #watch(key: string, entry: PoolEntry): void {
+    entry.cancel = this.#clock.after(idleMs, () => {
+      const { connected, running, pending } = entry.pool.stats;
       if (connected + running + pending > 0) {
-        this.#watch(key, known);
+        this.#watch(key, entry);
         return;
       }
       this.#pools.delete(key);
-      void known.pool.close();
+      void entry.pool.close();
     });
   }
 }

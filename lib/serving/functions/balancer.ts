@@ -11,7 +11,7 @@ export class Balancer {
   readonly #inFlight = new Map<string, number>();
   /** Until when each replica is avoided, on the monotonic clock. */
   readonly #avoided = new Map<string, number>();
-  #turn = 0;
+  #roundRobin = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -25,7 +25,7 @@ export class Balancer {
     );
     const least = Math.min(...loads);
     const candidates = endpoints.filter((_, index) => loads[index] === least);
-    return candidates.length < 2 ? candidates[0] : candidates[this.#turn++ % candidates.length];
+    return candidates.length < 2 ? candidates[0] : candidates[this.#roundRobin++ % candidates.length];
   }
 
   count({ runUid }: FunctionEndpoint, change: 1 | -1): void {

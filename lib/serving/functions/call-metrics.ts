@@ -77,18 +77,23 @@ export class CallMetrics {
   /** Returns the metrics for a scrape. */
   collect(): readonly Shown[] {
     this.#removeIdle();
-    const all = [...this.#series.values()];
+    const allSeries = [...this.#series.values()];
     const metric = (name: string, type: Metric["type"], help: string, samplesOf: (series: Series) => Sample[]) => ({
       name: `kruntimes_function_${name}`,
       type,
       help,
-      samples: all.flatMap(samplesOf),
+      samples: allSeries.flatMap(samplesOf),
     });
-    const by = (label: string, field: "calls" | "errors") => (series: Series) =>
+    const byLabel = (label: string, field: "calls" | "errors") => (series: Series) =>
       Object.entries(series[field]).map(([key, value]) => ({ labels: { ...series.labels, [label]: key }, value }));
     return [
-      metric("calls_total", "counter", "Number of function calls, by class of status code.", by("code", "calls")),
-      metric("call_errors_total", "counter", "Number of failed function calls, by reason.", by("reason", "errors")),
+      metric("calls_total", "counter", "Number of function calls, by class of status code.", byLabel("code", "calls")),
+      metric(
+        "call_errors_total",
+        "counter",
+        "Number of failed function calls, by reason.",
+        byLabel("reason", "errors"),
+      ),
       metric("calls_in_flight", "gauge", "Number of function calls that are running or waiting.", (series) => [
         { labels: series.labels, value: series.inFlight },
       ]),
@@ -105,8 +110,8 @@ export class CallMetrics {
     };
     const others = await this.#others.get("", () => cacheMs, read);
     const key = `${namespace}/${name}`;
-    const own = this.#series.get(key)?.minutes ?? [];
-    return summarize([...own, ...others.flatMap((functions) => functions[key] ?? [])], clock.now());
+    const localMinutes = this.#series.get(key)?.minutes ?? [];
+    return summarize([...localMinutes, ...others.flatMap((functions) => functions[key] ?? [])], clock.now());
   }
 
   /** Reports the calls that have not been reported yet. */

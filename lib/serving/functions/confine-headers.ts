@@ -16,10 +16,10 @@ function isConfined(cookie: string, prefix: string): boolean {
 
 /** @param prefix the path of the function's `http` route */
 export function confineHeaders(headers: ResponseHeaders, prefix: string): ResponseHeaders {
-  const all = (name: string) => [headers[name] ?? []].flat();
+  const valuesOf = (name: string) => [headers[name] ?? []].flat();
   return {
     ...Object.fromEntries(Object.entries(headers).filter(([name]) => !isOriginWide(name))),
-    "set-cookie": all("set-cookie").filter((cookie) => !reservedCookie.test(cookie) || isConfined(cookie, prefix)),
-    "content-security-policy": [...new Set([sandboxPolicy, ...all("content-security-policy")])],
+    "set-cookie": valuesOf("set-cookie").filter((cookie) => !reservedCookie.test(cookie) || isConfined(cookie, prefix)),
+    "content-security-policy": [...new Set([sandboxPolicy, ...valuesOf("content-security-policy")])],
   };
 }

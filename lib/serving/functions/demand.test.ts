@@ -27,11 +27,11 @@ test("many short calls to several Functions cause one report of their peak, and 
 test("a waiting call is reported at once, and then only often enough to keep the report valid", async () => {
   const { clock, writer, demand } = arrange();
   demand.count("a", 1);
-  demand.hurry("a");
+  demand.reportUrgently("a");
   await clock.elapse(1);
   expect(writer.written).toEqual([{ calls: { a: 1 } }]);
   for (let second = 0; second < 25; second++) {
-    demand.hurry("a");
+    demand.reportUrgently("a");
     await clock.elapse(1000);
   }
   expect(writer.written).toHaveLength(3);

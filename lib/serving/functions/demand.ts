@@ -36,7 +36,7 @@ export class DemandReporter {
   }
 
   /** Reports at once, because a call is waiting for a replica, unless the controller already knows of enough calls. */
-  hurry(functionUid: string): void {
+  reportUrgently(functionUid: string): void {
     if ((this.#counts.get(functionUid)?.current ?? 0) > (this.#reported?.[functionUid] ?? 0)) this.#urgent.abort();
   }
 

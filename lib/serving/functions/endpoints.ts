@@ -100,11 +100,11 @@ export class FunctionEndpoints {
     const target = cached() ?? this.#targetOf(run, owner);
     if (target !== undefined) return target;
     if (run?.spec.mode?.function === undefined) {
-      const what =
+      const description =
         run === undefined
           ? `function "${name}" not found in namespace ${namespace}`
           : `Run "${name}" is not a function`;
-      throw new StatusError(failure(404, "NotFound", what, { name, group, kind: runs.plural }));
+      throw new StatusError(failure(404, "NotFound", description, { name, group, kind: runs.plural }));
     }
     const { phase = "Pending", message } = run.status ?? {};
     const text = `function ${name} is not accepting calls: it is ${phase}${message ? ` (${message})` : ""}`;

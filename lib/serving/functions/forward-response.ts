@@ -39,11 +39,11 @@ export function forwardResponse(
     onRequestStart(call) {
       isSent = true;
       // A caller that disconnects ends a streaming handler.
-      const leave = () => raw.writableEnded || call.abort(new Error("the caller disconnected"));
+      const onDisconnect = () => raw.writableEnded || call.abort(new Error("the caller disconnected"));
       const resume = () => call.resume();
-      if (raw.destroyed) leave();
-      else raw.on("close", leave).on("drain", resume);
-      detach = () => raw.off("close", leave).off("drain", resume);
+      if (raw.destroyed) onDisconnect();
+      else raw.on("close", onDisconnect).on("drain", resume);
+      detach = () => raw.off("close", onDisconnect).off("drain", resume);
     },
     onResponseStart(_call, code, { connection: _, "keep-alive": _alive, "transfer-encoding": _coding, ...headers }) {
       if (code < 200) return;

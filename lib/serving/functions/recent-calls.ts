@@ -46,7 +46,7 @@ export function reportOf(
   now: number,
 ): Static<typeof Report> {
   const recent = [...functions]
-    .map(([key, all]) => ({ key, minutes: all.filter((one) => isRecent(one, now)) }))
+    .map(([key, allMinutes]) => ({ key, minutes: allMinutes.filter((one) => isRecent(one, now)) }))
     .filter(({ minutes }) => minutes.length > 0)
     .sort((one, other) => callsOf(other.minutes) - callsOf(one.minutes));
   return { functions: Object.fromEntries(recent.slice(0, maxReported).map(({ key, minutes }) => [key, minutes])) };
@@ -63,15 +63,15 @@ export function parseReport(text: string): Static<typeof Report>["functions"] {
 }
 
 /** Adds up a function's minutes from all processes. */
-export function summarize(all: readonly Minute[], now: number): FunctionMetrics {
-  const minutes = all.filter((one) => isRecent(one, now));
+export function summarize(allMinutes: readonly Minute[], now: number): FunctionMetrics {
+  const minutes = allMinutes.filter((one) => isRecent(one, now));
   const calls = callsOf(minutes);
   const buckets = minutes.flatMap((one) => Object.entries(one.buckets)).sort(([a], [b]) => Number(a) - Number(b));
   const percentile = (share: number): number => {
-    let seen = 0;
+    let cumulativeCount = 0;
     for (const [bucket, count] of buckets) {
-      seen += count;
-      if (seen >= share * calls) return Number((bucketGrowth ** Number(bucket) / 10).toPrecision(2));
+      cumulativeCount += count;
+      if (cumulativeCount >= share * calls) return Number((bucketGrowth ** Number(bucket) / 10).toPrecision(2));
     }
     return 0;
   };

@@ -12,9 +12,9 @@ import { addFunctionRoutes } from "./routes.ts";
 
 const autoscaling = { minReplicas: 0, maxReplicas: 2 };
 
-async function serve(world: FunctionWorld, change: Partial<RouterDeps> = {}) {
-  const { deps } = world;
-  const router = await world.router(change);
+async function serve(fixture: FunctionWorld, change: Partial<RouterDeps> = {}) {
+  const { deps } = fixture;
+  const router = await fixture.router(change);
   const server = Fastify({ forceCloseConnections: true });
   server.setErrorHandler(failureSender("the gateway", defaultLimits, deps.logger));
   server.addHook("onRequest", async (request) => {
@@ -38,12 +38,12 @@ async function serve(world: FunctionWorld, change: Partial<RouterDeps> = {}) {
 }
 
 test("idle replicas take turns, and a busy replica is skipped until its response has ended", async () => {
-  const world = await FunctionWorld.start();
-  const owner = await world.function({ replicas: 2 });
+  const fixture = await FunctionWorld.start();
+  const owner = await fixture.function({ replicas: 2 });
   const held: ServerResponse[] = [];
-  await world.run("slow", owner, (_, response) => held.push(response) && response.write("slow"));
-  await world.run("fast", owner);
-  const { call } = await serve(world);
+  await fixture.run("slow", owner, (_, response) => held.push(response) && response.write("slow"));
+  await fixture.run("fast", owner);
+  const { call } = await serve(fixture);
   const first = [call(), call()];
   await Promise.race(first);
   await expect.poll(() => held.length).toBe(1);
@@ -58,11 +58,11 @@ test.each([
   ["is not on its Pod any more", failing(409, "Conflict")],
   ["is busy", failing(429, "TooManyCalls")],
 ] as const)("a call goes to another replica if the first one %s", async (_, agent) => {
-  const world = await FunctionWorld.start();
-  const owner = await world.function({ replicas: 2 });
-  await world.run("bad", owner, agent);
-  await world.run("good", owner);
-  const { call } = await serve(world);
+  const fixture = await FunctionWorld.start();
+  const owner = await fixture.function({ replicas: 2 });
+  await fixture.run("bad", owner, agent);
+  await fixture.run("good", owner);
+  const { call } = await serve(fixture);
   expect([await call(), await call(), await call()]).toEqual(["good", "good", "good"]);
 });
 
@@ -78,54 +78,54 @@ test.each([
     (_: unknown, response: ServerResponse) => void response.writeHead(409).end("own"),
     "own",
   ],
-])("a call that may have started is not repeated when %s", async (_, agent, answer) => {
-  const world = await FunctionWorld.start();
-  const owner = await world.function({ replicas: 2 });
-  await world.run("one", owner, agent);
-  await world.run("other", owner, agent);
-  const { call } = await serve(world);
-  expect(await call()).toContain(answer);
-  expect(world.received).toHaveLength(1);
+])("a call that may have started is not repeated when %s", async (_, agent, expected) => {
+  const fixture = await FunctionWorld.start();
+  const owner = await fixture.function({ replicas: 2 });
+  await fixture.run("one", owner, agent);
+  await fixture.run("other", owner, agent);
+  const { call } = await serve(fixture);
+  expect(await call()).toContain(expected);
+  expect(fixture.received).toHaveLength(1);
 });
 
 test("a burst is rejected if all replicas are busy, and waits if the Function can grow", async () => {
-  const world = await FunctionWorld.start();
-  const owner = await world.function({ autoscaling });
-  await world.run("one", owner, failing(429, "TooManyCalls"));
-  const { call } = await serve(world);
+  const fixture = await FunctionWorld.start();
+  const owner = await fixture.function({ autoscaling });
+  await fixture.run("one", owner, failing(429, "TooManyCalls"));
+  const { call } = await serve(fixture);
   const waiting = call();
-  await expect.poll(() => world.received.length).toBeGreaterThan(1);
-  await world.run("two", owner, failing(429, "TooManyCalls"));
+  await expect.poll(() => fixture.received.length).toBeGreaterThan(1);
+  await fixture.run("two", owner, failing(429, "TooManyCalls"));
   expect(await waiting).toContain("429 TooManyCalls");
-  expect(world.received).toContain("two");
+  expect(fixture.received).toContain("two");
 });
 
 test("calls at zero replicas are reported by each router, and continue when a replica is ready", async () => {
-  const world = await FunctionWorld.start();
-  const owner = await world.function({ autoscaling });
-  const a = await serve(world);
-  const b = await serve(world, { replica: "b" });
+  const fixture = await FunctionWorld.start();
+  const owner = await fixture.function({ autoscaling });
+  const a = await serve(fixture);
+  const b = await serve(fixture, { replica: "b" });
   const waiting = [a.call(), a.call(), b.call()];
-  await expect.poll(() => world.demand(owner)).toBe(3);
-  await world.run("new", owner);
+  await expect.poll(() => fixture.demand(owner)).toBe(3);
+  await fixture.run("new", owner);
   expect(await Promise.all(waiting)).toEqual(["new", "new", "new"]);
 });
 
 test("a caller that stops waiting is not sent to a replica", async () => {
-  const world = await FunctionWorld.start();
-  const owner = await world.function({ autoscaling });
-  const { call, scrape } = await serve(world);
+  const fixture = await FunctionWorld.start();
+  const owner = await fixture.function({ autoscaling });
+  const { call, scrape } = await serve(fixture);
   const leaving = new AbortController();
   const left = call("f", leaving.signal).catch(() => "left");
-  await expect.poll(() => world.demand(owner)).toBe(1);
+  await expect.poll(() => fixture.demand(owner)).toBe(1);
   leaving.abort();
   await expect.poll(scrape).toContain('calls_in_flight{function_namespace="team",function="f"} 0');
-  await world.run("new", owner);
-  expect([await left, await call(), world.received]).toEqual(["left", "new", ["new"]]);
+  await fixture.run("new", owner);
+  expect([await left, await call(), fixture.received]).toEqual(["left", "new", ["new"]]);
 });
 
 test("neither a Run with copied labels nor a retiring replica gets a call, and the error explains the wait", async () => {
-  const world = await FunctionWorld.start();
+  const fixture = await FunctionWorld.start();
   const unavailable = {
     type: "Available",
     status: "False",
@@ -133,61 +133,61 @@ test("neither a Run with copied labels nor a retiring replica gets a call, and t
     message: "boom",
     lastTransitionTime: "",
   } as const;
-  const owner = await world.function({}, { phase: "Failed", conditions: [unavailable] });
-  await world.run("copy");
-  await world.run("of-earlier", { ...owner, metadata: { ...owner.metadata, uid: "earlier" } });
-  const { metadata } = await world.run("retiring", owner);
-  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Drain" } } });
-  const { call } = await serve(world, { waitMs: 50 });
+  const owner = await fixture.function({}, { phase: "Failed", conditions: [unavailable] });
+  await fixture.run("copy");
+  await fixture.run("of-earlier", { ...owner, metadata: { ...owner.metadata, uid: "earlier" } });
+  const { metadata } = await fixture.run("retiring", owner);
+  await fixture.client.of(runs).patch(metadata, { spec: { termination: { mode: "Drain" } } });
+  const { call } = await serve(fixture, { waitMs: 50 });
   expect(await call()).toBe(
     "503 NoReplicaReady: no replica of function f accepted the call within 50ms: CrashLoop (boom); the call did not start",
   );
-  expect(world.received).toEqual([]);
+  expect(fixture.received).toEqual([]);
 });
 
 test("a call waits for a loading replica until its callTimeout", async () => {
-  const world = await FunctionWorld.start();
+  const fixture = await FunctionWorld.start();
   const spec = { runtime: "python", mode: { function: { handler: "main.handle", callTimeout: "80ms" } } };
-  await world.function({ template: { spec } }, { phase: "Deployed", replicas: 1 });
-  expect(await (await serve(world, { waitMs: 1 })).call()).toContain("within 80ms: a replica is still loading");
+  await fixture.function({ template: { spec } }, { phase: "Deployed", replicas: 1 });
+  expect(await (await serve(fixture, { waitMs: 1 })).call()).toContain("within 80ms: a replica is still loading");
 });
 
 test("a call to a Function that is scaled to 0 without autoscaling fails at once", async () => {
-  const world = await FunctionWorld.start();
-  await world.function({ replicas: 0 });
-  expect(await (await serve(world)).call()).toContain("409 Conflict: function f is scaled to 0 replicas");
+  const fixture = await FunctionWorld.start();
+  await fixture.function({ replicas: 0 });
+  expect(await (await serve(fixture)).call()).toContain("409 Conflict: function f is scaled to 0 replicas");
 });
 
 test("a Run keeps its calls when a Function has the same name, and hands them over when it ends", async () => {
-  const world = await FunctionWorld.start();
-  await world.run("replica", await world.function());
+  const fixture = await FunctionWorld.start();
+  await fixture.run("replica", await fixture.function());
   let isEnding = false;
-  const { metadata } = await world.run("f", undefined, (request, response) =>
+  const { metadata } = await fixture.run("f", undefined, (request, response) =>
     isEnding ? failing(409, "Finalizing")(request, response) : void response.end("plain"),
   );
-  const { call } = await serve(world);
+  const { call } = await serve(fixture);
   expect(await call()).toBe("plain");
   isEnding = true;
   const racing = call();
-  await expect.poll(() => world.received.length).toBeGreaterThan(1);
-  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Drain" } } });
+  await expect.poll(() => fixture.received.length).toBeGreaterThan(1);
+  await fixture.client.of(runs).patch(metadata, { spec: { termination: { mode: "Drain" } } });
   expect(await racing).toBe("replica");
 });
 
 test("the list has Functions at zero replicas and plain Runs, but no replicas", async () => {
-  const world = await FunctionWorld.start();
-  await world.run("replica", await world.function({ autoscaling }, { phase: "Deployed", deployedRevision: 1 }));
-  await world.run("plain");
-  const { endpoints } = await world.router();
+  const fixture = await FunctionWorld.start();
+  await fixture.run("replica", await fixture.function({ autoscaling }, { phase: "Deployed", deployedRevision: 1 }));
+  await fixture.run("plain");
+  const { endpoints } = await fixture.router();
   await expect.poll(() => endpoints.list(namespace).map(({ name }) => name)).toEqual(["f", "plain"]);
 });
 
 test("metrics count calls and errors only for functions that exist, and are added up across routers", async () => {
-  const world = await FunctionWorld.start();
-  await world.run("good");
-  await world.run("bad", undefined, failing(500, "HandlerFailed"));
-  const a = await serve(world);
-  const b = await serve(world, { replica: "b" });
+  const fixture = await FunctionWorld.start();
+  await fixture.run("good");
+  await fixture.run("bad", undefined, failing(500, "HandlerFailed"));
+  const a = await serve(fixture);
+  const b = await serve(fixture, { replica: "b" });
   await Promise.all([a.call("good"), a.call("bad"), a.call("bad"), a.call("made-up"), b.call("bad")]);
   await expect.poll(a.scrape).toContain('calls_total{function_namespace="team",function="bad",code="5xx"} 2');
   await expect.poll(a.scrape).toContain('duration_seconds_count{function_namespace="team",function="good"} 1');

@@ -148,7 +148,7 @@ export class FunctionRouter {
       const outcomes = target.endpoints.flatMap(({ runUid }) => tried.get(runUid) ?? []);
       const error = finalError(name, target, outcomes, leftMs > 0 ? undefined : waitMs);
       if (error !== undefined) throw error;
-      if (target.kind === "Function") this.#demand.hurry(target.owner.metadata.uid);
+      if (target.kind === "Function") this.#demand.reportUrgently(target.owner.metadata.uid);
       await this.#change(`${namespace}/${name}`, Math.min(leftMs, tried.size > 0 ? retryMs : 10 * retryMs));
       tried.clear();
     }

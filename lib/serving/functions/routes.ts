@@ -145,8 +145,8 @@ export function addCallRoutes(
     if (request.ip) headers[appHeaders.client] = request.ip;
     if (cookie?.includes(appCookiePrefix)) headers[appHeaders.cookie] = appCookies(cookie);
     const body = request.body instanceof Buffer ? request.body : await readUnparsedBody(request);
-    const responseHeaders: RoutedCall["responseHeaders"] = (given) => ({
-      ...(policy?.responseHeaders(given) ?? confineHeaders(given, prefix)),
+    const responseHeaders: RoutedCall["responseHeaders"] = (agentHeaders) => ({
+      ...(policy?.responseHeaders(agentHeaders) ?? confineHeaders(agentHeaders, prefix)),
       [callIdHeader]: id,
     });
     return router.call({ namespace, name, method: request.method, path, headers, body, responseHeaders }, reply);

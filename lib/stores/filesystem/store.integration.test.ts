@@ -218,12 +218,12 @@ describe.each([
 
   test("reports an artifact that does not exist as missing", async () => {
     const store = (await make()).open();
-    const nothing = ref(`runs/${target.runUid}/artifacts/dist.tgz`, "claim");
-    await expect(store.open(nothing)).rejects.toThrow(ArtifactMissingError);
-    expect(await store.stat(nothing)).toBeUndefined();
+    const missingRef = ref(`runs/${target.runUid}/artifacts/dist.tgz`, "claim");
+    await expect(store.open(missingRef)).rejects.toThrow(ArtifactMissingError);
+    expect(await store.stat(missingRef)).toBeUndefined();
     await store.put({ ...target, name: "other" }, stream("x"), { maxBytes });
-    await expect(store.open(nothing)).rejects.toThrow(ArtifactMissingError);
-    expect(await store.stat(nothing)).toBeUndefined();
+    await expect(store.open(missingRef)).rejects.toThrow(ArtifactMissingError);
+    expect(await store.stat(missingRef)).toBeUndefined();
   });
 
   test.each(["", ".", "..", "a/b", "a\\b", "a\0", "\ud800", ".kruntimes", "n".repeat(256)])(
@@ -254,13 +254,13 @@ describe.each([
     async (other) => {
       const { open, files } = await make();
       const { location } = await open().put(target, stream("mine"), { maxBytes });
-      const theirs = open({ owner: other });
-      const locator = { driver: theirs.driver, location };
-      await expect(theirs.open(locator)).rejects.toThrow(/another cluster or namespace/);
-      await expect(theirs.stat(locator)).rejects.toThrow(ArtifactInvalidError);
-      await expect(theirs.put(target, stream("evil"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
-      await expect(theirs.delete(uid)).rejects.toThrow(ArtifactInvalidError);
-      expect(await listed(theirs)).toEqual([]);
+      const otherStore = open({ owner: other });
+      const locator = { driver: otherStore.driver, location };
+      await expect(otherStore.open(locator)).rejects.toThrow(/another cluster or namespace/);
+      await expect(otherStore.stat(locator)).rejects.toThrow(ArtifactInvalidError);
+      await expect(otherStore.put(target, stream("evil"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
+      await expect(otherStore.delete(uid)).rejects.toThrow(ArtifactInvalidError);
+      expect(await listed(otherStore)).toEqual([]);
       expect(await contentOf(open(), locator)).toBe("mine");
       expect(await filesBelow(files)).toHaveLength(2);
     },

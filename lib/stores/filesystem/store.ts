@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { type Files, isFilesError } from "#files/port.ts";
-import { blameStore, missingError, otherStoreError } from "#stores/errors.ts";
+import { mapStoreErrors, missingError, otherStoreError } from "#stores/errors.ts";
 import { checkSpace } from "#stores/free-space.ts";
 import {
   artifactPath,
@@ -68,7 +68,7 @@ class FilesystemStore implements Store {
     open: async (target) => this.#open(await this.#readable(target.runUid, logPath(target))),
     list: () => this.#listLogs(),
     delete: (runUid) =>
-      blameStore(async () => {
+      mapStoreErrors(async () => {
         const marker = await this.#marker(runUid);
         if (marker === undefined) return;
         if (!isOwner(marker, this.#options.owner)) throw foreignError(runUid);
@@ -84,14 +84,14 @@ class FilesystemStore implements Store {
       put: async (name, source, options) => {
         const directory = this.#path(area());
         const path = objectPath(area(), name);
-        await blameStore(() => this.#files.makeDirectory(directory));
+        await mapStoreErrors(() => this.#files.makeDirectory(directory));
         const { bytes, result } = measure(path, source, options);
         await this.#replace(directory, this.#path(path), bytes, 0o640);
         return result();
       },
       open: async (name) => this.#open(objectPath(area(), name)),
       list: () =>
-        blameStore(async () => {
+        mapStoreErrors(async () => {
           const directory = this.#path(area());
           if ((await this.#files.stat(directory)) === undefined) return [];
           // Unlike `list`, these calls tolerate that other Pods remove files at the same time.
@@ -99,7 +99,7 @@ class FilesystemStore implements Store {
           return entries.flatMap((entry) => (entry?.kind === "File" ? [entry] : []));
         }),
       delete: (names) =>
-        blameStore(async () => {
+        mapStoreErrors(async () => {
           for (const name of names) await this.#files.remove(this.#path(objectPath(area(), name)));
         }),
     };
@@ -127,7 +127,7 @@ class FilesystemStore implements Store {
     const run = this.#path(runPath(runUid));
     options.signal?.throwIfAborted();
     await checkSpace(path, options, async () => this.#options.freeBytes?.());
-    await blameStore(() => this.#own(runUid));
+    await mapStoreErrors(() => this.#claimOwnership(runUid));
     const { bytes, result } = measure(path, source, options);
     await this.#replace(run, this.#path(path), bytes, 0o640);
     await this.#syncDirectories(dirname(this.#path(path)), run);
@@ -139,7 +139,7 @@ class FilesystemStore implements Store {
     const temporary = `${run}/incoming-${this.#options.random.uuid()}`;
     try {
       await this.#write(temporary, bytes, mode);
-      await blameStore(async () => {
+      await mapStoreErrors(async () => {
         await this.#files.makeDirectory(dirname(path));
         await this.#files.rename(temporary, path);
       });
@@ -151,15 +151,15 @@ class FilesystemStore implements Store {
 
   /** Concurrent syncs can share one commit of the file system's journal. */
   async #syncDirectories(...paths: readonly string[]): Promise<void> {
-    await blameStore(() => Promise.all(paths.map((path) => this.#files.syncDirectory(path))));
+    await mapStoreErrors(() => Promise.all(paths.map((path) => this.#files.syncDirectory(path))));
   }
 
   async #write(temporary: string, bytes: AsyncIterable<Uint8Array>, mode: number): Promise<void> {
-    const writer = await blameStore(() => this.#files.createFile(temporary, mode));
+    const writer = await mapStoreErrors(() => this.#files.createFile(temporary, mode));
     try {
       await writeDurably(writer, bytes);
     } finally {
-      await blameStore(() => writer.close());
+      await mapStoreErrors(() => writer.close());
     }
   }
 
@@ -174,19 +174,19 @@ class FilesystemStore implements Store {
       async *read(start, end) {
         const iterator = file.read(start, end)[Symbol.asyncIterator]();
         for (;;) {
-          const next = await blameStore(() => iterator.next());
+          const next = await mapStoreErrors(() => iterator.next());
           if (next.done) return;
           yield next.value;
         }
       },
-      close: () => blameStore(() => file.close()),
+      close: () => mapStoreErrors(() => file.close()),
     };
   }
 
   async stat(ref: ArtifactLocator): Promise<{ readonly sizeBytes: number } | undefined> {
     try {
       const path = await this.#resolve(ref);
-      const info = await blameStore(() => this.#files.stat(this.#path(path)));
+      const info = await mapStoreErrors(() => this.#files.stat(this.#path(path)));
       return info?.kind === "File" ? { sizeBytes: info.sizeBytes } : undefined;
     } catch (error) {
       if (error instanceof ArtifactMissingError) return undefined;
@@ -197,12 +197,12 @@ class FilesystemStore implements Store {
   async *list(onlyRunUid?: string): AsyncGenerator<StoredRun> {
     for await (const runUid of onlyRunUid === undefined ? this.#runUids() : [onlyRunUid]) {
       const path = this.#path(runPath(runUid));
-      const entry = await blameStore(() => this.#files.stat(path));
+      const entry = await mapStoreErrors(() => this.#files.stat(path));
       if (entry?.kind !== "Directory") continue;
-      const marker = await blameStore(() => this.#marker(runUid));
+      const marker = await mapStoreErrors(() => this.#marker(runUid));
       const belongsToStore = marker === undefined ? await this.#isEmpty(runUid) : isOwner(marker, this.#options.owner);
       if (!belongsToStore) continue;
-      const artifacts = await blameStore(() => this.#files.stat(`${path}/artifacts`));
+      const artifacts = await mapStoreErrors(() => this.#files.stat(`${path}/artifacts`));
       yield {
         runUid,
         modifiedAt: Math.max(entry.modifiedAt, artifacts?.modifiedAt ?? 0),
@@ -216,13 +216,13 @@ class FilesystemStore implements Store {
     try {
       for await (const name of await this.#files.names(this.#path("runs"))) if (isRunUid(name)) yield name;
     } catch (error) {
-      if (!isFilesError(error, "Missing")) await blameStore(() => Promise.reject(error));
+      if (!isFilesError(error, "Missing")) await mapStoreErrors(() => Promise.reject(error));
     }
   }
 
   async *#listLogs() {
     for await (const run of this.list()) {
-      const logs = await blameStore(() => this.#entries(this.#path(logsPath(run.runUid))));
+      const logs = await mapStoreErrors(() => this.#entries(this.#path(logsPath(run.runUid))));
       if (logs.length === 0) continue;
       // The expiry of artifacts changes the time of the Run's directory, which must not make its logs look new.
       const modifiedAt = logs.reduce((latest, log) => Math.max(latest, log.modifiedAt), 0);
@@ -232,7 +232,7 @@ class FilesystemStore implements Store {
 
   async delete(runUid: string): Promise<void> {
     const run = this.#path(runPath(runUid));
-    await blameStore(async () => {
+    await mapStoreErrors(async () => {
       const marker = await this.#marker(runUid);
       if (marker === undefined) return this.#removeEmpty(runUid);
       if (!isOwner(marker, this.#options.owner)) throw foreignError(runUid);
@@ -245,7 +245,7 @@ class FilesystemStore implements Store {
   }
 
   async deleteArtifacts(runUid: string, names: readonly string[]): Promise<void> {
-    await blameStore(async () => {
+    await mapStoreErrors(async () => {
       const marker = await this.#marker(runUid);
       if (marker === undefined) return;
       if (!isOwner(marker, this.#options.owner)) throw foreignError(runUid);
@@ -259,9 +259,9 @@ class FilesystemStore implements Store {
   /** Checks whether a Run has no marker and no files, as happens after a sweep or an upload that ended before its first byte. */
   async #isEmpty(runUid: string): Promise<boolean> {
     const run = this.#path(runPath(runUid));
-    const entries = await blameStore(() => this.#entries(run));
+    const entries = await mapStoreErrors(() => this.#entries(run));
     const below = entries.some(({ name }) => name === "artifacts")
-      ? await blameStore(() => this.#files.list(`${run}/artifacts`, 1)).catch(() => entries)
+      ? await mapStoreErrors(() => this.#files.list(`${run}/artifacts`, 1)).catch(() => entries)
       : [];
     return below.length === 0 && entries.every(({ name }) => name === "artifacts");
   }
@@ -281,7 +281,7 @@ class FilesystemStore implements Store {
   }
 
   /** Creates a Run's directory and its owner marker, or checks that the existing marker matches. */
-  async #own(runUid: string): Promise<void> {
+  async #claimOwnership(runUid: string): Promise<void> {
     const run = this.#path(runPath(runUid));
     const marker = await this.#marker(runUid);
     if (marker === undefined) {
@@ -339,7 +339,7 @@ class FilesystemStore implements Store {
       return await call();
     } catch (error) {
       if (isFilesError(error, "Missing")) throw missingError(path);
-      return await blameStore(() => Promise.reject(error));
+      return await mapStoreErrors(() => Promise.reject(error));
     }
   }
 

@@ -1,5 +1,5 @@
 import type { FileWriter } from "#files/port.ts";
-import { blameStore } from "#stores/errors.ts";
+import { mapStoreErrors } from "#stores/errors.ts";
 
 /** Start a sync after this many bytes. Otherwise, the kernel would only start writing at the final sync. */
 export const syncEveryBytes = 16 * 1024 * 1024;
@@ -7,7 +7,7 @@ export const syncEveryBytes = 16 * 1024 * 1024;
 /**
  * Writes all bytes and makes them durable. The source, the page cache and the disk work concurrently. No work is pending when
  * the promise settles.
- * @throws source errors unchanged, and volume errors as {@link blameStore} does
+ * @throws source errors unchanged, and volume errors as {@link mapStoreErrors} does
  */
 export async function writeDurably(
   writer: Pick<FileWriter, "write" | "sync">,
@@ -29,14 +29,14 @@ export async function writeDurably(
       unsynced += chunk.length;
     }
     await Promise.all([writing, syncing]);
-    await blameStore(() => writer.sync());
+    await mapStoreErrors(() => writer.sync());
   } finally {
     await Promise.allSettled([writing, syncing]);
   }
 }
 
 function begin(call: () => Promise<void>): Promise<void> {
-  const work = blameStore(call);
+  const work = mapStoreErrors(call);
   work.catch(() => {}); // it is awaited later
   return work;
 }

@@ -11,12 +11,12 @@ import {
 } from "@aws-sdk/client-s3";
 import { prefixOf } from "#api/artifacts/store-location.ts";
 import { collecting } from "#util/garbage-collection.ts";
-import type { Measured } from "../measure.ts";
+import type { MeasuredStream } from "../measure.ts";
 import type { PutOptions } from "../port.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { isMissing, storeError } from "./failures.ts";
-import { isUnsupported, Optional } from "./optional.ts";
+import { isUnsupported, OptionalFeature } from "./optional.ts";
 import { upload } from "./upload.ts";
 
 export interface BucketObject {
@@ -31,7 +31,7 @@ export interface BucketObject {
 export interface OpenUpload {
   readonly path: string;
   /** Milliseconds since the epoch. */
-  readonly begunAt: number;
+  readonly initiatedAt: number;
   abort(): Promise<unknown>;
 }
 
@@ -47,9 +47,9 @@ export class Bucket {
   #completionClient: S3Client | undefined;
   readonly #options: ClientOptions;
   readonly #spec: BucketSpec;
-  readonly #checksums = new Optional();
-  readonly #partChecksums = new Optional();
-  readonly #batches = new Optional();
+  readonly #checksums = new OptionalFeature();
+  readonly #partChecksums = new OptionalFeature();
+  readonly #batches = new OptionalFeature();
 
   constructor(options: ClientOptions) {
     this.#options = options;
@@ -59,7 +59,7 @@ export class Bucket {
     this.prefix = prefixOf(options.spec).replace(/.$/s, "$&/");
   }
 
-  put(path: string, source: Measured, limits: PutOptions): Promise<void> {
+  put(path: string, source: MeasuredStream, limits: PutOptions): Promise<void> {
     const deps = {
       client: this.#client,
       completionClient: () => (this.#completionClient ??= createS3Client(this.#options, 0)),
@@ -133,7 +133,7 @@ export class Bucket {
           const abort = () =>
             this.#orNothing(this.#client.send(new AbortMultipartUploadCommand({ ...this.#at(path), UploadId })));
           // An upload without a start time may be in progress, so it is only removed with its Run.
-          yield { path, begunAt: Initiated?.getTime() ?? Number.POSITIVE_INFINITY, abort };
+          yield { path, initiatedAt: Initiated?.getTime() ?? Number.POSITIVE_INFINITY, abort };
         }
         from = { KeyMarker: page.NextKeyMarker, UploadIdMarker: page.NextUploadIdMarker };
         isLast = !page.IsTruncated;
@@ -176,8 +176,8 @@ export class Bucket {
     return { Bucket: this.name, Prefix: `${this.prefix}${directory}/` };
   }
 
-  #orNothing<T>(answer: Promise<T>): Promise<T | undefined> {
-    return answer.catch((error: unknown) =>
+  #orNothing<T>(response: Promise<T>): Promise<T | undefined> {
+    return response.catch((error: unknown) =>
       isMissing(error) ? undefined : Promise.reject(storeError(error, this.#spec)),
     );
   }

@@ -106,8 +106,8 @@ export const isMissing = (error: unknown): boolean =>
  */
 export function storeError(error: unknown, { bucket, credentialsSecretName }: BucketSpec): StoreUnavailableError {
   if (error instanceof StoreUnavailableError) return error;
-  const codes = [errorCodeOf(error), httpCodeOf(error)].flatMap((one) =>
-    one === undefined ? [] : [String(one).slice(0, 64)],
+  const codes = [errorCodeOf(error), httpCodeOf(error)].flatMap((code) =>
+    code === undefined ? [] : [String(code).slice(0, 64)],
   );
   const [known] = codes.flatMap((one) => failures.filter((failure) => failure.codes.test(one)));
   const from = credentialsSecretName === undefined ? "the identity of the Pod" : `Secret ${credentialsSecretName}`;

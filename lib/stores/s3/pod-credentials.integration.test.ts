@@ -18,13 +18,13 @@ let s3: ScriptedS3;
 let provider: Server;
 let providerUrl: string;
 let directory: string;
-let answer: { status: number; body?: string } | "reset";
+let providerResponse: { status: number; body?: string } | "reset";
 
 beforeEach(async () => {
   s3 = await ScriptedS3.start();
   provider = createServer((request, response) => {
-    if (answer === "reset") request.socket.destroy();
-    else response.writeHead(answer.status).end(answer.body);
+    if (providerResponse === "reset") request.socket.destroy();
+    else response.writeHead(providerResponse.status).end(providerResponse.body);
   }).listen(0, "127.0.0.1");
   await once(provider, "listening");
   providerUrl = `http://127.0.0.1:${(provider.address() as AddressInfo).port}`;
@@ -72,18 +72,18 @@ describe("EKS Pod Identity", () => {
 
   test("a 503 from the agent is retryable, and the next attempt gets credentials", async () => {
     const put = openStore();
-    answer = { status: 503 };
+    providerResponse = { status: 503 };
     expect(await put()).toEqual(failure(true, /Pod Identity agent is unavailable.*503/));
     const granted = { AccessKeyId: "of-the-pod", SecretAccessKey: "s", Token: "t", Expiration: "2100-01-01T00:00:00Z" };
-    answer = { status: 200, body: JSON.stringify(granted) };
+    providerResponse = { status: 200, body: JSON.stringify(granted) };
     expect(await put()).toEqual({ signer: "of-the-pod" });
   });
 
-  test.each<[typeof answer, boolean, RegExp]>([
+  test.each<[typeof providerResponse, boolean, RegExp]>([
     ["reset", true, /Pod Identity agent is unavailable/],
     [{ status: 404, body: token }, false, /agent denied the request; check the Pod Identity association.*404/],
-  ])("explains the response %j", async (given, isRetryable, message) => {
-    answer = given;
+  ])("explains the response %j", async (response, isRetryable, message) => {
+    providerResponse = response;
     expect(await openStore()()).toEqual(failure(isRetryable, message));
   });
 });
@@ -98,7 +98,10 @@ describe("IRSA", () => {
     const credentials =
       "<AccessKeyId>from-sts</AccessKeyId><SecretAccessKey>s</SecretAccessKey><Expiration>2100-01-01T00:00:00Z</Expiration>";
     const result = `<AssumeRoleWithWebIdentityResult><Credentials>${credentials}</Credentials></AssumeRoleWithWebIdentityResult>`;
-    answer = { status: 200, body: `<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>` };
+    providerResponse = {
+      status: 200,
+      body: `<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>`,
+    };
     expect(await openStore()()).toEqual({ signer: "from-sts" });
   });
 
@@ -114,7 +117,7 @@ describe("IRSA", () => {
     ["ServiceUnavailable", 503, true, /STS is unavailable/],
   ])("the STS error %s has its own advice", async (code, status, isRetryable, message) => {
     const body = `<ErrorResponse><Error><Code>${code}</Code><Message>${token}</Message></Error></ErrorResponse>`;
-    answer = { status, body };
+    providerResponse = { status, body };
     expect(await openStore()()).toEqual(failure(isRetryable, message));
   });
 

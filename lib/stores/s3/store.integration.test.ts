@@ -182,8 +182,8 @@ describe("providers", () => {
     ["ignores", {}, "content-md5"],
   ])("a server that %s CRC32 gets parts with a checksum that it supports", async (_, headers, checksum) => {
     const body = "<InitiateMultipartUploadResult><UploadId>asked</UploadId></InitiateMultipartUploadResult>";
-    s3.script = ({ key, headers: asked }) => {
-      if (asked["x-amz-checksum-algorithm"] === undefined) return undefined;
+    s3.script = ({ key, headers: requestHeaders }) => {
+      if (requestHeaders["x-amz-checksum-algorithm"] === undefined) return undefined;
       s3.uploads.set("asked", { key, parts: [] });
       return { code: 200, headers, body };
     };
@@ -281,10 +281,10 @@ describe("credentials", () => {
 
   test("a server with a private CA is only trusted through caBundle", async () => {
     const pair = loopbackCertificate(Date.now(), systemRandom);
-    await using own = await ScriptedS3.start(pair);
-    const spec = { bucket, endpoint: own.endpoint };
+    await using tlsServer = await ScriptedS3.start(pair);
+    const spec = { bucket, endpoint: tlsServer.endpoint };
     await expect(put(open({ spec }))).rejects.toThrow("set caBundle");
     await put(open({ spec: { ...spec, caBundle: pair.cert } }));
-    expect(own.objects.has(key)).toBe(true);
+    expect(tlsServer.objects.has(key)).toBe(true);
   });
 });

@@ -186,9 +186,9 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       if (await has(runUid)) await bucket.delete(names.map((name) => artifactPath({ runUid, name })));
     },
     async abandonUploads(before) {
-      for await (const { path, begunAt, abort } of bucket.openUploads("runs")) {
+      for await (const { path, initiatedAt, abort } of bucket.openUploads("runs")) {
         const runUid = runOf(path);
-        if (begunAt >= before) continue;
+        if (initiatedAt >= before) continue;
         const isOwnObject = [caches, workspaces].some((directory) => path.startsWith(`${directory}/`));
         if (runUid === undefined ? isOwnObject : await belongsToStore(runUid)) await abort();
       }

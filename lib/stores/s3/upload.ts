@@ -7,13 +7,13 @@ import {
   PutObjectCommand,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
-import type { Measured } from "#stores/measure.ts";
+import type { MeasuredStream } from "#stores/measure.ts";
 import type { PutOptions } from "#stores/port.ts";
 import { collecting } from "#util/garbage-collection.ts";
 import { type CompletionDeps, completeUpload } from "./complete.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { storeError } from "./failures.ts";
-import type { Optional } from "./optional.ts";
+import type { OptionalFeature } from "./optional.ts";
 import { partBytesOf } from "./part-size.ts";
 
 /** One part is read while the other is sent. */
@@ -22,9 +22,9 @@ const defaultConcurrency = 2;
 export interface UploadDeps extends CompletionDeps {
   readonly spec: BucketSpec;
   /** Whether the server accepts `x-amz-checksum-sha256`. */
-  readonly checksums: Optional;
+  readonly checksums: OptionalFeature;
   /** Whether the server supports CRC32 checksums for parts. */
-  readonly partChecksums: Optional;
+  readonly partChecksums: OptionalFeature;
 }
 
 interface Transfer extends UploadDeps {
@@ -46,7 +46,7 @@ interface Part {
  *
  * @throws the source's error or the signal's reason unchanged, or StoreUnavailableError
  */
-export async function upload(deps: UploadDeps, key: string, source: Measured, limits: PutOptions): Promise<void> {
+export async function upload(deps: UploadDeps, key: string, source: MeasuredStream, limits: PutOptions): Promise<void> {
   const { spec } = deps;
   const { signal } = limits;
   const transfer = { ...deps, object: { Bucket: spec.bucket, Key: key }, options: signal && { abortSignal: signal } };
@@ -159,7 +159,7 @@ function openUpload(transfer: Transfer): Promise<{ id: string | undefined; takes
     const created = await client.send(new CreateMultipartUploadCommand({ ...object, ChecksumAlgorithm: "CRC32" }));
     if (created.ChecksumAlgorithm === "CRC32") return { id: created.UploadId, takesCrc: true };
     // It is unknown which checksums the server expects for the parts of that upload.
-    partChecksums.giveUp();
+    partChecksums.disable();
     await abortUpload(transfer, created.UploadId);
     return plain();
   }, plain);

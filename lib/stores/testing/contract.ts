@@ -158,9 +158,9 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       const subject = await make();
       const store = subject.open(owner);
       await store.put(target, stream("x"), { maxBytes });
-      for (const [what, locator] of Object.entries(subject.foreign)) {
-        await expect(store.open(locator), what).rejects.toThrow(ArtifactInvalidError);
-        await expect(store.stat(locator), what).rejects.toThrow(ArtifactInvalidError);
+      for (const [description, locator] of Object.entries(subject.foreign)) {
+        await expect(store.open(locator), description).rejects.toThrow(ArtifactInvalidError);
+        await expect(store.stat(locator), description).rejects.toThrow(ArtifactInvalidError);
       }
     });
 
@@ -168,15 +168,15 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       "owner %j can neither read, replace, list nor remove",
       async (other) => {
         const subject = await make();
-        const mine = subject.open(owner);
-        const theirs = subject.open({ ...owner, ...other });
-        const locator = locatorOf(mine, await mine.put(target, stream("mine"), { maxBytes }));
-        await expect(theirs.open(locator)).rejects.toThrow(ArtifactInvalidError);
-        await expect(theirs.stat(locator)).rejects.toThrow(ArtifactInvalidError);
-        await expect(theirs.put(target, stream("evil"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
-        await expect(theirs.delete(target.runUid)).rejects.toThrow(ArtifactInvalidError);
-        expect(await listed(theirs)).toEqual([]);
-        expect(await contentOf(mine, locator)).toBe("mine");
+        const ownStore = subject.open(owner);
+        const otherStore = subject.open({ ...owner, ...other });
+        const locator = locatorOf(ownStore, await ownStore.put(target, stream("mine"), { maxBytes }));
+        await expect(otherStore.open(locator)).rejects.toThrow(ArtifactInvalidError);
+        await expect(otherStore.stat(locator)).rejects.toThrow(ArtifactInvalidError);
+        await expect(otherStore.put(target, stream("evil"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
+        await expect(otherStore.delete(target.runUid)).rejects.toThrow(ArtifactInvalidError);
+        expect(await listed(otherStore)).toEqual([]);
+        expect(await contentOf(ownStore, locator)).toBe("mine");
       },
     );
 
@@ -226,7 +226,7 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
     test("logs are stored with the artifacts, only for their owner, and deleted alone or with the Run", async () => {
       const subject = await make();
       const store = subject.open(owner);
-      const theirs = subject.open({ ...owner, namespace: "other" });
+      const otherStore = subject.open({ ...owner, namespace: "other" });
       const { runUid } = target;
       const first = { runUid, attempt: 1 };
       await store.logs.put(first, stream("one"), { maxBytes });
@@ -236,9 +236,9 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       expect((await readAll(log.read())).toString()).toBe("one");
       await log.close();
       expect(await Array.fromAsync(store.logs.list())).toMatchObject([{ runUid, sizeBytes: 9 }]);
-      expect(await Array.fromAsync(theirs.logs.list())).toEqual([]);
-      await expect(theirs.logs.open(first)).rejects.toThrow(ArtifactInvalidError);
-      await expect(theirs.logs.delete(runUid)).rejects.toThrow(ArtifactInvalidError);
+      expect(await Array.fromAsync(otherStore.logs.list())).toEqual([]);
+      await expect(otherStore.logs.open(first)).rejects.toThrow(ArtifactInvalidError);
+      await expect(otherStore.logs.delete(runUid)).rejects.toThrow(ArtifactInvalidError);
 
       await store.logs.delete(runUid);
       await expect(store.logs.open(first)).rejects.toThrow(ArtifactMissingError);
@@ -260,10 +260,10 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await expect(caches.put("large", stream("12345"), { maxBytes: 4 })).rejects.toThrow(ArtifactInvalidError);
       await expect(caches.put("../a", stream("x"), { maxBytes })).rejects.toThrow(ArtifactInvalidError);
       for (const other of [{ namespace: "other" }, { clusterUid: "c2" }]) {
-        const theirs = subject.open({ ...owner, ...other }).caches;
-        expect(await theirs.list()).toEqual([]);
-        await expect(theirs.open(name)).rejects.toThrow(ArtifactMissingError);
-        await theirs.delete([name]);
+        const otherStore = subject.open({ ...owner, ...other }).caches;
+        expect(await otherStore.list()).toEqual([]);
+        await expect(otherStore.open(name)).rejects.toThrow(ArtifactMissingError);
+        await otherStore.delete([name]);
       }
       // The sweep deletes every listed Run that nothing refers to.
       expect(await listed(store)).toEqual([]);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { isRefOf } from "./artifact-request.ts";
 
-const asked = { runUid: "u", name: "dist", holder: { kind: "Run", name: "build" } } as const;
+const request = { runUid: "u", name: "dist", holder: { kind: "Run", name: "build" } } as const;
 
 test.each([
   [{ filesystem: { path: "runs/u/artifacts/dist" } }, true],
@@ -13,6 +13,6 @@ test.each([
   [{ s3: { key: "prefix-runs/u/artifacts/dist" } }, false],
   [{ s3: { key: "runs/other/artifacts/dist" } }, false],
   [{}, false],
-])("a reference only grants access to its own data: %j", (location, isIt) => {
-  expect(isRefOf({ name: "dist", location } as ArtifactRef, asked)).toBe(isIt);
+])("a reference only grants access to its own data: %j", (location, expected) => {
+  expect(isRefOf({ name: "dist", location } as ArtifactRef, request)).toBe(expected);
 });

@@ -22,23 +22,23 @@ export interface ArtifactListener {
  */
 export function listenForArtifacts(
   address: AgentAddress,
-  answer: (request: ArtifactHttpRequest) => Promise<ArtifactHttpResponse>,
+  handler: (request: ArtifactHttpRequest) => Promise<ArtifactHttpResponse>,
   deps: { readonly clock: Clock; readonly logger: Logger },
 ): ArtifactListener {
   const { clock, logger } = deps;
-  const ending = new AbortController();
+  const shutdown = new AbortController();
   const server = createServer((incoming, outgoing) => {
-    const gone = new AbortController();
-    outgoing.on("close", () => gone.abort());
+    const disconnected = new AbortController();
+    outgoing.on("close", () => disconnected.abort());
     const { range, "if-match": ifMatch } = incoming.headers;
     const request = {
       method: incoming.method ?? "GET",
       url: incoming.url ?? "/",
       headers: { range, "if-match": ifMatch },
-      signal: gone.signal,
+      signal: disconnected.signal,
     };
     incoming.resume(); // the request body is ignored
-    answer(request)
+    handler(request)
       .then((response) => send(response, outgoing))
       .catch((error: unknown) => {
         // The client disconnected, or the store failed partway. Breaking the connection signals that the download is incomplete.
@@ -49,12 +49,12 @@ export function listenForArtifacts(
 
   limitConnections(server, maxConnections, logger);
 
-  const opened = listen(server, address, { clock, logger, what: "artifacts", ending: ending.signal });
+  const opened = listen(server, address, { clock, logger, description: "artifacts", shutdownSignal: shutdown.signal });
   opened.catch(() => {}); // only rejects if the server is closed before it has opened
   return {
     listening: opened,
     async close() {
-      ending.abort();
+      shutdown.abort();
       await opened.catch(() => {});
       if (!server.listening) return;
       await new Promise<void>((resolve) => {

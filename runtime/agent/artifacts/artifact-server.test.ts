@@ -42,10 +42,10 @@ beforeEach(async () => {
   const now = () => systemClock.now();
   const owner = { clusterUid: "cluster", namespace: "default" };
   store = createMemoryStore({ owner, random: seededRandom(1), now, volumeClaimName: "store" }, memoryVolume({ now }));
-  const made = await client.of(runs).create({ metadata: { name: "build", namespace: "default" }, spec: task });
-  uid = made.metadata.uid;
+  const created = await client.of(runs).create({ metadata: { name: "build", namespace: "default" }, spec: task });
+  uid = created.metadata.uid;
   ref = await put("dist.bin", content);
-  await client.of(runs).update({ ...made, status: { phase: "Pending", artifactRefs: [ref] } }, "status");
+  await client.of(runs).update({ ...created, status: { phase: "Pending", artifactRefs: [ref] } }, "status");
   listener = listenForArtifacts(
     { socket: socketPath },
     createArtifactServer({ client, clock: systemClock, store: portOf(() => store), namespace: "default" }),
@@ -73,13 +73,13 @@ async function put(name: string, bytes: Buffer, runUid = uid): Promise<ArtifactR
   return { name, driver: "Filesystem", type: "File", ...stored, contentType: "application/x-dist" };
 }
 
-interface Answer {
+interface TestResponse {
   code: number;
   headers: IncomingHttpHeaders;
   body: Buffer;
 }
 
-function ask(path: string, headers: Record<string, string> = {}, method = "GET"): Promise<Answer> {
+function sendRequest(path: string, headers: Record<string, string> = {}, method = "GET"): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
     const outgoing = get({ socketPath, path, headers, method }, (incoming) => {
       const parts: Buffer[] = [];
@@ -96,7 +96,7 @@ function ask(path: string, headers: Record<string, string> = {}, method = "GET")
 const path = (query = "?run=build") => `/runs/${uid}/artifacts/dist.bin${query}`;
 
 test("an artifact is served with its size, type and digest", async () => {
-  const { code, headers, body } = await ask(path());
+  const { code, headers, body } = await sendRequest(path());
   expect(code).toBe(200);
   expect(body.equals(content)).toBe(true);
   expect(headers).toMatchObject({
@@ -109,13 +109,13 @@ test("an artifact is served with its size, type and digest", async () => {
 });
 
 test("a range is served as 206 with its position", async () => {
-  const { code, headers, body } = await ask(path(), { range: "bytes=900-" });
+  const { code, headers, body } = await sendRequest(path(), { range: "bytes=900-" });
   expect({ code, range: headers["content-range"] }).toEqual({ code: 206, range: "bytes 900-999/1000" });
   expect(body.equals(content.subarray(900))).toBe(true);
 });
 
 test("HEAD returns the same headers without the body", async () => {
-  const { code, headers, body } = await ask(path(), {}, "HEAD");
+  const { code, headers, body } = await sendRequest(path(), {}, "HEAD");
   expect({ code, length: headers["content-length"], body: body.length }).toEqual({
     code: 200,
     length: "1000",
@@ -125,35 +125,35 @@ test("HEAD returns the same headers without the body", async () => {
 
 test("a WorkflowRun that copied the reference also holds it, even after the Run is deleted", async () => {
   const spec = { jobs: { build: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } };
-  const made = await client.of(workflowRuns).create({ metadata: { name: "flow", namespace: "default" }, spec });
+  const created = await client.of(workflowRuns).create({ metadata: { name: "flow", namespace: "default" }, spec });
   const jobs = { build: { phase: "Succeeded" as const, artifacts: { renamed: ref } } };
-  await client.of(workflowRuns).update({ ...made, status: { phase: "Running", jobs } }, "status");
+  await client.of(workflowRuns).update({ ...created, status: { phase: "Running", jobs } }, "status");
   await client.of(runs).delete({ name: "build", namespace: "default" });
-  expect((await ask(path("?workflowRun=flow"))).body.equals(content)).toBe(true);
-  expect((await ask(path())).code).toBe(404);
+  expect((await sendRequest(path("?workflowRun=flow"))).body.equals(content)).toBe(true);
+  expect((await sendRequest(path())).code).toBe(404);
 });
 
 test("the pages of a large WorkflowRun are read only for an artifact that its summary omits", async () => {
   const metadata = { name: "flow", namespace: "default" };
-  const made = await client.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: "w" } } });
+  const created = await client.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: "w" } } });
   const jobs = { build: { phase: "Succeeded" as const, artifacts: { renamed: ref } } };
   const changes = JSON.stringify(changesBetween({}, jobs));
-  const name = pageName(made.metadata.uid, changes);
+  const name = pageName(created.metadata.uid, changes);
   await client.of(controllerRevisions).create({ metadata: { ...metadata, name }, revision: 1, data: { changes } });
   const status = { phase: "Running" as const, jobDetails: { pages: [name], recent: "[]" } };
-  const running = await client.of(workflowRuns).update({ ...made, status }, "status");
+  const running = await client.of(workflowRuns).update({ ...created, status }, "status");
   const request = vi.spyOn(client.transport, "request");
   const pageReads = () => request.mock.calls.filter(([sent]) => sent.path.endsWith(name)).length;
-  expect([(await ask(path("?workflowRun=flow"))).code, pageReads()]).toEqual([200, 1]);
+  expect([(await sendRequest(path("?workflowRun=flow"))).code, pageReads()]).toEqual([200, 1]);
   await client.of(workflowRuns).update({ ...running, status: { ...status, jobs } }, "status");
-  expect([(await ask(path("?workflowRun=flow"))).code, pageReads()]).toEqual([200, 1]);
+  expect([(await sendRequest(path("?workflowRun=flow"))).code, pageReads()]).toEqual([200, 1]);
 });
 
 test("only the owner of the agent may use the socket", async () => {
   expect((await stat(socketPath)).mode & 0o777).toBe(0o600);
 });
 
-const refusals: Record<
+const rejections: Record<
   string,
   {
     path?: () => string;
@@ -223,40 +223,40 @@ const refusals: Record<
   },
 };
 
-test.each(Object.entries(refusals))(
+test.each(Object.entries(rejections))(
   "refused: %s",
   async (_, { before, headers, method, code, expectedMessage, ...rest }) => {
     await before?.();
-    const answer = await ask((rest.path ?? path)(), headers, method);
-    const status = JSON.parse(answer.body.toString()) as { kind: string; code: number; message: string };
+    const response = await sendRequest((rest.path ?? path)(), headers, method);
+    const status = JSON.parse(response.body.toString()) as { kind: string; code: number; message: string };
     expect(status).toMatchObject({ kind: "Status", code, message: expect.stringContaining(expectedMessage) });
-    expect(answer.code).toBe(code);
+    expect(response.code).toBe(code);
   },
 );
 
 test("a namespace sees only its own Runs", async () => {
-  const elsewhere = createArtifactServer({ client, clock: systemClock, store, namespace: "elsewhere" });
+  const otherNamespaceHandler = createArtifactServer({ client, clock: systemClock, store, namespace: "elsewhere" });
   const request = { method: "GET", url: path(), headers: {}, signal: new AbortController().signal };
-  expect(await elsewhere(request)).toMatchObject({ code: 404 });
+  expect(await otherNamespaceHandler(request)).toMatchObject({ code: 404 });
 });
 
 test("downloads beyond the limit are asked to retry, and a finished download frees its slot", async () => {
-  const answer = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
+  const handler = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
   const request = { method: "GET", url: path(), headers: {}, signal: new AbortController().signal };
-  const open = await Promise.all(Array.from({ length: 16 }, () => answer(request)));
+  const open = await Promise.all(Array.from({ length: 16 }, () => handler(request)));
   expect(open.map(({ code }) => code)).toEqual(Array(16).fill(200));
-  expect(await answer(request)).toMatchObject({ code: 429, headers: { "retry-after": "1" } });
+  expect(await handler(request)).toMatchObject({ code: 429, headers: { "retry-after": "1" } });
   await open[0]?.close();
-  const next = await answer(request);
+  const next = await handler(request);
   expect(next.code).toBe(200);
   await Promise.all([...open, next].map((one) => one.close()));
 });
 
 test("a client that disconnects partway frees its slot", async () => {
   const big = Buffer.alloc(900_000, 1);
-  const made = await client.of(runs).get({ name: "build", namespace: "default" });
+  const created = await client.of(runs).get({ name: "build", namespace: "default" });
   const refs = [await put("big.bin", big)];
-  await client.of(runs).update({ ...made, status: { phase: "Pending", artifactRefs: refs } }, "status");
+  await client.of(runs).update({ ...created, status: { phase: "Pending", artifactRefs: refs } }, "status");
   for (let n = 0; n < 40; n++) {
     await new Promise<void>((resolve, reject) => {
       const outgoing = get({ socketPath, path: `/runs/${uid}/artifacts/big.bin?run=build` }, (incoming) => {
@@ -267,26 +267,26 @@ test("a client that disconnects partway frees its slot", async () => {
       outgoing.on("error", reject);
     }).catch(() => {});
   }
-  await expect.poll(async () => (await ask(`/runs/${uid}/artifacts/big.bin?run=build`)).code).toBe(200);
+  await expect.poll(async () => (await sendRequest(`/runs/${uid}/artifacts/big.bin?run=build`)).code).toBe(200);
 });
 
 test("binds a port that is in use as soon as it is free", async () => {
   const other = createServer().listen(0, "127.0.0.1");
   await new Promise((resolve) => other.once("listening", resolve));
   const { port } = other.address() as AddressInfo;
-  const hurried = { ...systemClock, after: (ms: number, fn: () => void) => systemClock.after(ms / 500, fn) };
-  const answer = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
-  const second = listenForArtifacts({ port }, answer, { clock: hurried, logger: silentLogger });
+  const fastClock = { ...systemClock, after: (ms: number, fn: () => void) => systemClock.after(ms / 500, fn) };
+  const handler = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
+  const second = listenForArtifacts({ port }, handler, { clock: fastClock, logger: silentLogger });
   await new Promise((resolve) => other.close(resolve));
   expect(await second.listening).toBe(port);
   await second.close();
 });
 
 test("a socket that an earlier agent left is replaced", async () => {
-  const answer = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
-  const next = listenForArtifacts({ socket: socketPath }, answer, { clock: systemClock, logger: silentLogger });
+  const handler = createArtifactServer({ client, clock: systemClock, store, namespace: "default" });
+  const next = listenForArtifacts({ socket: socketPath }, handler, { clock: systemClock, logger: silentLogger });
   await next.listening;
-  expect((await ask(path())).code).toBe(200);
+  expect((await sendRequest(path())).code).toBe(200);
   await next.close();
 });
 

@@ -61,22 +61,22 @@ export function createArtifactServer(
   return async (request) => {
     if (downloads >= maxDownloads) return failed(tooMany());
     downloads++;
-    let left = false;
-    const leave = () => {
-      if (!left) downloads--;
-      left = true;
+    let isReleased = false;
+    const releaseSlot = () => {
+      if (!isReleased) downloads--;
+      isReleased = true;
     };
     try {
       const response = await respond(deps, request);
       return {
         ...response,
         close: async () => {
-          leave();
+          releaseSlot();
           await response.close();
         },
       };
     } catch (error) {
-      leave();
+      releaseSlot();
       return failed(asStatusError(error));
     }
   };
@@ -88,12 +88,12 @@ async function respond(deps: ArtifactServerDeps, request: ArtifactHttpRequest): 
       failure(405, "MethodNotAllowed", `method ${request.method} is not allowed; use GET to read artifacts`),
     );
   }
-  const asked = parseArtifactRequest(request.url);
-  const ref = await recordedRef(deps, asked, request.signal);
+  const artifactRequest = parseArtifactRequest(request.url);
+  const ref = await recordedRef(deps, artifactRequest, request.signal);
   const etag = `"${ref.digest}"`;
   if (request.headers["if-match"] !== undefined && request.headers["if-match"] !== etag) {
     throw new StatusError(
-      failure(412, "PreconditionFailed", `artifact ${asked.name} has a different digest: ${ref.digest}`),
+      failure(412, "PreconditionFailed", `artifact ${artifactRequest.name} has a different digest: ${ref.digest}`),
     );
   }
   const opened = await deps.store.open(ref);
@@ -118,10 +118,10 @@ function transfer(
   }
   const range = parseRange(headers.range, sizeBytes);
   if (range === "unsatisfiable") {
-    const refusal = new StatusError(
+    const rejection = new StatusError(
       failure(416, "RequestedRangeNotSatisfiable", `artifact ${ref.name} has ${sizeBytes} bytes`),
     );
-    return { ...failed(refusal, { "content-range": `bytes */${sizeBytes}` }), close: () => opened.close() };
+    return { ...failed(rejection, { "content-range": `bytes */${sizeBytes}` }), close: () => opened.close() };
   }
   const { start, end } = range ?? { start: 0, end: sizeBytes };
   return {
@@ -143,15 +143,16 @@ function transfer(
 /** The reference that the holder's status records. */
 async function recordedRef(
   deps: ArtifactServerDeps,
-  asked: ArtifactRequest,
+  artifactRequest: ArtifactRequest,
   signal: AbortSignal,
 ): Promise<ArtifactRef> {
-  const { kind, name } = asked.holder;
+  const { kind, name } = artifactRequest.holder;
   const stored = withArchive(createSummaryClient(deps.client.transport));
-  const listed = await orNothing(refsOf(deps, stored, asked, signal));
+  const listed = await orNothing(refsOf(deps, stored, artifactRequest, signal));
   if (listed === undefined) throw notFound(`${kind} "${name}" not found in namespace ${deps.namespace}`);
-  const found = listed.refs.find((ref) => isRefOf(ref, asked));
-  if (found === undefined) throw notFound(`${kind} ${name} has no artifact ${asked.name} of Run ${asked.runUid}`);
+  const found = listed.refs.find((ref) => isRefOf(ref, artifactRequest));
+  if (found === undefined)
+    throw notFound(`${kind} ${name} has no artifact ${artifactRequest.name} of Run ${artifactRequest.runUid}`);
   // The data stays in the store until the next sweep, or for as long as another run needs it.
   const owner = await readArtifactOwner(stored, listed.holder, signal);
   const state = owner ? artifactState(found, lifetimeOf(owner), deps.clock.now()) : "Available";
@@ -164,10 +165,10 @@ const notFound = (message: string) => new StatusError(failure(404, "NotFound", m
 async function refsOf(
   { client, namespace }: ArtifactServerDeps,
   stored: Client,
-  asked: ArtifactRequest,
+  artifactRequest: ArtifactRequest,
   signal: AbortSignal,
 ): Promise<{ readonly holder: Run | WorkflowRun; readonly refs: readonly ArtifactRef[] }> {
-  const { runUid, holder } = asked;
+  const { runUid, holder } = artifactRequest;
   const ref = { namespace, name: holder.name };
   if (holder.kind === "Run") {
     const run = await stored.of(runs).get(ref, signal);
@@ -176,7 +177,7 @@ async function refsOf(
   const run = await stored.of(workflowRuns).get(ref, signal);
   const listed = jobArtifacts(run);
   // The summary of a finished large run lists most artifacts, and its pages can have tens of megabytes.
-  if (listed.some((each) => isRefOf(each, asked))) return { holder: run, refs: listed };
+  if (listed.some((each) => isRefOf(each, artifactRequest))) return { holder: run, refs: listed };
   return { holder: run, refs: jobArtifacts(await loadJobDetails(client.of(controllerRevisions), run, signal)) };
 }
 

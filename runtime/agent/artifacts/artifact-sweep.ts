@@ -78,7 +78,7 @@ async function removeUnreferenced(
   for (const kind of scanOrder) await keepReferenced(deps, kind, entries, signal);
   // A source passes from a Workflow to its runs, so the runs must be read after the Workflows.
   if (entries.values().some(isSourceEntry)) await keepSourcesOfSnapshots(deps, entries, signal);
-  // Ask again, because a run may have been archived and removed from the cluster since the first answer.
+  // Query again, because a run may have been archived and removed from the cluster since the first query.
   const unclaimed = new Set(await Array.fromAsync(notInArchive(deps, entries, signal)));
   let removed = 0;
   for await (const runUid of notReused(deps, unclaimed, minAgeMs)) {
@@ -159,16 +159,16 @@ type Entries = AsyncIterable<string> | Iterable<string>;
 /** Yields the entries to which no archived run refers. */
 async function* notInArchive(
   { client, namespace, hasArchive }: SweepDeps,
-  all: Entries,
+  allEntries: Entries,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
-  if (!hasArchive) return yield* all;
-  for await (const entries of chunks(all, maxReviewedEntries)) {
+  if (!hasArchive) return yield* allEntries;
+  for await (const entries of chunks(allEntries, maxReviewedEntries)) {
     const body: ReferenceReview = { spec: { entries } };
     const path = referenceReviewsPath(namespace);
     const { status } = await client.transport.request<ReferenceReview>({ method: "POST", path, body, signal });
-    const asked = new Set(entries);
-    yield* status?.unreferenced.filter((entry) => asked.has(entry)) ?? [];
+    const candidates = new Set(entries);
+    yield* status?.unreferenced.filter((entry) => candidates.has(entry)) ?? [];
   }
 }
 

@@ -56,7 +56,7 @@ test.each([
   expect(await marks.begin(other)).toBe(true);
 });
 
-test("an agent that ended for another reason blames no Run, and leaves no mark behind", async () => {
+test("an agent that ended for another reason blocks no Run's upload, and leaves no mark behind", async () => {
   const marks = await restarted({ exitCode: 137, reason: "Error" });
   expect(await marks.begin(id)).toBe(true);
   await marks.end(id);

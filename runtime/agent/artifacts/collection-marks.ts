@@ -11,7 +11,7 @@ import type { AgentDeps, Collections } from "../deps.ts";
 const prefix = "kruntimes-collecting-";
 
 /** The exit code of Node.js when its heap is full (128 + SIGABRT). */
-const heapIsFull = 134;
+const heapFullExitCode = 134;
 
 /**
  * Keeps marks in the agent's private directory, which survives a container restart and which no Run can access. If the previous
@@ -23,30 +23,30 @@ export function collectionMarks(
 ): Collections {
   const markOf = (id: ExecutionId) => `${prefix}${executionKey(id).replaceAll("/", "-")}`;
   // Marks only cover a rare case, so artifacts are still stored without them.
-  const isFailure = (error: unknown) =>
+  const logFailure = (error: unknown) =>
     deps.logger.warn("could not record which Runs are uploading artifacts", { error });
-  const blamed = blame().catch((error: unknown): ReadonlySet<string> => {
-    isFailure(error);
+  const oomMarks = takeOomMarks().catch((error: unknown): ReadonlySet<string> => {
+    logFailure(error);
     return new Set();
   });
 
-  async function blame(): Promise<ReadonlySet<string>> {
+  async function takeOomMarks(): Promise<ReadonlySet<string>> {
     const marks = (await readdir(directory)).filter((name) => name.startsWith(prefix));
     if (marks.length === 0) return new Set();
     const times = await Promise.all(marks.map(async (name) => (await stat(join(directory, name))).mtimeMs));
     const end = await lastTermination(deps, podContainers.agent, Math.max(...times));
-    const isToBlame = end?.reason === "OOMKilled" || end?.exitCode === heapIsFull;
+    const wasOutOfMemory = end?.reason === "OOMKilled" || end?.exitCode === heapFullExitCode;
     for (const name of marks) await rm(join(directory, name), { force: true });
-    return new Set(isToBlame ? marks : []);
+    return new Set(wasOutOfMemory ? marks : []);
   }
 
   return {
     async begin(id) {
       const mark = markOf(id);
-      if ((await blamed).has(mark)) return false;
-      await writeFile(join(directory, mark), "", { mode: 0o600 }).catch(isFailure);
+      if ((await oomMarks).has(mark)) return false;
+      await writeFile(join(directory, mark), "", { mode: 0o600 }).catch(logFailure);
       return true;
     },
-    end: (id) => rm(join(directory, markOf(id)), { force: true }).catch(isFailure),
+    end: (id) => rm(join(directory, markOf(id)), { force: true }).catch(logFailure),
   };
 }

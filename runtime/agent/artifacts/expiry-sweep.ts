@@ -73,11 +73,11 @@ async function readLifetimes(
 async function addArchiveClaims(
   { client, namespace }: SweepDeps,
   claims: ArtifactClaims,
-  { entries: all, cutoff }: { readonly entries: readonly string[]; readonly cutoff: number },
+  { entries: allEntries, cutoff }: { readonly entries: readonly string[]; readonly cutoff: number },
   signal: AbortSignal,
 ): Promise<void> {
   const releasedInCluster = claims.removable();
-  for await (const entries of chunks(all, maxReviewedEntries)) {
+  for await (const entries of chunks(allEntries, maxReviewedEntries)) {
     const released = entries.filter((entry) => releasedInCluster.has(entry));
     const body: ReferenceReview = { spec: { entries, expiry: { cutoff: timestamp(cutoff), released } } };
     const path = referenceReviewsPath(namespace);

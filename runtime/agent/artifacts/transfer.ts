@@ -33,7 +33,7 @@ export function withStore<T>(
   until?: number,
 ): Promise<T> {
   const work = () => pools.transfer.run((hold) => transfer(stallGuarded(deps, run, signal, hold)), signal);
-  return whileStoreIsDown({ deps, pools }, run, signal, work, until);
+  return retryWhileUnavailable({ deps, pools }, run, signal, work, until);
 }
 
 /** Stages the Run's artifact inputs. If the store is down, it retries until the Run times out. */
@@ -90,7 +90,7 @@ function stagingOwner({ metadata, spec }: Run): string {
  */
 const afterLimitMs = silenceMs - 10_000;
 /** An agent that restarts after that deadline still tries for this long. */
-const leastMs = 5000;
+const minUploadMs = 5000;
 /** A store that is down delays the report of a failed program only for this long. */
 const failedRetryMs = 30_000;
 /** The upload of a stopped program delays a termination, or the removal of its files, only for this long. */
@@ -98,7 +98,7 @@ const stoppedUploadMs = 10_000;
 
 /** Returns the deadline for storing artifacts, in milliseconds since the epoch. A Run without a time limit has no deadline. */
 function uploadDeadline(run: Run, now: number): number {
-  return Math.max((deadlineOf(run) ?? Number.POSITIVE_INFINITY) + afterLimitMs, now + leastMs);
+  return Math.max((deadlineOf(run) ?? Number.POSITIVE_INFINITY) + afterLimitMs, now + minUploadMs);
 }
 
 interface EndedProgram {
@@ -125,18 +125,18 @@ export async function upload(
       "the agent ran out of memory while storing the artifacts; write fewer files, or pack them into an archive";
     return { type: "FAILED", reason: "ArtifactInvalid", message };
   }
-  const late = new AbortController();
-  const signal = AbortSignal.any([ended, late.signal]);
-  const given = formatDuration(afterLimitMs);
-  const tooLate = `the upload of the artifacts was still unfinished ${given} after the Run's timeout; increase spec.timeout`;
+  const timeout = new AbortController();
+  const signal = AbortSignal.any([ended, timeout.signal]);
+  const allowedTime = formatDuration(afterLimitMs);
+  const timeoutMessage = `the upload of the artifacts was still unfinished ${allowedTime} after the Run's timeout; increase spec.timeout`;
   const left = uploadDeadline(run, clock.now()) - clock.now();
   const cancel = Number.isFinite(left)
-    ? clock.after(left, () => late.abort(new StoreUnavailableError(tooLate)))
+    ? clock.after(left, () => timeout.abort(new StoreUnavailableError(timeoutMessage)))
     : undefined;
   let cancelShortLimit: Cancel | undefined;
   function startShortLimit(): void {
     const message = `a Run that was stopped has only ${formatDuration(stoppedUploadMs)} for the upload`;
-    cancelShortLimit ??= clock.after(stoppedUploadMs, () => late.abort(new StoreUnavailableError(message)));
+    cancelShortLimit ??= clock.after(stoppedUploadMs, () => timeout.abort(new StoreUnavailableError(message)));
   }
   const isUrgent = terminated.aborted || (outcome?.kind === "Failed" && outcome.reason === "DiskLimitExceeded");
   if (isUrgent) startShortLimit();
@@ -153,7 +153,7 @@ export async function upload(
     signal,
   };
   try {
-    const refs = await whileStoreIsDown(
+    const refs = await retryWhileUnavailable(
       { deps, pools },
       run,
       signal,
@@ -168,7 +168,7 @@ export async function upload(
   } catch (thrown) {
     ended.throwIfAborted();
     // A transfer that was cut off fails in many ways.
-    const error = late.signal.aborted ? late.signal.reason : thrown;
+    const error = timeout.signal.aborted ? timeout.signal.reason : thrown;
     const failed = {
       type: "FAILED" as const,
       message: errorMessage(error),
@@ -194,10 +194,10 @@ function storageRules(run: Run, deps: AgentDeps): Pick<CollectRequest, "limits" 
 
 function retentionFor({ spec }: Run, { artifactRetentionMs }: AgentDeps): Retention {
   const days = spec.mode?.task?.retentionDays;
-  const ofRuntime = artifactRetentionMs && Math.ceil(artifactRetentionMs / 1000);
+  const runtimeSeconds = artifactRetentionMs && Math.ceil(artifactRetentionMs / 1000);
   return {
-    defaultSeconds: days === undefined ? ofRuntime : days * secondsPerDay,
-    isAdjustable: ofRuntime !== undefined,
+    defaultSeconds: days === undefined ? runtimeSeconds : days * secondsPerDay,
+    isAdjustable: runtimeSeconds !== undefined,
   };
 }
 
@@ -219,7 +219,7 @@ function stallGuarded(
   return store === undefined ? undefined : withStallTimeout(store, { clock, signal, stallMs, hold });
 }
 
-function whileStoreIsDown<T>(
+function retryWhileUnavailable<T>(
   { deps, pools }: AttemptDeps,
   run: Run,
   signal: AbortSignal,

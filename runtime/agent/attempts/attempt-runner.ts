@@ -25,7 +25,7 @@ import { Attempt, type AttemptContext } from "./attempt.ts";
 import { reportOutcome, writeClaim } from "./attempt-status.ts";
 import { collect, salvage } from "./collect.ts";
 import { killAttempt } from "./execute.ts";
-import { type Prepared, prepare } from "./prepare.ts";
+import { type PreparedAttempt, prepare } from "./prepare.ts";
 import type { CreateRunMode, RunMode } from "./run-mode.ts";
 import { isAssignedHere } from "./run-status-writer.ts";
 
@@ -52,7 +52,7 @@ export class AttemptRunner {
   readonly mode: RunMode;
   #snapshot: AttemptSnapshot = newAttempt();
   /** Set by the `prepare` effect, which always precedes the `start` effect in the same agent process. */
-  #prepared: Prepared | undefined;
+  #prepared: PreparedAttempt | undefined;
   /** Aborts the running effect. */
   #work = new AbortController();
   /** The running effect, and the task that follows the program's output. */
@@ -138,7 +138,7 @@ export class AttemptRunner {
     this.#send({ type: "ADMIT" });
   }
 
-  refuse(message: string): void {
+  reject(message: string): void {
     this.#send({ type: "REFUSE", message });
   }
 
@@ -204,8 +204,8 @@ export class AttemptRunner {
   }
 
   #send(event: AttemptEvent): void {
-    const { life, onDone } = this.#context;
-    if (life.aborted) return;
+    const { shutdownSignal, onDone } = this.#context;
+    if (shutdownSignal.aborted) return;
     const next = step(attemptMachine, this.#snapshot, event);
     this.#snapshot = next.snapshot;
     for (const effect of next.effects) this.#perform(effect);
@@ -220,12 +220,12 @@ export class AttemptRunner {
       this.#cancelTimeout?.();
       this.#processesExited.abort("gone");
       // The next attempt of the Run uses the same directories.
-      void this.#removed.then(() => life.aborted || onDone(this));
+      void this.#removed.then(() => shutdownSignal.aborted || onDone(this));
     }
   }
 
   #perform(effect: AttemptEffect): void {
-    const { deps, life } = this.#context;
+    const { deps, shutdownSignal } = this.#context;
     const { outcome } = this.#snapshot.context;
     switch (effect.type) {
       case "claim":
@@ -273,7 +273,7 @@ export class AttemptRunner {
         return;
       case "forget":
         void this.#background("could not remove the attempt from the executor", () =>
-          new ExecutorCalls(deps, life).forget(this.id),
+          new ExecutorCalls(deps, shutdownSignal).forget(this.id),
         );
         return;
       default:
@@ -288,7 +288,7 @@ export class AttemptRunner {
       try {
         this.#send(await effect(signal));
       } catch (thrown) {
-        if (signal.aborted || this.#context.life.aborted) return;
+        if (signal.aborted || this.#context.shutdownSignal.aborted) return;
         const error = asError(thrown);
         this.#context.deps.logger.error("attempt: an operation failed unexpectedly", {
           ...this.#attempt.logFields,
@@ -306,7 +306,8 @@ export class AttemptRunner {
 
   #background(problem: string, work: () => Promise<void>): Promise<void> {
     return work().catch((error: unknown) => {
-      if (!this.#context.life.aborted) this.#context.deps.logger.warn(problem, { ...this.#attempt.logFields, error });
+      if (!this.#context.shutdownSignal.aborted)
+        this.#context.deps.logger.warn(problem, { ...this.#attempt.logFields, error });
     });
   }
 
@@ -375,7 +376,7 @@ export class AttemptRunner {
 
   /** Aborts the running effect and kills the program. Sends GONE when both have finished. */
   #kill(): void {
-    const { deps, life } = this.#context;
+    const { deps, shutdownSignal } = this.#context;
     this.#noteEnding();
     const ended =
       this.#killCause === "timed-out" ? "the session has ended, because it timed out" : "the session has ended";
@@ -386,12 +387,12 @@ export class AttemptRunner {
     void (async () => {
       try {
         const graceMs = this.mode.isService ? killGraceMs : (this.#graceMs ?? deps.gracePeriodMs);
-        this.#howKilled = await killAttempt(deps, this.id, this.#killCause, life, graceMs);
+        this.#howKilled = await killAttempt(deps, this.id, this.#killCause, shutdownSignal, graceMs);
         this.#processesExited.abort("gone");
         await Promise.all(pending);
         this.#send({ type: "GONE" });
       } catch (error) {
-        if (!life.aborted)
+        if (!shutdownSignal.aborted)
           deps.logger.error("attempt: could not stop the program", { ...this.#attempt.logFields, error });
       }
     })();

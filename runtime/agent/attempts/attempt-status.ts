@@ -7,27 +7,27 @@ import type { RunEvent } from "#machines/run/machine.ts";
 import { withUnstoredArtifacts } from "../artifacts/failed-attempt.ts";
 import { retryTransient } from "../retry.ts";
 import { type Attempt, type AttemptContext, retryOfAttempt } from "./attempt.ts";
-import { type Written, writeTransition } from "./run-status-writer.ts";
+import { type WriteResult, writeTransition } from "./run-status-writer.ts";
 
 /** Writes a transition of the Run, and masks secret values in its message. */
 export async function writeStatus(
-  { deps, life, onWritten }: AttemptContext,
+  { deps, shutdownSignal, onWritten }: AttemptContext,
   attempt: Attempt,
   eventAt: (now: number) => RunEvent,
   isDone: (live: Run) => boolean,
-): Promise<Written> {
+): Promise<WriteResult> {
   const masked = (now: number) => {
     const event = eventAt(now);
     return "message" in event && event.message !== undefined
       ? { ...event, message: attempt.log.mask(event.message) }
       : event;
   };
-  const written = await writeTransition(deps, attempt.run, masked, isDone, life);
-  if (written.kind === "written" && !life.aborted) onWritten(written.run, written.basis);
+  const written = await writeTransition(deps, attempt.run, masked, isDone, shutdownSignal);
+  if (written.kind === "written" && !shutdownSignal.aborted) onWritten(written.run, written.basis);
   return written;
 }
 
-export function writeClaim(context: AttemptContext, attempt: Attempt, epoch: number): Promise<Written> {
+export function writeClaim(context: AttemptContext, attempt: Attempt, epoch: number): Promise<WriteResult> {
   return writeStatus(
     context,
     attempt,
@@ -48,7 +48,7 @@ export async function reportOutcome(
   howKilled: string | undefined,
 ): Promise<AttemptEvent> {
   const { clock, random, logger, executor } = context.deps;
-  const signal = context.life;
+  const signal = context.shutdownSignal;
   // The result matters more than the usage, so this call is not retried.
   if (outcome.kind !== "HandedBack") attempt.usage ??= await executor.account(attempt.id).catch(() => undefined);
   try {

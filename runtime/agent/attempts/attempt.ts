@@ -15,7 +15,7 @@ import { layoutOf } from "./prepare.ts";
 export interface AttemptContext extends AttemptDeps {
   readonly workspaces: Workspaces;
   /** Aborted when the agent stops. Nothing may happen after that. */
-  readonly life: AbortSignal;
+  readonly shutdownSignal: AbortSignal;
   /** Called after the API server has stored a status write. `basis` is the resourceVersion that the write replaced. */
   readonly onWritten: (run: Run, basis: string | undefined) => void;
   /** Whether the Pod is terminating. */

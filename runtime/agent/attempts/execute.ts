@@ -17,7 +17,7 @@ import {
   type ExecutorClient,
   InvalidExecuteRequestError,
 } from "#runtime/executor-client.ts";
-import { Printed } from "#runtime/logs/printed.ts";
+import { OutputTracker } from "#runtime/logs/printed.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -26,18 +26,22 @@ import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import type { Attempt } from "./attempt.ts";
 import { lastTermination } from "./last-end.ts";
-import type { Prepared } from "./prepare.ts";
+import type { PreparedAttempt } from "./prepare.ts";
 
 /** Builds the request that starts an attempt's program. */
 export function executeRequest(
   deps: AgentDeps,
   { run, number: attempt, bootId, layout }: Attempt,
-  { script, variables, shared }: Omit<Prepared, "event">,
+  { script, variables, shared }: Omit<PreparedAttempt, "event">,
 ): ExecuteRequest {
   const { identity } = run.spec;
   const backgroundOwner = sharesIn(run);
-  const own = [layout.workingDirectory, layout.runDirectory, ...(layout.workspace ? [layout.workspace.reserved] : [])];
-  if (layout.workspace !== undefined && backgroundOwner !== undefined) own.push(layout.workspace.tmp);
+  const ownPaths = [
+    layout.workingDirectory,
+    layout.runDirectory,
+    ...(layout.workspace ? [layout.workspace.reserved] : []),
+  ];
+  if (layout.workspace !== undefined && backgroundOwner !== undefined) ownPaths.push(layout.workspace.tmp);
   return {
     ...(backgroundOwner !== undefined && { backgroundOwner }),
     runUid: run.metadata.uid,
@@ -46,10 +50,10 @@ export function executeRequest(
     workingDir: posix.resolve(layout.workingDirectory, run.spec.mode?.task?.workingDir ?? ""),
     ...(script === undefined ? {} : { script }),
     args: run.spec.mode?.task?.args ?? [],
-    allowedPaths: own,
+    allowedPaths: ownPaths,
     limits: {
       ...limitAmounts(run.spec.resources?.limits),
-      directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : own,
+      directories: run.spec.isolation === "Pod" ? [deps.files.realRoot] : ownPaths,
     },
     ...shared,
     env: {
@@ -98,7 +102,7 @@ export async function follow(
   log: RunLog,
   signal: AbortSignal,
 ): Promise<{ readonly exit: ExecutionExit } | { readonly lost: string }> {
-  const printed = new Printed(log);
+  const printed = new OutputTracker(log);
   let exit: ExecutionExit | undefined;
   try {
     exit = await new ExecutorCalls(deps, signal).watch(
@@ -141,9 +145,9 @@ export async function nextExecutor(
 
 async function exitOf(executor: ExecutorClient, id: ExecutionId): Promise<ExecutionExit | undefined> {
   const listed = await executor.list();
-  const ofAttempt = listed.filter(({ runUid, attempt }) => runUid === id.runUid && attempt === id.attempt);
+  const attemptExecutions = listed.filter(({ runUid, attempt }) => runUid === id.runUid && attempt === id.attempt);
   // A task can also have operations, which ran before its program.
-  return (ofAttempt.find(({ operation }) => operation === undefined) ?? ofAttempt[0])?.exit;
+  return (attemptExecutions.find(({ operation }) => operation === undefined) ?? attemptExecutions[0])?.exit;
 }
 
 /**
@@ -183,10 +187,10 @@ export async function lossEvent(
     ? await lastTermination(deps, podContainers.runtime, parseTime(run.status?.startTime) ?? 0)
     : undefined;
   if (end?.reason !== "OOMKilled") return { type: "FAILED", reason: "AttemptLost", message };
-  const what = "the kernel killed the Runtime container and all of its Runs (OOMKilled)";
+  const description = "the kernel killed the Runtime container and all of its Runs (OOMKilled)";
   return largestBefore === run.metadata.uid
-    ? { type: "FAILED", reason: "OutOfMemory", message: `${what}, and this Run was using the most memory` }
-    : { type: "FAILED", reason: "PodOutOfMemory", message: what };
+    ? { type: "FAILED", reason: "OutOfMemory", message: `${description}, and this Run was using the most memory` }
+    : { type: "FAILED", reason: "PodOutOfMemory", message: description };
 }
 
 /** Converts a program's exit to an event of the attempt statechart. */

@@ -19,8 +19,8 @@ export async function lastTermination(
   do {
     try {
       const { status } = await client.of(pods).get({ name: self.pod, namespace: self.namespace });
-      const all = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-      const end = all.find(({ name }) => name === container)?.lastState?.terminated;
+      const containerStatuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
+      const end = containerStatuses.find(({ name }) => name === container)?.lastState?.terminated;
       // Container timestamps are truncated to whole seconds.
       if ((parseTime(end?.finishedAt) ?? 0) + 1000 > runningAt) return end;
     } catch (error) {

@@ -44,7 +44,7 @@ export const sourceDirectory = ({ source }: Run["spec"], layout: RunLayout): str
   isTree(source) && layout.workspace !== undefined ? layout.source : layout.workingDirectory;
 
 /** The result of the preparation, and the inputs for starting the program. */
-export interface Prepared {
+export interface PreparedAttempt {
   readonly event: AttemptEvent;
   /** The absolute path of the script. Absent if the arguments are the whole command. */
   readonly script?: string;
@@ -61,7 +61,7 @@ export async function prepare(
   stored: Run,
   layout: RunLayout,
   signal: AbortSignal,
-): Promise<Prepared> {
+): Promise<PreparedAttempt> {
   const isRestored = workspaces.get(stored.spec.workspace?.name ?? "")?.spec.restoreFrom !== undefined;
   const run = isRestored ? withLocalPaths(stored, deps.files.root, deps.self.podUid) : stored;
   const lookup = new Lookup(deps.references, deps.self.runtime, run.spec.workspace?.name);
@@ -88,7 +88,7 @@ export async function prepare(
   } catch (error) {
     signal.throwIfAborted();
     const message = errorMessage(error);
-    const failed = (reason: RunFailureReason, text = message): Prepared => ({
+    const failed = (reason: RunFailureReason, text = message): PreparedAttempt => ({
       event: { type: "FAILED", reason, message: text },
       // The secret values are needed to mask the failure message.
       ...(variables && { variables }),
@@ -147,7 +147,7 @@ async function writeSource(
   run: Run,
   layout: RunLayout,
   signal: AbortSignal,
-): Promise<Pick<Prepared, "script" | "commit">> {
+): Promise<Pick<PreparedAttempt, "script" | "commit">> {
   const { files, git } = deps;
   const { source, mode } = run.spec;
   // The saved files of a paused session already contain the source.

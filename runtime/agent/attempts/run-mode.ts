@@ -1,7 +1,7 @@
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { Service } from "../services/service.ts";
 import type { Attempt, AttemptContext } from "./attempt.ts";
-import type { Prepared } from "./prepare.ts";
+import type { PreparedAttempt } from "./prepare.ts";
 
 /** The part of an attempt that depends on what the Run is for. The runner does everything before and after it. */
 export interface RunMode {
@@ -13,7 +13,7 @@ export interface RunMode {
   readonly host?: ServiceControl | undefined;
   /** Adds files before the input artifacts are staged. Returns an event if that fails. */
   stage?(signal: AbortSignal): Promise<AttemptEvent | undefined>;
-  start(prepared: Omit<Prepared, "event">, signal: AbortSignal): Promise<AttemptEvent>;
+  start(prepared: Omit<PreparedAttempt, "event">, signal: AbortSignal): Promise<AttemptEvent>;
   /** Follows the work and reports its end. After an agent restart, it is called without `start`. */
   follow(control: AttemptControl): void;
 }

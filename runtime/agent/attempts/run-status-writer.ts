@@ -15,7 +15,7 @@ import { retryTransient } from "../retry.ts";
  * The result of a status write. `written` means that this call, or an earlier call whose response was lost, stored the status.
  * `fenced` means that this agent may no longer write it. `basis` is the resourceVersion that the write replaced, if known.
  */
-export type Written =
+export type WriteResult =
   | { readonly kind: "written"; readonly run: Run; readonly basis: string | undefined }
   | { readonly kind: "fenced" };
 
@@ -48,12 +48,12 @@ export async function writeTransition(
   eventAt: (now: number) => RunEvent,
   isDone: (live: Run) => boolean,
   signal: AbortSignal,
-): Promise<Written> {
+): Promise<WriteResult> {
   const client = deps.client.of(runs);
   const epoch = first.status?.assignmentEpoch ?? 0;
   let run = first;
   let mustRead = false;
-  return retryTransient<Written>(
+  return retryTransient<WriteResult>(
     async () => {
       if (mustRead) {
         const live = await readLive(deps, first);
@@ -64,10 +64,10 @@ export async function writeTransition(
       }
       if (!isAssignedHere(run, deps, epoch)) return { kind: "fenced" };
       const now = deps.clock.now();
-      const moved = step(runMachine, restoreRun(run.status), eventAt(now));
+      const transition = step(runMachine, restoreRun(run.status), eventAt(now));
       // The statechart has no such transition from this phase, so another writer has changed the Run.
-      if (!moved.changed) return { kind: "fenced" };
-      const status = withHistory("Run", run, runStatus(moved.snapshot), moved.taken, now);
+      if (!transition.changed) return { kind: "fenced" };
+      const status = withHistory("Run", run, runStatus(transition.snapshot), transition.taken, now);
       mustRead = true;
       try {
         const written = await client.update(withStatus(run, withKstatus("Run", status, now)), "status");

@@ -19,7 +19,7 @@ import { withStore } from "../artifacts/transfer.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
-import { type Prepared, sourceDirectory } from "../attempts/prepare.ts";
+import { type PreparedAttempt, sourceDirectory } from "../attempts/prepare.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
 import { defaultInstallMs } from "../dependencies/installer.ts";
 import { loadFailure, maxAnswerBytes } from "../functions/create.ts";
@@ -45,7 +45,7 @@ const maxStagedBytes = 64 * 1024 * 1024;
 const noItems = { succeeded: "", failed: "", held: "", segments: 0, startupMs: 0, workMs: 0, usesFiles: true };
 
 export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode => {
-  let inputs: Omit<Prepared, "event"> = {};
+  let inputs: Omit<PreparedAttempt, "event"> = {};
   return {
     // The results that are not reported yet exist only in the agent's memory.
     isResumable: false,
@@ -63,7 +63,7 @@ export const chunkMode = (context: ChunkModeContext, attempt: Attempt): RunMode 
 async function runChunk(
   context: ChunkModeContext,
   attempt: Attempt,
-  prepared: Omit<Prepared, "event">,
+  prepared: Omit<PreparedAttempt, "event">,
   signal: AbortSignal,
 ): Promise<AttemptEvent> {
   const { deps } = context;
@@ -86,20 +86,20 @@ async function runChunk(
     const written = await writeStatus(context, attempt, () => ({ type: "CHECKPOINT", chunk }), isDone);
     if (written.kind === "written") attempt.noteWrite(written.run);
   }
-  const needingStore = <T>(transfer: (store: ArtifactStore) => Promise<T>) =>
+  const withRequiredStore = <T>(transfer: (store: ArtifactStore) => Promise<T>) =>
     withStore(context, attempt.run, signal, (opened) =>
       opened ? transfer(opened) : Promise.reject(new ArtifactInvalidError("the Runtime has no artifactStore")),
     );
   const artifact = spec.items?.artifact;
   try {
     if (artifact !== undefined) {
-      const listed = await needingStore((opened) => listArtifact(opened, artifact, deps.artifactLimits.tree));
+      const listed = await withRequiredStore((opened) => listArtifact(opened, artifact, deps.artifactLimits.tree));
       attempt.chunk = { ...noItems, listed };
       return { type: "EXIT", exitCode: 0 };
     }
     if (spec.combine !== undefined) {
       const request = { ...spec, ...spec.combine, batchUid, limits: deps.artifactLimits, clock: deps.clock };
-      attempt.chunk = { ...noItems, artifacts: await needingStore((opened) => combine(opened, request)) };
+      attempt.chunk = { ...noItems, artifacts: await withRequiredStore((opened) => combine(opened, request)) };
       return { type: "EXIT", exitCode: 0 };
     }
     const list = await itemsOf(context, attempt.run, spec, signal);
@@ -116,7 +116,7 @@ async function runChunk(
           limits: deps.artifactLimits.tree,
           reveals: revealing(attempt.log.secrets),
           reserve: context.pools.disk.reserver(signal),
-          withStore: needingStore,
+          withStore: withRequiredStore,
         })
       : undefined;
     const maxBytes = Math.min(maxStagedBytes, (base.limits?.disk || Number.POSITIVE_INFINITY) / 4);
@@ -133,7 +133,7 @@ async function runChunk(
       itemsRoot: directories && root,
       itemTimeoutMs: parseDuration(spec.itemTimeout),
       readIntervalMs: readIntervalOf(spec),
-      hidden: attempt.log,
+      masking: attempt.log,
       store: deps.store && store,
       checkpoint,
       killLeftovers: () => killAttempt(deps, attempt.id, "cancelled", signal),

@@ -23,7 +23,7 @@ export interface ChunkContext extends Omit<WorkerContext, "onReady" | "onItem"> 
   killLeftovers(): Promise<unknown>;
 }
 
-interface Succeeded {
+interface SucceededItem {
   readonly item: Item;
   readonly end: ItemEnd;
   readonly attempts: number;
@@ -51,7 +51,7 @@ export class ChunkRunner {
   #held: ReadonlySet<number> | undefined;
   #unsaved = new ResultBuffer();
   /** The items that have succeeded, and whose results are complete only when their files are stored. */
-  #awaitingFiles: Succeeded[] = [];
+  #awaitingFiles: SucceededItem[] = [];
   /** The size of all results that are not stored yet. */
   #unsavedBytes = 0;
   /** Whether the chunk has so many results or files that the remaining retries must return to the Batch. */
@@ -59,35 +59,35 @@ export class ChunkRunner {
   #failures = 0;
   #hasResult = false;
   #saved: { succeeded: IndexSet; failed: IndexSet; segments: number } = { succeeded: [], failed: [], segments: 0 };
-  readonly #begunAt: number;
+  readonly #startedAt: number;
   #readyAt: number | undefined;
   #finishedAt = 0;
 
   constructor(context: ChunkContext) {
     this.#context = context;
-    this.#begunAt = context.deps.clock.monotonic();
+    this.#startedAt = context.deps.clock.monotonic();
   }
 
-  async run(all: ItemList): Promise<ChunkReport> {
+  async run(allItems: ItemList): Promise<ChunkReport> {
     const { deps, spec, program, directories, killLeftovers, signal } = this.#context;
-    const items = all.filter((item) => {
+    const items = allItems.filter((item) => {
       const problem = program.reject(item);
       if (problem !== undefined) this.#finish(item, failure("InvalidItem", problem));
       return problem === undefined;
     });
     await directories?.prepare(items);
-    const over = new AbortController();
+    const finished = new AbortController();
     const work = async () => {
       await this.#runRound(items);
       while (this.#retrying.size > 0) {
         await sleep(deps.clock, exponentialDelay(++this.#round, firstRetryMs, maxRetryMs), signal);
-        const again = items.filter(({ index }) => this.#retrying.has(index));
-        await directories?.prepare(again);
-        await this.#runRound(again);
+        const retryItems = items.filter(({ index }) => this.#retrying.has(index));
+        await directories?.prepare(retryItems);
+        await this.#runRound(retryItems);
         if (this.#isOverfull) this.#retrying.clear();
       }
     };
-    await Promise.all([work().finally(() => over.abort()), this.#supervise(over.signal)]);
+    await Promise.all([work().finally(() => finished.abort()), this.#supervise(finished.signal)]);
     const killing = killLeftovers();
     // A background process could still change the files.
     if (spec.keepFiles) await killing;
@@ -134,12 +134,12 @@ export class ChunkRunner {
   }
 
   #finish(item: Item, ended: ItemEnd): void {
-    const { deps, spec, store, hidden, directories } = this.#context;
+    const { deps, spec, store, masking, directories } = this.#context;
     const input = directories?.inputOf(item.index);
     const end = input === undefined ? ended : { ...ended, input };
     const attempts = this.#round + 1;
     this.#hasResult = true;
-    const line = store === undefined ? "" : resultLine(item, end, attempts, hidden);
+    const line = store === undefined ? "" : resultLine(item, end, attempts, masking);
     if (spec.keepFiles && end.error === undefined) this.#awaitingFiles.push({ item, end, attempts });
     else this.#unsaved.add(item.index, end.error !== undefined, line);
     this.#unsavedBytes += Buffer.byteLength(line) + 1;
@@ -152,21 +152,21 @@ export class ChunkRunner {
   }
 
   /** Ends the time slice. If a slow item then holds up the chunk, it reports the other items, so that they do not wait. */
-  async #supervise(over: AbortSignal): Promise<void> {
+  async #supervise(finished: AbortSignal): Promise<void> {
     const { deps, spec } = this.#context;
     const { clock } = deps;
-    const stoppedOrOver = AbortSignal.any([over, this.#stopped.signal]);
+    const stoppedOrFinished = AbortSignal.any([finished, this.#stopped.signal]);
     // The slice begins when the program has loaded.
-    for (let left = spec.timeSliceMs; left > 0 && !stoppedOrOver.aborted; ) {
-      await sleep(clock, left, stoppedOrOver);
+    for (let left = spec.timeSliceMs; left > 0 && !stoppedOrFinished.aborted; ) {
+      await sleep(clock, left, stoppedOrFinished);
       left = this.#readyAt === undefined ? spec.timeSliceMs : this.#readyAt + spec.timeSliceMs - clock.monotonic();
     }
-    if (over.aborted) return;
+    if (finished.aborted) return;
     this.#stopped.abort();
     if (this.#round === 0) await this.#worker?.stop();
     for (let before = this.#worker?.current?.index; ; before = this.#worker?.current?.index) {
-      await sleep(clock, slowMs, over);
-      if (over.aborted) return;
+      await sleep(clock, slowMs, finished);
+      if (finished.aborted) return;
       // While the first round still makes progress, it is not known which item will be its last.
       if (this.#round > 0 || this.#worker?.current?.index === before) break;
     }
@@ -179,10 +179,12 @@ export class ChunkRunner {
     const { spec, store } = this.#context;
     const results = this.#unsaved;
     const awaitingFiles = this.#awaitingFiles;
-    [this.#unsaved, this.#awaitingFiles, this.#unsavedBytes] = [new ResultBuffer(), [], 0];
+    this.#unsaved = new ResultBuffer();
+    this.#awaitingFiles = [];
+    this.#unsavedBytes = 0;
     if (awaitingFiles.length > 0) await this.#keepFiles(awaitingFiles, results);
     const { succeeded, failed, lines } = results.contents();
-    const readyAt = this.#readyAt ?? this.#begunAt;
+    const readyAt = this.#readyAt ?? this.#startedAt;
     const workMs = Math.max(0, Math.round(this.#finishedAt - readyAt));
     let { segments } = this.#saved;
     if (store !== undefined && lines.length > 0) {
@@ -198,20 +200,20 @@ export class ChunkRunner {
       failed: packIndexes(this.#saved.failed),
       held: packIndexes(setOf(held.sort((a, b) => a - b))),
       segments,
-      startupMs: Math.round(readyAt - this.#begunAt),
+      startupMs: Math.round(readyAt - this.#startedAt),
       workMs,
       ...(spec.usesFiles && { usesFiles: true }),
     };
   }
 
   /** An item whose files do not fit into the segment gets no result, so it runs again in another chunk. */
-  async #keepFiles(items: readonly Succeeded[], results: ResultBuffer): Promise<void> {
-    const { spec, directories, hidden } = this.#context;
+  async #keepFiles(items: readonly SucceededItem[], results: ResultBuffer): Promise<void> {
+    const { spec, directories, masking } = this.#context;
     const indexes = items.map(({ item }) => item.index);
     const kept = (await directories?.keep(indexes, firstSegmentOf(spec.number) + this.#saved.segments)) ?? [];
     for (const [at, { item, end, attempts }] of items.slice(0, kept.length).entries()) {
       const complete = { ...end, ...kept[at] };
-      results.add(item.index, complete.error !== undefined, resultLine(item, complete, attempts, hidden));
+      results.add(item.index, complete.error !== undefined, resultLine(item, complete, attempts, masking));
     }
   }
 }

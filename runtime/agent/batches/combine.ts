@@ -48,7 +48,9 @@ export async function combine(store: ArtifactStore, request: CombineRequest): Pr
 async function* pages(store: ArtifactStore, request: CombineRequest): AsyncGenerator<Buffer> {
   const { batchUid: uid, attempt, completions, failed, segments, number, clock } = request;
   const ledger = { pending: "", failed, segments, chunks: [], nextChunk: number };
-  for (let [cursor, more] = ["0.0", true]; more; ) {
+  let cursor = "0.0";
+  let more = true;
+  while (more) {
     const page = await readResults(
       store,
       { uid, attempt, completions, hasEnded: true, ledger, query: { cursor } },
@@ -116,7 +118,7 @@ class KeptFileReader implements AsyncDisposable {
     this.#open.next = `${segment}/${offset + sizeBytes}`;
     const hash = createHash("sha256");
     for (let left = sizeBytes; left > 0; ) {
-      const bytes = await this.#open.reader.some(left);
+      const bytes = await this.#open.reader.readUpTo(left);
       if (bytes === undefined) break;
       left -= bytes.length;
       hash.update(bytes);

@@ -44,7 +44,8 @@ export async function findSegment(segments: RecordedSegments, index: number, sea
     const headers = await Promise.all(added.map((number) => reader.header(number, hasResult)));
     const found = added[headers.findIndex(hasResult)];
     if (found !== undefined) return { found };
-    [covered, ranges] = [wider, [...rangesOf(wider)]];
+    covered = wider;
+    ranges = [...rangesOf(wider)];
   } while (!reader.isExhausted);
   return { searched: ranges.flatMap(([start, end]) => [numbers[start] ?? 0, (numbers[end - 1] ?? 0) + 1]) };
 }

@@ -13,7 +13,7 @@ import { executableMode, stagedFileMode } from "#runtime/artifacts/unpack.ts";
 import { type TreeEntry, walkTree } from "#runtime/artifacts/walk.ts";
 import { type InputFile, parseInputFile, readInputs } from "#stores/batch-inputs.ts";
 import { filesTarget } from "#stores/batch-results.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError, type ArtifactStore } from "#stores/port.ts";
 import { ItemList } from "./item-list.ts";
 import { failure, type ItemEnd } from "./item-result.ts";
@@ -116,7 +116,7 @@ export class ItemDirectories {
     const writer = await files.createFile(path, input.isExecutable ? executableMode : stagedFileMode);
     try {
       for (let left = input.sizeBytes; left > 0; ) {
-        const bytes = await reader.some(left);
+        const bytes = await reader.readUpTo(left);
         if (bytes === undefined) throw new ArtifactInvalidError(`items.contents ends inside "${input.path}"`);
         left -= bytes.length;
         await writer.write(bytes);
@@ -144,7 +144,7 @@ export class ItemDirectories {
   async *#contentsOf(indexes: readonly number[], segment: number, ends: ItemEnd[]): AsyncGenerator<Uint8Array> {
     const { files, root, limits, reveals, sourceLinks } = this.#context;
     const itemLimits = { ...limits, entries: maxItemEntries };
-    const what = "the item's directory";
+    const description = "the item's directory";
     let position = 0;
     let listBytes = 0;
     let sourceCheck: Promise<void> | undefined;
@@ -156,16 +156,16 @@ export class ItemDirectories {
         if (sourceLinks !== undefined) {
           sourceCheck ??= sourceLinks.checkUnchanged();
           await sourceCheck;
-          await blameArtifact(what, () => sourceLinks.removeFrom(`${root}/${index}`));
+          await mapArtifactErrors(description, () => sourceLinks.removeFrom(`${root}/${index}`));
         }
-        for await (const entry of walkTree(files, `${root}/${index}`, itemLimits, what)) {
+        for await (const entry of walkTree(files, `${root}/${index}`, itemLimits, description)) {
           const { path, type, info } = entry;
           if (type === "Directory" || this.#isUnchangedInput(index, entry)) continue;
           if (reveals(path)) throw new ArtifactInvalidError("the name of a file contains the value of a Secret");
           budget.take(path);
           const offset = position;
           const hash = createHash("sha256");
-          for await (const bytes of readFile(files, `${root}/${index}/${path}`, what, info.sizeBytes)) {
+          for await (const bytes of readFile(files, `${root}/${index}/${path}`, description, info.sizeBytes)) {
             hash.update(bytes);
             position += bytes.length;
             yield bytes;

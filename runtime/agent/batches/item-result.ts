@@ -6,14 +6,14 @@ import type { TextMask } from "#runtime/logs/text-mask.ts";
 import { JsonDepthError, jsonProblem, parseJson } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import type { Item } from "./item-list.ts";
-import type { Printed } from "./item-stream.ts";
+import type { ItemOutput } from "./item-stream.ts";
 
 /** How one attempt of an item ended. */
 export interface ItemEnd extends Pick<ItemResult, "exitCode" | "outputs" | "error" | "input" | "files"> {
   /** The return value of a handler as JSON. It is stored as written, because parsing would round large integers. */
   readonly json?: string;
-  readonly stdout?: Printed;
-  readonly stderr?: Printed;
+  readonly stdout?: ItemOutput;
+  readonly stderr?: ItemOutput;
 }
 
 export interface Secrets {
@@ -29,7 +29,7 @@ const isAscii = (bytes: string): boolean => !/[\x80-\xff]/.test(bytes);
 const decoded = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from(bytes, "latin1").toString());
 
 /** Truncated output is not checked, because the cut can be in the middle of a character. */
-const hasInvalidUtf8 = (printed: Printed | undefined): boolean =>
+const hasInvalidUtf8 = (printed: ItemOutput | undefined): boolean =>
   printed?.isTruncated === false && !isAscii(printed.bytes) && !isUtf8(Buffer.from(printed.bytes, "latin1"));
 
 export const failure = (reason: NonNullable<ItemEnd["error"]>["reason"], message: string): ItemEnd => ({
@@ -57,7 +57,7 @@ export function endOf(note: string): ItemEnd | undefined {
 }
 
 /** Decodes and masks output. */
-export function textOf(printed: Printed | undefined, { secrets, mask }: Secrets): string {
+export function textOf(printed: ItemOutput | undefined, { secrets, mask }: Secrets): string {
   if (printed === undefined || printed.bytes === "") return "";
   const text = mask(decoded(printed.bytes));
   if (!printed.isTruncated || secrets.length === 0) return text;
@@ -65,16 +65,16 @@ export function textOf(printed: Printed | undefined, { secrets, mask }: Secrets)
   return text.slice(0, -6 * Math.max(1, ...secrets.map(({ length }) => length)));
 }
 
-export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, hidden: Secrets): string {
+export function resultLine({ index, line }: Item, end: ItemEnd, attempts: number, masking: Secrets): string {
   const masked = new Set<MaskedField>();
   const maskIn = (field: MaskedField) => (text: string) => {
-    const shown = hidden.mask(text);
+    const maskedText = masking.mask(text);
     // Masking encodes the text as UTF-8, which replaces lone surrogates even if it finds no Secret.
-    if (shown === text || shown === text.toWellFormed()) return text;
+    if (maskedText === text || maskedText === text.toWellFormed()) return text;
     masked.add(field);
-    return shown;
+    return maskedText;
   };
-  const { secrets } = hidden;
+  const { secrets } = masking;
   const { input, exitCode, outputs, files, error, json } = end;
   const maskString = (string: string) => JSON.stringify(maskIn("value")(JSON.parse(string)));
   const value = secrets.length === 0 ? json : json?.replace(/"[^"\\]*(?:\\.[^"\\]*)*"/g, maskString);

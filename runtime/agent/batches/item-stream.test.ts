@@ -30,10 +30,10 @@ test("items are separated wherever the stream is cut, and each keeps at most the
 
 test("a result has no part of a Secret, even if the output was cut in the middle of it", () => {
   const secret = "correct-horse";
-  const hidden = { secrets: [secret], mask: (text: string) => text.replaceAll(secret, "***") };
+  const masking = { secrets: [secret], mask: (text: string) => text.replaceAll(secret, "***") };
   const stdout = { bytes: `${secret}${".".repeat(100)}correct-ho`, isTruncated: true };
   const end = { stdout, json: JSON.stringify({ [secret]: [secret, '"'] }), outputs: { token: secret } };
-  const line = resultLine({ index: 0, line: "0", isJson: true }, end, 1, hidden);
+  const line = resultLine({ index: 0, line: "0", isJson: true }, end, 1, masking);
   expect(line).not.toContain("correct");
   expect(JSON.parse(line)).toMatchObject({
     value: { "***": ["***", '"'] },

@@ -15,17 +15,17 @@
  */
 
 /** What an item printed. Strings have one character for each byte. */
-export interface Printed {
+export interface ItemOutput {
   readonly bytes: string;
   readonly isTruncated: boolean;
 }
 
-export interface Marked extends Printed {
+export interface MarkedOutput extends ItemOutput {
   /** The rest of the marked line. */
   readonly note: string;
 }
 
-export function joinPrinted(parts: readonly Printed[], limit: number): Printed {
+export function joinOutput(parts: readonly ItemOutput[], limit: number): ItemOutput {
   const bytes = parts.map((part) => part.bytes).join("");
   return { bytes: bytes.slice(0, limit), isTruncated: bytes.length > limit || parts.some((part) => part.isTruncated) };
 }
@@ -47,10 +47,10 @@ export class ItemStream {
   }
 
   /** Returns the items that these bytes complete. */
-  push(bytes: Uint8Array): Marked[] {
+  push(bytes: Uint8Array): MarkedOutput[] {
     const mark = this.#mark;
     const text = this.#held + Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
-    const items: Marked[] = [];
+    const items: MarkedOutput[] = [];
     for (let from = 0; ; ) {
       const at = text.indexOf(mark, from);
       const end = at < 0 ? -1 : text.indexOf("\n", at);
@@ -63,12 +63,14 @@ export class ItemStream {
       }
       this.#keep(text.slice(from, at));
       items.push({ bytes: this.#bytes, isTruncated: this.#isTruncated, note: text.slice(at + mark.length, end) });
-      [this.#bytes, this.#isTruncated, from] = ["", false, end + 1];
+      this.#bytes = "";
+      this.#isTruncated = false;
+      from = end + 1;
     }
   }
 
   /** Returns what was printed after the last mark. */
-  end(): Printed {
+  end(): ItemOutput {
     if (!this.#held.startsWith(this.#mark)) this.#keep(this.#held);
     return { bytes: this.#bytes, isTruncated: this.#isTruncated };
   }

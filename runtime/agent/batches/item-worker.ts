@@ -9,7 +9,7 @@ import { ExecutorCalls } from "../executor-calls.ts";
 import type { Item, ItemList } from "./item-list.ts";
 import type { ItemProgram } from "./item-program.ts";
 import { endOf, failure, type ItemEnd, type Secrets, textOf } from "./item-result.ts";
-import { ItemStream, joinPrinted, type Marked } from "./item-stream.ts";
+import { ItemStream, joinOutput, type MarkedOutput } from "./item-stream.ts";
 
 export interface WorkerContext {
   readonly deps: Pick<AgentDeps, "clock" | "random" | "executor" | "files">;
@@ -22,7 +22,7 @@ export interface WorkerContext {
   readonly itemTimeoutMs: number | undefined;
   /** The agent learns up to this much later that an item has finished. */
   readonly readIntervalMs: number;
-  readonly hidden: Secrets;
+  readonly masking: Secrets;
   readonly signal: AbortSignal;
   onReady(): void;
   /**
@@ -37,7 +37,7 @@ export class WorkerStartError extends Error {
   override readonly name = "WorkerStartError";
 }
 
-/** The executor ended the worker, so the running item is not to blame. */
+/** The executor ended the worker, so the running item is not the cause. */
 export class WorkerLostError extends Error {
   override readonly name = "WorkerLostError";
 }
@@ -56,13 +56,13 @@ export class ItemWorker {
   readonly #operation: string;
   readonly #mark: string;
   readonly #streams: Record<"stdout" | "stderr", ItemStream>;
-  readonly #unpaired: Record<"stdout" | "stderr", Marked[]> = { stdout: [], stderr: [] };
+  readonly #unpaired: Record<"stdout" | "stderr", MarkedOutput[]> = { stdout: [], stderr: [] };
   #finished = 0;
   #isReady = false;
   #hasEnded = false;
   #stopping: Promise<void> | undefined;
   /** Why the agent killed the worker. */
-  #verdict: ItemEnd | undefined;
+  #killResult: ItemEnd | undefined;
   #cancelTimer: Cancel | undefined;
   #progressAt: number;
 
@@ -115,7 +115,7 @@ export class ItemWorker {
     const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };
     await this.#calls.execute(request);
     const onEvent = (event: ExecutionEvent) => {
-      if (event.kind !== "output" || this.#verdict !== undefined) return undefined;
+      if (event.kind !== "output" || this.#killResult !== undefined) return undefined;
       this.#unpaired[event.stream] = this.#unpaired[event.stream].concat(this.#streams[event.stream].push(event.bytes));
       return this.#pair();
     };
@@ -134,9 +134,9 @@ export class ItemWorker {
   }
 
   /** Kills the worker. The running item ends with this result. */
-  kill(verdict: ItemEnd): void {
-    if (this.#verdict !== undefined) return;
-    this.#verdict = verdict;
+  kill(killResult: ItemEnd): void {
+    if (this.#killResult !== undefined) return;
+    this.#killResult = killResult;
     void this.#calls.cancel(this.#id, killGraceMs, "timed-out").catch(() => {}); // the attempt's end also kills it
   }
 
@@ -146,7 +146,7 @@ export class ItemWorker {
     const count = Math.min(stdout.length, stderr.length);
     const errors = stderr.splice(0, count);
     for (const [at, out] of stdout.splice(0, count).entries()) {
-      if (this.#verdict !== undefined) return;
+      if (this.#killResult !== undefined) return;
       this.#progressAt = this.#context.deps.clock.monotonic();
       if (!this.#isReady) {
         this.#isReady = true;
@@ -157,9 +157,9 @@ export class ItemWorker {
       const item = this.current;
       const err = errors[at];
       const end = err?.note === String(item?.index) && this.#endIn(out);
-      if (!end || item === undefined || err === undefined) return this.#killConfused();
+      if (!end || item === undefined || err === undefined) return this.#killOutOfSync();
       const outputs = end.exitCode !== undefined && out.note.endsWith("o") ? await this.#outputs(item, end) : undefined;
-      if (this.#verdict !== undefined) return;
+      if (this.#killResult !== undefined) return;
       this.#finished++;
       this.#context.onItem(item, { ...end, ...outputs, stdout: out, stderr: err });
     }
@@ -169,27 +169,27 @@ export class ItemWorker {
       this.#watchTime();
     }
     const unpaired = [...stdout, ...stderr].reduce((sum, { bytes, note }) => sum + bytes.length + note.length + 64, 0);
-    if (unpaired > maxUnpairedBytes) this.#killConfused();
+    if (unpaired > maxUnpairedBytes) this.#killOutOfSync();
     // Reading on would let the worker produce more results than the chunk can hold, before it sees the request to stop.
     await this.#stopping;
   }
 
   /** Returns how the current item ended, if the mark is for that item. */
-  #endIn({ note }: Marked): ItemEnd | undefined {
+  #endIn({ note }: MarkedOutput): ItemEnd | undefined {
     const start = `${this.current?.index} `;
     return note.startsWith(start) ? endOf(note.slice(start.length)) : undefined;
   }
 
-  #killConfused(): void {
+  #killOutOfSync(): void {
     this.kill(failure("WorkerFailed", "the item interfered with the output of the process that runs the items"));
   }
 
   async #outputs({ index, line }: Item, { error }: ItemEnd): Promise<ItemEnd> {
-    const { deps, hidden, base } = this.#context;
+    const { deps, masking, base } = this.#context;
     const values = [line, ...Object.values(base.env)];
     const path = `${this.#prefix}.outputs-${index}`;
     try {
-      const parsed = parseOutputs(await deps.files.readFile(path, outputReadBytes), hidden.mask, values);
+      const parsed = parseOutputs(await deps.files.readFile(path, outputReadBytes), masking.mask, values);
       await deps.files.remove(path);
       return parsed.ok ? { outputs: parsed.outputs } : error ? {} : failure(parsed.reason, parsed.message);
     } catch (thrown) {
@@ -205,26 +205,27 @@ export class ItemWorker {
     this.#cancelTimer?.();
     if (limitMs === undefined) return;
     const left = this.#progressAt + limitMs - deps.clock.monotonic();
-    const what = this.#hasEnded ? "after the last item, the handler's background work" : "the item";
+    const description = this.#hasEnded ? "after the last item, the handler's background work" : "the item";
     if (left > 0) this.#cancelTimer = deps.clock.after(left, () => this.#watchTime());
-    else this.kill(failure("Timeout", `${what} ran longer than ${formatDuration(limitMs)}`));
+    else this.kill(failure("Timeout", `${description} ran longer than ${formatDuration(limitMs)}`));
   }
 
   /** Reports the item that was current when the worker ended. */
   #finishCurrent(exit: ExecutionExit | undefined): void {
-    const { hidden, onItem } = this.#context;
+    const { masking, onItem } = this.#context;
     if (exit === undefined || exit.cause === "executor-stopped" || exit.cause === "cancelled") {
       throw new WorkerLostError("the executor terminated the program");
     }
     const { breach } = exit;
     const isDiskFull = breach?.reason === "DiskLimitExceeded" || breach?.reason === "DiskPressure";
-    const stdout = joinPrinted([...this.#unpaired.stdout, this.#streams.stdout.end()], maxItemOutputBytes);
+    const stdout = joinOutput([...this.#unpaired.stdout, this.#streams.stdout.end()], maxItemOutputBytes);
     const stderr = this.#unpaired.stderr[0] ?? this.#streams.stderr.end();
     const how = exit.signal === undefined ? `exited with code ${exit.exitCode}` : `was ended by ${exit.signal}`;
     if (!this.#isReady) {
       if (breach) throw isDiskFull ? new DiskBreachError(breach) : new WorkerStartError(breach.message);
-      if (this.#verdict) throw new WorkerStartError(`the program did not load within ${formatDuration(loadTimeoutMs)}`);
-      throw new WorkerStartError(textOf(stderr, hidden).trim().slice(-2048) || exit.message || `the program ${how}`);
+      if (this.#killResult)
+        throw new WorkerStartError(`the program did not load within ${formatDuration(loadTimeoutMs)}`);
+      throw new WorkerStartError(textOf(stderr, masking).trim().slice(-2048) || exit.message || `the program ${how}`);
     }
     const item = this.current;
     const [marked] = this.#unpaired.stdout;
@@ -234,11 +235,11 @@ export class ItemWorker {
     const crash = failure(exit.outOfMemory ? "OutOfMemory" : "WorkerFailed", breach?.message ?? message);
     if (!this.#hasEnded) this.#progressAt = this.#context.deps.clock.monotonic();
     this.#finished++;
-    onItem(item, { ...(this.#verdict ?? returned ?? crash), stdout, stderr }, isDiskFull);
+    onItem(item, { ...(this.#killResult ?? returned ?? crash), stdout, stderr }, isDiskFull);
   }
 }
 
-/** The chunk had too many files before its worker was ready, so no item is to blame. */
+/** The chunk had too many files before its worker was ready, so no item is the cause. */
 export class DiskBreachError extends Error {
   override readonly name = "DiskBreachError";
   readonly reason: Breach["reason"];

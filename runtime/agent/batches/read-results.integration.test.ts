@@ -47,7 +47,8 @@ type StoredBatch = Awaited<ReturnType<typeof storedBatch>>;
 
 /** Reads each page as an agent with an empty cache does. Each read of a segment advances the clock by `readMs`. */
 async function readAll({ store, request }: StoredBatch, query: ResultsQuery, readMs = 0) {
-  const [lines, readsByPage]: [string[], number[]] = [[], []];
+  const lines: string[] = [];
+  const readsByPage: number[] = [];
   for (let next = query; ; ) {
     let reads = 0;
     const open: ArtifactStore["open"] = (ref) => {
@@ -105,10 +106,10 @@ test("with a slow store and segments in any order, pages stay short and have eac
   const failures = (index: number) => (index % 3 === 0 ? index % 12 : 0);
   await fc.assert(
     fc.asyncProperty(cases, async ({ ran, chunkSize, attempts, order, failed, every, readMs }) => {
-      const chosen = upTo(ran.length).filter((index) => index % every === 0);
+      const selection = upTo(ran.length).filter((index) => index % every === 0);
       const batch = await storedBatch(ran, chunkSize, attempts, failures);
-      const { lines, readsByPage } = await readAll(batch, { order, failed, indexes: chosen.join() }, readMs);
-      const expected = chosen
+      const { lines, readsByPage } = await readAll(batch, { order, failed, indexes: selection.join() }, readMs);
+      const expected = selection
         .filter((index) => failed === "false" || failures(index) >= attempts)
         .map((index) => `${index} ${Math.min(attempts, failures(index) + 1)}`);
       expect(order === "index" ? lines : lines.toSorted()).toEqual(order === "index" ? expected : expected.toSorted());

@@ -59,9 +59,9 @@ export async function readResults(
   const { uid, attempt, completions, hasEnded, query } = request;
   const ledger = readLedger(request.ledger, completions);
   if (query.files !== undefined) return readFiles(store, uid, ledger, query.files);
-  const all = span(0, completions);
-  const chosen = query.indexes === undefined ? all : parseSelection(query.indexes);
-  if (chosen === undefined || subtract(chosen, all).length > 0) {
+  const allIndexes = span(0, completions);
+  const selection = query.indexes === undefined ? allIndexes : parseSelection(query.indexes);
+  if (selection === undefined || subtract(selection, allIndexes).length > 0) {
     throw new ArtifactInvalidError(`indexes must be numbers or ranges from 0 to ${completions - 1}, such as 0-4,7`);
   }
   const source: Source = {
@@ -71,7 +71,7 @@ export async function readResults(
     failed: ledger.failed,
     numbers: Uint32Array.from(indexesOf(ledger.segments)),
     selectsAll: query.failed !== "true" && query.indexes === undefined,
-    selected: query.failed === "true" ? intersect(chosen, unite(ledger.failed, unfinishedOf(ledger))) : chosen,
+    selected: query.failed === "true" ? intersect(selection, unite(ledger.failed, unfinishedOf(ledger))) : selection,
     currentIn: (header) => (header.attempt === attempt ? unite(header.succeeded, header.failed) : header.succeeded),
     reader: new SegmentReader(store, uid, clock),
   };
@@ -113,13 +113,13 @@ function segmentsInCursor(packed: string | undefined): IndexSet {
 /** Returns the segments that can have selected results. If finding them takes more than one page, returns all segments. */
 async function selectedSegments(source: Source): Promise<IndexSet> {
   const { ledger, selected, selectsAll, reader } = source;
-  const all = span(0, unlimited);
-  if (selectsAll) return all;
+  const allIndexes = span(0, unlimited);
+  if (selectsAll) return allIndexes;
   const numbers: number[] = [];
   for (let left = subtract(selected, unfinishedOf(ledger)); left[0] !== undefined; ) {
-    if (reader.isExhausted || numbers.length >= maxListedSegments) return all;
+    if (reader.isExhausted || numbers.length >= maxListedSegments) return allIndexes;
     const search = await findSegment(source, left[0]);
-    if (!("found" in search)) return all;
+    if (!("found" in search)) return allIndexes;
     numbers.push(search.found);
     left = subtract(left, source.currentIn(await reader.header(search.found)));
   }

@@ -30,22 +30,24 @@ export class ResultBuffer {
     if (this.#size > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * this.#size);
     this.#bytes[from + this.#bytes.write(line, from)] = 0x0a;
     const last = this.#pieces.at(-1);
-    if (last?.end === index) [last.end, last.to] = [index + 1, this.#size];
-    else this.#pieces.push({ start: index, end: index + 1, from, to: this.#size });
+    if (last?.end === index) {
+      last.end = index + 1;
+      last.to = this.#size;
+    } else this.#pieces.push({ start: index, end: index + 1, from, to: this.#size });
     if (hasFailed) this.#failed.push(index);
   }
 
   /** Returns the results in the order of their indexes. */
   contents(): { readonly succeeded: IndexSet; readonly failed: IndexSet; readonly lines: Buffer } {
     const pieces = this.#pieces.toSorted((a, b) => a.start - b.start);
-    const all: number[] = [];
+    const allIndexes: number[] = [];
     for (const { start, end } of pieces) {
-      if (all.at(-1) === start) all[all.length - 1] = end;
-      else all.push(start, end);
+      if (allIndexes.at(-1) === start) allIndexes[allIndexes.length - 1] = end;
+      else allIndexes.push(start, end);
     }
     const failed = setOf(this.#failed.toSorted((a, b) => a - b));
     const ranges = pieces.map(({ from, to }) => this.#bytes.subarray(from, to));
     const lines = ranges.length === 1 ? (ranges[0] as Buffer) : Buffer.concat(ranges);
-    return { succeeded: subtract(all, failed), failed, lines };
+    return { succeeded: subtract(allIndexes, failed), failed, lines };
   }
 }

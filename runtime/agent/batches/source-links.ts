@@ -5,7 +5,7 @@
 
 import { type FileInfo, type Files, isFilesError } from "#files/port.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
-import { blameArtifact } from "#stores/errors.ts";
+import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import type { ItemList } from "./item-list.ts";
 
@@ -71,7 +71,7 @@ export class SourceLinks {
    * @throws ArtifactInvalidError
    */
   checkUnchanged(): Promise<void> {
-    return blameArtifact("the source", async () => {
+    return mapArtifactErrors("the source", async () => {
       for await (const [path, version] of this.#walk()) {
         if (this.#versions.get(path) === version) continue;
         throw new ArtifactInvalidError(

@@ -45,9 +45,9 @@ export class CacheKeeper {
 
   /** In each group in turn, tries each key as an exact key, and then as a prefix of the newest entry's key. */
   async find(groups: readonly string[], keys: readonly string[]): Promise<Match | undefined> {
-    const all = entriesIn(await this.#store.list());
+    const allEntries = entriesIn(await this.#store.list());
     for (const group of groups) {
-      const entries = all.filter((entry) => entry.group === group);
+      const entries = allEntries.filter((entry) => entry.group === group);
       for (const key of keys) {
         const hash = hashOfKey(key);
         const start = startOfKey(key);

@@ -43,7 +43,9 @@ export async function serveCaches(deps: CacheServerDeps, signal: AbortSignal): P
     const id = names.map((name) => /^([\w-]{1,64})\.request$/.exec(name)?.[1]).find(Boolean);
     if (id !== undefined) {
       const path = `${directory}/${id}`;
-      const response = await answer(deps, path, signal).catch((error: unknown) => ({ error: errorMessage(error) }));
+      const response = await handleRequest(deps, path, signal).catch((error: unknown) => ({
+        error: errorMessage(error),
+      }));
       if (signal.aborted) return;
       // If the volume is full, the program finds no response, and treats that as an error.
       await files.writeFile(`${path}.response`, Buffer.from(JSON.stringify(response))).catch(() => {});
@@ -53,15 +55,15 @@ export async function serveCaches(deps: CacheServerDeps, signal: AbortSignal): P
   }
 }
 
-async function answer(deps: CacheServerDeps, path: string, ended: AbortSignal): Promise<CacheResponse> {
+async function handleRequest(deps: CacheServerDeps, path: string, ended: AbortSignal): Promise<CacheResponse> {
   const { files, clock, random, transfers } = deps;
   const text = Buffer.from(await files.readFile(`${path}.request`, maxRequestBytes)).toString();
   const request: CacheRequest = tryOrUndefined(() => JSON.parse(text));
   const problem = checkSchema(CacheRequest, request);
   if (problem !== undefined)
     return { error: `invalid request: ${problem.field || "a JSON object"} ${problem.message}` };
-  const givenUp = new AbortController();
-  const signal = AbortSignal.any([ended, givenUp.signal]);
+  const abandoned = new AbortController();
+  const signal = AbortSignal.any([ended, abandoned.signal]);
   const work = () =>
     transfers.run(
       (hold) =>
@@ -71,7 +73,7 @@ async function answer(deps: CacheServerDeps, path: string, ended: AbortSignal): 
       signal,
     );
   const retry = { clock, random, signal, isTransient: isRetryable, until: clock.now() + retryMs, baseMs: 200 };
-  return retryTransient(work, retry).finally(() => givenUp.abort());
+  return retryTransient(work, retry).finally(() => abandoned.abort());
 }
 
 interface Transfer {
@@ -86,14 +88,14 @@ async function perform(
   transfer: Transfer,
 ): Promise<CacheResponse> {
   const groups = scopes.map((scope) => groupOf(scope, version));
-  const [own = ""] = groups;
+  const [ownGroup = ""] = groups;
   const [key = ""] = keys;
-  if (operation === "check") return { ...((await caches.has(own, key)) && { key }), maxBytes: caches.budgetBytes };
+  if (operation === "check") return { ...((await caches.has(ownGroup, key)) && { key }), maxBytes: caches.budgetBytes };
   if (operation === "save") {
     const file = await files.openFile(transfer.path);
     const { sizeBytes } = file.info;
     const content = { bytes: watched(file.read(0, sizeBytes), transfer), sizeBytes, onProgress: transfer.progress };
-    return (await caches.save(own, key, content, transfer.signal).finally(() => file.close())) ? {} : { key };
+    return (await caches.save(ownGroup, key, content, transfer.signal).finally(() => file.close())) ? {} : { key };
   }
   const match = await caches.find(groups, keys);
   if (match === undefined) return {};

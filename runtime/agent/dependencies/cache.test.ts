@@ -37,13 +37,13 @@ test("a failed installation leaves no files, and the next Run installs again", a
 
 test("a Run that waits for another Run's installation can be cancelled", async () => {
   const { start } = newPod();
-  const begun = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<void>();
   const finish = Promise.withResolvers<void>();
   const first = start("a", "k", () => {
-    begun.resolve();
+    started.resolve();
     return finish.promise;
   });
-  await begun.promise;
+  await started.promise;
   const cancel = new AbortController();
   const second = start("b", "k", undefined, cancel.signal);
   await start("c", "other");

@@ -50,17 +50,17 @@ export async function runInstaller(preferred: InstallPlan, directory: string, de
   let plan = preferred;
   const failed = (problem: string, { output }: CommandResult, Failure = InstallFailedError) =>
     new Failure(`could not install the dependencies in ${plan.from}: ${problem}${output && `\n${output}`}`);
-  const late = new AbortController();
-  const cancel = clock.after(timeoutMs, () => late.abort());
+  const timeout = new AbortController();
+  const cancel = clock.after(timeoutMs, () => timeout.abort());
   async function run(
     command: readonly string[],
     workingDir: string,
     options = { quiet: false },
   ): Promise<CommandResult> {
-    const signal = AbortSignal.any([deps.signal, late.signal]);
+    const signal = AbortSignal.any([deps.signal, timeout.signal]);
     const result = await commands.run(command, workingDir, signal, { ...options, installation: directory });
     deps.signal.throwIfAborted();
-    if (!late.signal.aborted) return result;
+    if (!timeout.signal.aborted) return result;
     const advice = `check that the Pod can reach the package index, or increase ${deps.timeoutField}`;
     throw failed(
       `the installation took longer than ${formatDuration(timeoutMs)}; ${advice}`,

@@ -47,10 +47,13 @@ function parseSettings(file: string, text: string): Map<string, string> {
     if (/^($|[#;])/.test(line)) continue;
     const separator = line.search(/[=:]/);
     if (key !== "" && indent > keyIndent) settings.set(key, `${settings.get(key)} ${line}`);
-    else if (/^\[.+\]/.test(line)) [section, key] = [line.slice(1, line.indexOf("]")), ""];
-    else if (section !== "" && separator > 0 && !line.includes("\0")) {
+    else if (/^\[.+\]/.test(line)) {
+      section = line.slice(1, line.indexOf("]"));
+      key = "";
+    } else if (section !== "" && separator > 0 && !line.includes("\0")) {
       const name = line.slice(0, separator).trim().toLowerCase().replaceAll("_", "-").replace(/^--/, "");
-      [key, keyIndent] = [`${section}.${name}`, indent];
+      key = `${section}.${name}`;
+      keyIndent = indent;
       settings.set(key, line.slice(separator + 1));
     } else {
       throw new InstallFailedError(`line ${index + 1} of ${file} is not valid; write "name = value" below "[global]"`);

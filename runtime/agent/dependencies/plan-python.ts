@@ -54,8 +54,11 @@ function planRequirements(text: string, files: DependencyFiles, directory: strin
       `the project sets a package index for ${name}, which pip would ignore for requirements.txt; include the lock file, export requirements.txt with hashes, or delete requirements.txt`,
     );
   }
-  const own = { index: option(/^(?:-i|--index-url)[ =]*(\S+)/).at(-1), extra: option(/^--extra-index-url[ =]+(\S+)/) };
-  return { ...pip([]), precondition: { command: pipUsesOnly(manager.indexes, own), otherwise } };
+  const projectIndexes = {
+    index: option(/^(?:-i|--index-url)[ =]*(\S+)/).at(-1),
+    extra: option(/^--extra-index-url[ =]+(\S+)/),
+  };
+  return { ...pip([]), precondition: { command: pipUsesOnly(manager.indexes, projectIndexes), otherwise } };
 }
 
 function pipPlan(from: string, args: readonly string[], directory: string): InstallPlan {

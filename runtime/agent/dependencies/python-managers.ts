@@ -61,10 +61,10 @@ function versionsOf(entries: unknown): Manager["packages"] {
 }
 
 function uv(read: Read): Manager {
-  const own = read("uv.lock");
-  const standard = own === undefined ? read("pylock.toml") : undefined;
-  const lock = own ? "uv.lock" : standard ? "pylock.toml" : undefined;
-  const entries = listOf(at(own, "package") ?? at(standard, "packages"));
+  const uvLock = read("uv.lock");
+  const standard = uvLock === undefined ? read("pylock.toml") : undefined;
+  const lock = uvLock ? "uv.lock" : standard ? "pylock.toml" : undefined;
+  const entries = listOf(at(uvLock, "package") ?? at(standard, "packages"));
   const project = read("pyproject.toml");
   const settings = [read("uv.toml"), at(project, "tool", "uv")].flatMap((table) => [table, at(table, "pip")]);
   const named = pluck(settings, "index");
@@ -72,7 +72,7 @@ function uv(read: Read): Manager {
     (source) => (at(source, "editable") ?? at(source, "virtual")) !== ".",
   );
   // pylock.toml can have the URL of a file without its index.
-  const unindexed = own ? [] : entries.filter((entry) => at(entry, "index") === undefined);
+  const unindexed = uvLock ? [] : entries.filter((entry) => at(entry, "index") === undefined);
   const archives = [...pluck(unindexed, "wheels"), ...pluck(unindexed, "sdist")];
   const hasPins = hasAny(settings, ["sources"]);
   return {
@@ -98,7 +98,7 @@ function uv(read: Read): Manager {
     mirrorVariable: hasAny(settings, ["index-url"]) || hasAny(named, ["default"]) ? undefined : "UV_INDEX_URL",
     // --locked would resolve again, without an index that appears only in the lock file.
     args: (file) =>
-      own
+      uvLock
         ? ["sync", "--frozen", "--no-default-groups", "--no-install-project"]
         : ["pip", "install", "-r", lock ?? file],
   };

@@ -25,12 +25,12 @@ if wanted:
 /**
  * Returns a command that succeeds if the project needs no private index, or only the one index that pip uses anyway.
  *
- * @param own the indexes that requirements.txt sets
+ * @param projectIndexes the indexes that requirements.txt sets
  */
 export const pipUsesOnly = (
   indexes: readonly string[],
-  own: { readonly index?: string | undefined; readonly extra?: readonly string[] } = {},
-): string[] => ["python3", "-c", compareIndexes, JSON.stringify({ indexes, ...own })];
+  projectIndexes: { readonly index?: string | undefined; readonly extra?: readonly string[] } = {},
+): string[] => ["python3", "-c", compareIndexes, JSON.stringify({ indexes, ...projectIndexes })];
 
 const installWithManager = `import sys
 sys.path[:] = [entry for entry in sys.path if entry]  # the project's files must not replace standard modules

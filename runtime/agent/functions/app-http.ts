@@ -2,8 +2,8 @@
 import { appCookiePrefix, appHeaders, isOriginWide, sandboxPolicy } from "#api/functions/api.ts";
 import { framingHeader } from "#api/functions/stream.ts";
 import type { Frame } from "#runtime/link/frames.ts";
-import { answerHead } from "./answer-head.ts";
-import { CallFailedError, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { responseHead } from "./answer-head.ts";
+import { CallFailedError, type FunctionCall, type FunctionResponse } from "./call.ts";
 
 export interface AppRequest {
   readonly method: string;
@@ -25,19 +25,20 @@ const routerHeaders = new Set(["host", "connection", "content-length", framingHe
  * @throws CallFailedError InvalidInput for a WebSocket handshake
  */
 export function appRequest({ request, caller, body }: FunctionCall): AppRequest {
-  const given = caller?.headers() ?? {};
-  if (given["sec-websocket-key"] !== undefined)
+  const callerHeaders = caller?.headers() ?? {};
+  if (callerHeaders["sec-websocket-key"] !== undefined)
     throw new CallFailedError("InvalidInput", "functions do not support WebSockets; use server-sent events instead");
   const { method = "POST", path = "/", query = "" } = request ?? {};
-  const first = (name: string) => given[name]?.[0];
+  const first = (name: string) => callerHeaders[name]?.[0];
   const headers: [string, string][] = [["host", first(appHeaders.host) ?? "localhost"]];
-  for (const [name, values = []] of Object.entries(given)) {
+  for (const [name, values = []] of Object.entries(callerHeaders)) {
     if (!routerHeaders.has(name)) for (const value of values) headers.push([name, value]);
   }
   if (body.byteLength > 0 || !/^(?:GET|HEAD)$/.test(method)) headers.push(["content-length", `${body.byteLength}`]);
   const cookie = first(appHeaders.cookie);
   if (cookie) headers.push(["cookie", cookie]);
-  const [prefix = "", client = "127.0.0.1"] = [first(appHeaders.prefix), first(appHeaders.client)];
+  const prefix = first(appHeaders.prefix) ?? "";
+  const client = first(appHeaders.client) ?? "127.0.0.1";
   return { method, prefix, path, query, headers, client };
 }
 
@@ -48,16 +49,20 @@ const isRemoved = (name: string): boolean => name.startsWith("access-control-") 
  * @param body the whole body, or undefined for a stream
  * @throws CallFailedError if the status or a header is not valid in HTTP
  */
-export function appAnswer({ method, prefix }: AppRequest, head: Frame["head"], body?: Buffer): FunctionAnswer {
+export function appResponse({ method, prefix }: AppRequest, head: Frame["head"], body?: Buffer): FunctionResponse {
   const first = (name: string) => [Object(head.headers)[name]].flat().find((value) => typeof value === "string");
   const type = first("content-type");
-  const { status = 200, headers: own = {}, contentType } = answerHead(head, type ?? "application/octet-stream");
-  const all = (name: string) => [own[name] ?? []].flat();
+  const {
+    status = 200,
+    headers: responseHeaders = {},
+    contentType,
+  } = responseHead(head, type ?? "application/octet-stream");
+  const valuesOf = (name: string) => [responseHeaders[name] ?? []].flat();
   const headers: Record<string, string | string[]> = {
-    ...Object.fromEntries(Object.entries(own).filter(([name]) => !isRemoved(name))),
-    "set-cookie": all("set-cookie").map((cookie) => confinedCookie(cookie, prefix)),
-    location: all("location").map((url) => (/^\/(?!\/)/.test(url) ? belowPrefix(url, prefix) : url)),
-    "content-security-policy": [sandboxPolicy, ...all("content-security-policy")],
+    ...Object.fromEntries(Object.entries(responseHeaders).filter(([name]) => !isRemoved(name))),
+    "set-cookie": valuesOf("set-cookie").map((cookie) => confinedCookie(cookie, prefix)),
+    location: valuesOf("location").map((url) => (/^\/(?!\/)/.test(url) ? belowPrefix(url, prefix) : url)),
+    "content-security-policy": [sandboxPolicy, ...valuesOf("content-security-policy")],
     "x-content-type-options": "nosniff",
   };
   if (body === undefined) return { status, headers, contentType, isRaw: true };

@@ -1,5 +1,5 @@
 import { encodeFrame, type Frame } from "#runtime/link/frames.ts";
-import { appAnswer, appRequest } from "./app-http.ts";
+import { appRequest, appResponse } from "./app-http.ts";
 import { CallFailedError, type FunctionCall } from "./call.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
@@ -67,11 +67,11 @@ export class AppLink {
     try {
       const first = await this.#next(channel);
       if (first.head.type === "answer")
-        return { answer: appAnswer(request, first.head, first.body), free: channel.done.promise };
+        return { response: appResponse(request, first.head, first.body), free: channel.done.promise };
       if (first.head.type !== "chunk") throw this.#failureOf(first);
       const read = Promise.withResolvers<void>();
-      const answer = { ...appAnswer(request, first.head), chunks: this.#chunks(channel, first, read.resolve) };
-      return { answer, free: read.promise.then(() => channel.done.promise) };
+      const response = { ...appResponse(request, first.head), chunks: this.#chunks(channel, first, read.resolve) };
+      return { response, free: read.promise.then(() => channel.done.promise) };
     } catch (error) {
       this.#stop(channel);
       // A failure frees the call's slot, so the application must have finished with it.

@@ -4,14 +4,17 @@ import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { textMask } from "#runtime/logs/text-mask.ts";
-import { CallFailedError, type FunctionAnswer } from "./call.ts";
+import { CallFailedError, type FunctionResponse } from "./call.ts";
 import { maxCallBytes, serveCall } from "./call-route.ts";
 
 const secret = "hunter2hunter2";
 
-async function ask(answer: (response: ServerResponse) => FunctionAnswer, init: RequestInit = {}): Promise<Response> {
+async function sendCall(
+  handler: (response: ServerResponse) => FunctionResponse,
+  init: RequestInit = {},
+): Promise<Response> {
   const server = createServer((request, response) => {
-    serveCall(request, response, () => ({ call: async () => answer(response), mask: textMask([secret]) }));
+    serveCall(request, response, () => ({ call: async () => handler(response), mask: textMask([secret]) }));
   }).listen(0, "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, "listening");
@@ -25,7 +28,7 @@ test.each([
 ])(
   "%s before the response is a Status that is marked as a platform error",
   async (error, code, reason, message, retry) => {
-    const response = await ask(() => {
+    const response = await sendCall(() => {
       throw error;
     });
     const { status, headers } = response;
@@ -35,14 +38,14 @@ test.each([
 );
 
 test("a failure during a stream aborts it", async () => {
-  const begun = Promise.withResolvers<void>();
+  const started = Promise.withResolvers<void>();
   async function* chunks() {
     yield Buffer.from("1");
-    await begun.promise;
+    await started.promise;
     throw new CallFailedError("WorkerLost", "killed");
   }
-  const response = await ask(() => ({ contentType: "text/plain", chunks: chunks() }));
-  begun.resolve();
+  const response = await sendCall(() => ({ contentType: "text/plain", chunks: chunks() }));
+  started.resolve();
   await expect(response.text()).rejects.toThrow("terminated");
 });
 
@@ -54,7 +57,7 @@ test.each([
   async function* chunks() {
     yield* [Buffer.from("1"), Buffer.from("2")];
   }
-  const response = await ask(() => ({ contentType, chunks: chunks() }), { headers: { accept } });
+  const response = await sendCall(() => ({ contentType, chunks: chunks() }), { headers: { accept } });
   expect([response.headers.get("content-type"), await response.text()]).toEqual([type, text]);
 });
 
@@ -66,7 +69,7 @@ test("a stream that repeatedly waits for its reader retains nothing per wait", a
       listeners.add(response.listenerCount("close") + response.listenerCount("drain"));
     }
   }
-  const response = await ask((raw) => ({ contentType: "text/plain", chunks: chunks(raw) }));
+  const response = await sendCall((raw) => ({ contentType: "text/plain", chunks: chunks(raw) }));
   expect((await response.bytes()).length).toBe(8 * maxCallBytes);
   expect(listeners.size).toBe(1);
 });
@@ -74,13 +77,13 @@ test("a stream that repeatedly waits for its reader retains nothing per wait", a
 test.each([
   [maxCallBytes, 200],
   [maxCallBytes + 1, 413],
-])("a body of %i bytes is answered with %i", async (bytes, code) => {
-  expect((await ask(() => ({ contentType: "text/plain" }), { body: Buffer.alloc(bytes) })).status).toBe(code);
+])("a body of %i bytes gets the status %i", async (bytes, code) => {
+  expect((await sendCall(() => ({ contentType: "text/plain" }), { body: Buffer.alloc(bytes) })).status).toBe(code);
 });
 
 test("a Secret is masked in the message and the trace, even if a long string is truncated", async () => {
   const text = `${secret} `.repeat(5000);
-  const response = await ask(() => {
+  const response = await sendCall(() => {
     throw new CallFailedError("HandlerFailed", `first ${text}`, `${text} last`);
   });
   const body = await response.text();
@@ -98,7 +101,7 @@ test("a caller of server-sent events gets the items and an error event before th
     throw new CallFailedError("HandlerFailed", `no ${secret}`);
   }
   const headers = { accept: "text/event-stream" };
-  const response = await ask(() => ({ contentType: "application/json", chunks: chunks() }), { headers });
+  const response = await sendCall(() => ({ contentType: "application/json", chunks: chunks() }), { headers });
   let text = "";
   const read = async () => {
     for await (const chunk of response.body ?? []) text += Buffer.from(chunk);

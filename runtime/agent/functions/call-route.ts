@@ -7,13 +7,13 @@ import type { ApiStatus } from "#api/meta.ts";
 import { failure } from "#kube/transport.ts";
 import { drained } from "#process/drained.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
-import type { FunctionAnswer, FunctionCall } from "./call.ts";
+import type { FunctionCall, FunctionResponse } from "./call.ts";
 import { CallFailedError, type CallFailure } from "./call.ts";
 import { streamFormat } from "./stream-format.ts";
 
 /** A function that accepts calls. */
 export interface Callable {
-  call(call: FunctionCall): Promise<FunctionAnswer>;
+  call(call: FunctionCall): Promise<FunctionResponse>;
   /** Hides the values of the function's Secrets. */
   mask(text: string): string;
 }
@@ -36,23 +36,23 @@ export function serveCall(
 ): boolean {
   const [, uid, kind, path = "/", query = ""] = form.exec(request.url ?? "") ?? [];
   if (uid === undefined) return false;
-  void answer(request, response, find(uid), kind === "http" ? { path, query } : undefined).catch(() =>
+  void handleCall(request, response, find(uid), kind === "http" ? { path, query } : undefined).catch(() =>
     response.destroy(),
   );
   return true;
 }
 
-async function answer(
+async function handleCall(
   request: IncomingMessage,
   response: ServerResponse,
   callable: Callable | undefined,
   httpTarget: { readonly path: string; readonly query: string } | undefined,
 ): Promise<void> {
   if (callable === undefined)
-    return refuse(response, failure(409, "Conflict", "the function is not ready on this Pod"));
+    return sendError(response, failure(409, "Conflict", "the function is not ready on this Pod"));
   const body = await bodyOf(request);
   if (body === undefined) {
-    return refuse(
+    return sendError(
       response,
       failure(413, "RequestEntityTooLarge", `the request body exceeds the limit of ${maxCallBytes} bytes`),
     );
@@ -72,12 +72,12 @@ async function answer(
   };
   const statusOf = (error: unknown) => callStatus(error, (text) => callable.mask(text));
   try {
-    const given = await callable.call(call);
-    if (given.isHeadOnly) response.writeHead(given.status ?? 200, given.headers).end();
-    else if (given.chunks === undefined) sendWhole(response, given);
-    else await sendStream(request, response, given, statusOf);
+    const result = await callable.call(call);
+    if (result.isHeadOnly) response.writeHead(result.status ?? 200, result.headers).end();
+    else if (result.chunks === undefined) sendWhole(response, result);
+    else await sendStream(request, response, result, statusOf);
   } catch (error) {
-    refuse(response, statusOf(error));
+    sendError(response, statusOf(error));
   }
 }
 
@@ -104,7 +104,7 @@ function handlerHeaders({ headers, headersDistinct }: IncomingMessage) {
   };
 }
 
-function sendWhole(response: ServerResponse, { status = 200, headers, contentType, body }: FunctionAnswer): void {
+function sendWhole(response: ServerResponse, { status = 200, headers, contentType, body }: FunctionResponse): void {
   response.writeHead(status, { ...headers, "content-type": contentType, "content-length": body?.byteLength ?? 0 });
   response.end(body);
 }
@@ -112,18 +112,18 @@ function sendWhole(response: ServerResponse, { status = 200, headers, contentTyp
 async function sendStream(
   request: IncomingMessage,
   response: ServerResponse,
-  given: FunctionAnswer,
+  result: FunctionResponse,
   statusOf: (error: unknown) => ApiStatus,
 ): Promise<void> {
-  const format = streamFormat(given, request.headers);
+  const format = streamFormat(result, request.headers);
   let isOpen = true;
   response.on("close", () => {
     isOpen = false;
   });
-  response.writeHead(given.status ?? 200, { ...given.headers, ...format.headers });
+  response.writeHead(result.status ?? 200, { ...result.headers, ...format.headers });
   try {
     // Read even if the client has already left: only a reader that stops ends the handler.
-    for await (const chunk of given.chunks ?? []) {
+    for await (const chunk of result.chunks ?? []) {
       if (!isOpen) break;
       if (!response.write(format.chunk(chunk))) await drained(response);
     }
@@ -136,7 +136,7 @@ async function sendStream(
   }
 }
 
-function refuse(response: ServerResponse, status: ApiStatus): void {
+function sendError(response: ServerResponse, status: ApiStatus): void {
   const body = Buffer.from(JSON.stringify(status));
   const retryAfter = status.details?.retryAfterSeconds;
   response.writeHead(status.code, {
@@ -170,8 +170,8 @@ function callStatus(error: unknown, mask: TextMask): ApiStatus {
     ...(reason === "TooManyCalls" && { retryAfterSeconds: 1 }),
     ...(trace !== undefined && { causes: [{ reason: "Trace", message: shorten(mask(trace), maxTraceChars) }] }),
   };
-  const shown = shorten(mask(message), maxMessageChars);
-  return failure(codes[reason], reason, shown, Object.keys(details).length > 0 ? details : undefined);
+  const maskedMessage = shorten(mask(message), maxMessageChars);
+  return failure(codes[reason], reason, maskedMessage, Object.keys(details).length > 0 ? details : undefined);
 }
 
 /** Keeps both ends: JavaScript starts a trace with the error, and Python ends it with the error. */

@@ -26,7 +26,7 @@ export interface FunctionCall {
 }
 
 /** A response, either complete in `body` or streamed in `chunks`. */
-export interface FunctionAnswer {
+export interface FunctionResponse {
   readonly contentType: string;
   /** HTTP status and headers, where the handler sets them. */
   readonly status?: number;

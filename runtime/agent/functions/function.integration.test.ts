@@ -54,7 +54,7 @@ test.each([
   await service.open();
   expect([await call("one"), await call("two")]).toEqual(["ONE", "TWO"]);
   expect(await executor.list()).toHaveLength(1);
-  service.refuse();
+  service.stopAccepting();
   await expect(call("late")).rejects.toMatchObject({ reason: "Finalizing" });
   await expect.poll(() => service.busy).toBe(0);
   expect(await executor.list()).toEqual([]);

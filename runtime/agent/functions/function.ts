@@ -4,7 +4,7 @@ import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import type { Logger } from "#system/ports.ts";
 import { InstallFailedError } from "../dependencies/plan.ts";
-import type { FunctionAnswer, FunctionCall } from "./call.ts";
+import type { FunctionCall, FunctionResponse } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";
 import { type InstallSettings, installDependencies } from "./install.ts";
 import { type PoolSettings, WorkerPool } from "./pool.ts";
@@ -28,7 +28,7 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
 /** A function whose handler stays loaded in warm workers and is called many times. Calls create no Kubernetes objects. */
 export class FunctionService implements Service {
   readonly #deps: FunctionDeps;
-  readonly #life = new AbortController();
+  readonly #shutdown = new AbortController();
   readonly #closed = new AbortController();
   readonly #starter: WorkerStarter;
   readonly #pool: WorkerPool;
@@ -38,7 +38,7 @@ export class FunctionService implements Service {
 
   constructor(deps: FunctionDeps) {
     this.#deps = deps;
-    this.#starter = new WorkerStarter({ ...deps, signal: this.#life.signal });
+    this.#starter = new WorkerStarter({ ...deps, signal: this.#shutdown.signal });
     this.#pool = new WorkerPool({
       clock: deps.clock,
       logger: deps.logger,
@@ -74,9 +74,9 @@ export class FunctionService implements Service {
     await this.#pool.open();
   }
 
-  refuse(): void {
+  stopAccepting(): void {
     this.#isEnding = true;
-    this.#pool.refuse("the function is shutting down and is not accepting new calls");
+    this.#pool.stopAccepting("the function is shutting down and is not accepting new calls");
     this.#changed();
   }
 
@@ -87,7 +87,7 @@ export class FunctionService implements Service {
     void this.#end();
   }
 
-  refusal(): ApiStatus {
+  rejection(): ApiStatus {
     return failure(400, "BadRequest", "this Run is a function, not a session; call it instead of connecting to it");
   }
 
@@ -100,7 +100,7 @@ export class FunctionService implements Service {
   }
 
   /** @throws CallFailedError */
-  call(call: FunctionCall): Promise<FunctionAnswer> {
+  call(call: FunctionCall): Promise<FunctionResponse> {
     return this.#pool.call(call);
   }
 

@@ -28,16 +28,16 @@ interface Language {
   readonly program: WorkerProgram;
   readonly interpreter: readonly string[];
   /** The file name suffixes that can follow the module name. */
-  readonly endings: readonly string[];
+  readonly suffixes: readonly string[];
   /** Whether dots in the name of the module can lead into folders, as in Python. A file with dots in its name is the fallback. */
   readonly dots?: boolean;
 }
 
 const languages: readonly Language[] = [
   // Printed text must not wait for a full buffer.
-  { program: "worker.py", interpreter: ["python3", "-u"], endings: [".py", "/__init__.py"], dots: true },
-  { program: "worker.mjs", interpreter: ["node"], endings: [".mjs", ".js", ".cjs", ".mts", ".ts"] },
-  { program: "worker.sh", interpreter: ["bash"], endings: [".sh", ".bash"] },
+  { program: "worker.py", interpreter: ["python3", "-u"], suffixes: [".py", "/__init__.py"], dots: true },
+  { program: "worker.mjs", interpreter: ["node"], suffixes: [".mjs", ".js", ".cjs", ".mts", ".ts"] },
+  { program: "worker.sh", interpreter: ["bash"], suffixes: [".sh", ".bash"] },
 ];
 
 /**
@@ -57,21 +57,23 @@ export async function findHandler(files: Files, directory: string, handler: stri
     const paths = new Set(language.dots ? [module.replaceAll(".", "/"), module] : [module]);
     for (const path of paths) {
       if (found.at(-1)?.language === language) break;
-      for (const ending of language.endings) {
-        const file = `${path}${ending}`;
+      for (const suffix of language.suffixes) {
+        const file = `${path}${suffix}`;
         if (await isFileOrLink(files, `${directory}/${file}`)) found.push({ language, file });
       }
     }
   }
   const [only, other] = found;
   if (only === undefined) {
-    const endings = languages.flatMap((language) => language.endings);
-    const extension = endings.find((ending) => module.endsWith(ending));
+    const suffixes = languages.flatMap((language) => language.suffixes);
+    const extension = suffixes.find((suffix) => module.endsWith(suffix));
     if (extension !== undefined && (await isFileOrLink(files, `${directory}/${module}`))) {
-      const meant = `${module.slice(0, -extension.length)}.${name}`;
-      throw new HandlerNotFoundError(`the handler "${handler}" must not include the file extension; use "${meant}"`);
+      const suggestion = `${module.slice(0, -extension.length)}.${name}`;
+      throw new HandlerNotFoundError(
+        `the handler "${handler}" must not include the file extension; use "${suggestion}"`,
+      );
     }
-    const tried = endings.join(", ");
+    const tried = suffixes.join(", ");
     throw new HandlerNotFoundError(`the source has no file ${module} with any of the extensions ${tried}`);
   }
   if (other !== undefined) {

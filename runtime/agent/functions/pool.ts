@@ -1,5 +1,5 @@
 import type { Cancel, Clock, Logger } from "#system/ports.ts";
-import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { CallFailedError, type CallFailure, type FunctionCall, type FunctionResponse } from "./call.ts";
 import { RestartBackoff } from "./restart-backoff.ts";
 import type { Worker } from "./worker.ts";
 
@@ -39,13 +39,13 @@ export interface PoolDeps {
   readonly changed: () => void;
 }
 
-interface Waiting {
-  readonly give: (worker: StartedWorker) => void;
+interface Waiter {
+  readonly resolve: (worker: StartedWorker) => void;
   readonly fail: (error: Error) => void;
 }
 
 /** The number of consecutive failed starts after which the waiting calls fail. */
-const startsBeforeGivingUp = 3;
+const maxFailedStarts = 3;
 /** How long a web application has to give up a call that timed out, before its worker is replaced. */
 const cancelMs = 5000;
 
@@ -60,8 +60,8 @@ export class WorkerPool {
   #idle: StartedWorker[] = [];
   /** The workers that get no new calls, and are replaced when their remaining calls have finished. */
   readonly #retiring = new Map<StartedWorker, { readonly reason: string; calls: number }>();
-  readonly #all = new Set<StartedWorker>();
-  readonly #waiting = new Set<Waiting>();
+  readonly #workers = new Set<StartedWorker>();
+  readonly #waiting = new Set<Waiter>();
   /** Worker starts and stops that are in progress. */
   readonly #inFlight = new Set<Promise<unknown>>();
   readonly #backoff: RestartBackoff;
@@ -71,7 +71,7 @@ export class WorkerPool {
   #failedStarts = 0;
   #busy = 0;
   /** Why new calls are rejected. */
-  #refusal: string | undefined;
+  #rejection: string | undefined;
   /** Why workers may no longer run. During a drain, workers still start for the queued calls. */
   #closed: string | undefined;
 
@@ -87,7 +87,7 @@ export class WorkerPool {
 
   /** The number of running or starting workers, except those that are being replaced. */
   get size(): number {
-    return this.#all.size - this.#retiring.size + this.#starting;
+    return this.#workers.size - this.#retiring.size + this.#starting;
   }
 
   /**
@@ -102,8 +102,8 @@ export class WorkerPool {
    * Makes a call. The worker stays busy until the response's chunks are read, or abandoned with `return()`.
    * @throws CallFailedError
    */
-  async call(call: FunctionCall): Promise<FunctionAnswer> {
-    if (this.#refusal !== undefined) throw new CallFailedError("Finalizing", this.#refusal);
+  async call(call: FunctionCall): Promise<FunctionResponse> {
+    if (this.#rejection !== undefined) throw new CallFailedError("Finalizing", this.#rejection);
     const { callMs, queueSize } = this.#deps.settings;
     const parallelism = this.#appSlots ?? this.#deps.settings.parallelism;
     if (this.#busy >= parallelism + queueSize) {
@@ -111,22 +111,22 @@ export class WorkerPool {
       throw new CallFailedError("TooManyCalls", message);
     }
     this.#count(1);
-    const late = Promise.withResolvers<never>();
-    late.promise.catch(() => {}); // the call may have finished already
+    const timeout = Promise.withResolvers<never>();
+    timeout.promise.catch(() => {}); // the call may have finished already
     let taken: StartedWorker | undefined;
     const cancelTimer = this.#deps.clock.after(callMs, () => {
       const why =
         taken === undefined && this.#backoff.isWaiting ? ", because the workers keep crashing; see the log" : "";
       const message = `the function did not respond within ${callMs} ms${why}`;
       const failure = new CallFailedError("CallTimeout", message);
-      late.reject(failure);
+      timeout.reject(failure);
       if (taken !== undefined) this.#cancel(taken, call, failure);
     });
     try {
-      taken = await this.#worker(late.promise);
-      const { answer, free } = await Promise.race([taken.worker.call(call), late.promise]);
-      this.#release(taken, free, late.promise, cancelTimer);
-      return answer;
+      taken = await this.#worker(timeout.promise);
+      const { response, free } = await Promise.race([taken.worker.call(call), timeout.promise]);
+      this.#release(taken, free, timeout.promise, cancelTimer);
+      return response;
     } catch (error) {
       cancelTimer();
       this.#count(-1);
@@ -138,16 +138,16 @@ export class WorkerPool {
   }
 
   /** Stops accepting calls. */
-  refuse(reason: string): void {
-    this.#refusal ??= reason;
+  stopAccepting(reason: string): void {
+    this.#rejection ??= reason;
   }
 
   /** Stops all workers. Calls in progress fail. */
   close(reason: string): void {
-    this.refuse(reason);
+    this.stopAccepting(reason);
     this.#closed ??= reason;
     this.#backoff.cancel();
-    for (const { worker } of this.#all) worker.close(reason);
+    for (const { worker } of this.#workers) worker.close(reason);
     for (const { fail } of this.#waiting) fail(new CallFailedError("Finalizing", reason));
     this.#waiting.clear();
   }
@@ -155,7 +155,7 @@ export class WorkerPool {
   /** Stops all workers, and resolves when their processes have exited. */
   async end(): Promise<void> {
     this.close("the function has ended");
-    for (const { worker } of this.#all) await worker.gone;
+    for (const { worker } of this.#workers) await worker.disconnected;
     while (this.#inFlight.size > 0) await Promise.allSettled(this.#inFlight);
   }
 
@@ -166,17 +166,17 @@ export class WorkerPool {
   }
 
   /** The worker of a web application has other calls, so it is not killed. */
-  #cancel(one: StartedWorker, call: FunctionCall, failure: CallFailedError): void {
-    const { app } = one.worker;
-    if (app === undefined) this.#discard(one, failure.message, "CallTimeout");
+  #cancel(member: StartedWorker, call: FunctionCall, failure: CallFailedError): void {
+    const { app } = member.worker;
+    if (app === undefined) this.#discard(member, failure.message, "CallTimeout");
     else {
-      const retire = () => this.#retire(one, "it did not stop a call that timed out", 0);
+      const retire = () => this.#retire(member, "it did not stop a call that timed out", 0);
       void app.cancel(call, failure).then(this.#deps.clock.after(cancelMs, retire));
     }
   }
 
   /** Also releases the worker at the call's timeout, because a stalled reader would never notice that its worker was stopped. */
-  #release(taken: StartedWorker, free: Promise<void>, late: Promise<never>, cancelTimer: Cancel): void {
+  #release(taken: StartedWorker, free: Promise<void>, timeout: Promise<never>, cancelTimer: Cancel): void {
     let isReleased = false;
     const release = () => {
       if (isReleased) return;
@@ -186,22 +186,22 @@ export class WorkerPool {
       this.#finishCall(taken);
     };
     void free.then(release);
-    late.catch(release);
+    timeout.catch(release);
   }
 
-  async #worker(late: Promise<never>): Promise<StartedWorker> {
+  async #worker(timeout: Promise<never>): Promise<StartedWorker> {
     const idle = this.#idle.pop();
     if (idle !== undefined) return idle;
-    const { promise, resolve: give, reject: fail } = Promise.withResolvers<StartedWorker>();
-    const waiting = { give, fail };
+    const { promise, resolve, reject: fail } = Promise.withResolvers<StartedWorker>();
+    const waiting = { resolve, fail };
     this.#waiting.add(waiting);
     this.#grow();
     try {
-      return await Promise.race([promise, late]);
+      return await Promise.race([promise, timeout]);
     } catch (error) {
       this.#waiting.delete(waiting);
       // The call may have been given a worker at the same moment.
-      void promise.then((one) => this.#giveBack(one)).catch(() => {});
+      void promise.then((member) => this.#returnToPool(member)).catch(() => {});
       throw error;
     }
   }
@@ -223,7 +223,7 @@ export class WorkerPool {
       this.#offer(await this.#track(this.#start()));
     } catch (error) {
       this.#deps.logger.info("a function worker failed to start", { error });
-      if (++this.#failedStarts < startsBeforeGivingUp) return this.#grow();
+      if (++this.#failedStarts < maxFailedStarts) return this.#grow();
       this.#failedStarts = 0;
       this.#recordCrash();
       const cause = error instanceof Error ? error : new Error(String(error));
@@ -244,17 +244,17 @@ export class WorkerPool {
     } finally {
       this.#starting--;
     }
-    const one = started;
+    const member = started;
     const { parallelism, appParallelism = parallelism } = this.#deps.settings;
-    this.#appSlots = one.worker.app && appParallelism;
-    this.#all.add(one);
+    this.#appSlots = member.worker.app && appParallelism;
+    this.#workers.add(member);
     this.#failedStarts = 0;
-    void one.worker.gone.then((reason) => {
-      if (this.#all.has(one)) this.#recordCrash();
-      this.#discard(one, reason);
+    void member.worker.disconnected.then((reason) => {
+      if (this.#workers.has(member)) this.#recordCrash();
+      this.#discard(member, reason);
     });
-    if (this.#closed !== undefined) one.worker.close(this.#closed);
-    return one;
+    if (this.#closed !== undefined) member.worker.close(this.#closed);
+    return member;
   }
 
   #recordCrash(): void {
@@ -263,65 +263,65 @@ export class WorkerPool {
     if (delayMs > 0) this.#deps.logger.warn("function workers keep crashing; delaying the next start", { delayMs });
   }
 
-  #finishCall(one: StartedWorker): void {
-    if (!one.worker.isGone) this.#backoff.reset();
-    this.#giveBack(one);
+  #finishCall(member: StartedWorker): void {
+    if (!member.worker.isDisconnected) this.#backoff.reset();
+    this.#returnToPool(member);
   }
 
   /** Starts workers for the waiting calls, or one worker to keep the pool warm. */
   #replace(): void {
-    if (this.size === 0 && this.#refusal === undefined && !this.#backoff.isWaiting) void this.#add();
+    if (this.size === 0 && this.#rejection === undefined && !this.#backoff.isWaiting) void this.#add();
     this.#grow();
   }
 
   /** Hands out the slots of a new worker. */
-  #offer(one: StartedWorker): void {
-    for (let slot = 0; slot < (this.#appSlots ?? 1); slot++) this.#giveBack(one);
+  #offer(member: StartedWorker): void {
+    for (let slot = 0; slot < (this.#appSlots ?? 1); slot++) this.#returnToPool(member);
   }
 
   /** Takes back a slot after a call, or replaces its worker. */
-  #giveBack(one: StartedWorker): void {
-    if (!this.#all.has(one) || one.worker.isGone) return;
+  #returnToPool(member: StartedWorker): void {
+    if (!this.#workers.has(member) || member.worker.isDisconnected) return;
     const { maxCalls = Number.POSITIVE_INFINITY, maxMemoryBytes = Number.POSITIVE_INFINITY } = this.#deps.settings;
-    const { calls, memoryBytes } = one.worker;
-    if (calls >= maxCalls || memoryBytes > maxMemoryBytes || this.#retiring.has(one)) {
+    const { calls, memoryBytes } = member.worker;
+    if (calls >= maxCalls || memoryBytes > maxMemoryBytes || this.#retiring.has(member)) {
       const reason = calls >= maxCalls ? `it has handled ${calls} calls` : `it has used ${memoryBytes} bytes of memory`;
-      this.#retire(one, reason, 1);
+      this.#retire(member, reason, 1);
       return;
     }
     const [next] = this.#waiting;
     if (next === undefined) {
-      this.#idle.push(one);
+      this.#idle.push(member);
       return;
     }
     this.#waiting.delete(next);
-    next.give(one);
+    next.resolve(member);
   }
 
   /** @param finishedCalls how many of the worker's calls have just finished */
-  #retire(one: StartedWorker, reason: string, finishedCalls: 0 | 1): void {
-    if (!this.#all.has(one)) return;
-    const state = this.#retiring.get(one) ?? { reason, calls: (this.#appSlots ?? 1) - this.#takeSlots(one) };
-    this.#retiring.set(one, state);
+  #retire(member: StartedWorker, reason: string, finishedCalls: 0 | 1): void {
+    if (!this.#workers.has(member)) return;
+    const state = this.#retiring.get(member) ?? { reason, calls: (this.#appSlots ?? 1) - this.#takeSlots(member) };
+    this.#retiring.set(member, state);
     state.calls -= finishedCalls;
     if (state.calls > 0) this.#replace();
-    else this.#discard(one, state.reason);
+    else this.#discard(member, state.reason);
   }
 
   /** Removes the free slots of a worker, and returns their number. */
-  #takeSlots(one: StartedWorker): number {
+  #takeSlots(member: StartedWorker): number {
     const before = this.#idle.length;
-    this.#idle = this.#idle.filter((other) => other !== one);
+    this.#idle = this.#idle.filter((other) => other !== member);
     return before - this.#idle.length;
   }
 
   /** Ends a worker and replaces it. */
-  #discard(one: StartedWorker, reason: string, failure?: CallFailure): void {
-    if (!this.#all.delete(one)) return;
-    this.#retiring.delete(one);
-    this.#takeSlots(one);
-    one.worker.close(reason, failure);
-    this.#track(one.end(failure === undefined)).then(
+  #discard(member: StartedWorker, reason: string, failure?: CallFailure): void {
+    if (!this.#workers.delete(member)) return;
+    this.#retiring.delete(member);
+    this.#takeSlots(member);
+    member.worker.close(reason, failure);
+    this.#track(member.end(failure === undefined)).then(
       () => {
         if (this.#closed !== undefined) return;
         this.#deps.logger.info("replacing a function worker", { reason });

@@ -85,11 +85,11 @@ async function bash(source: string, handler = "handle"): Promise<Worker> {
 /** Calls the handler and returns its response as a string. */
 async function call(worker: Worker, body = "", contentType?: string) {
   const sent = { id: "c1", body: Buffer.from(body), ...(contentType !== undefined && { contentType }) };
-  const { answer, free } = await worker.call(sent);
+  const { response, free } = await worker.call(sent);
   const parts: string[] = [];
-  for await (const chunk of answer.chunks ?? []) parts.push(chunk.toString());
+  for await (const chunk of response.chunks ?? []) parts.push(chunk.toString());
   await free;
-  const { chunks: _, body: whole, ...rest } = answer;
+  const { chunks: _, body: whole, ...rest } = response;
   return { ...rest, text: whole?.toString() ?? parts };
 }
 
@@ -174,8 +174,8 @@ describe.each([
     expect(await call(waiting)).toEqual({ ...json, text: '"done"' });
     const bytes = await load(source.bytes);
     await bytes.ready();
-    const answer = await call(bytes, "ab", "image/png");
-    expect(answer).toEqual({ contentType: "application/octet-stream", text: "\0\x01ab" });
+    const response = await call(bytes, "ab", "image/png");
+    expect(response).toEqual({ contentType: "application/octet-stream", text: "\0\x01ab" });
     const printing = await load(source.prints);
     await printing.ready();
     expect(await call(printing)).toEqual({ ...json, text: "1" });
@@ -204,8 +204,8 @@ describe.each([
     expect(await call(yielding, "0")).toEqual({ ...json, text: [] });
     const endless = await load(source.endless);
     await endless.ready();
-    const { answer, free } = await endless.call({ id: "c", body: Buffer.alloc(0) });
-    for await (const chunk of answer.chunks ?? []) {
+    const { response, free } = await endless.call({ id: "c", body: Buffer.alloc(0) });
+    for await (const chunk of response.chunks ?? []) {
       expect(chunk.toString()).toBe("1");
       break;
     }
@@ -230,7 +230,7 @@ describe.each([
     const exiting = await load(source.exits);
     await exiting.ready();
     expect(await failure(call(exiting))).toMatchObject({ reason: "WorkerLost" });
-    expect(await exiting.gone).toBe("the worker ended");
+    expect(await exiting.disconnected).toBe("the worker ended");
   });
 });
 
@@ -259,7 +259,7 @@ describe("a worker for bash", () => {
     const worker = await bash("handle() { yes; }");
     await worker.ready();
     expect(await failure(call(worker))).toMatchObject({ reason: "AnswerTooLarge" });
-    expect(worker.isGone).toBe(true);
+    expect(worker.isDisconnected).toBe(true);
   });
 });
 
@@ -381,8 +381,8 @@ test.each([
   ],
   ["Response.json({ a: 1 })", { ...json, text: '{"a":1}' }],
   ["new Response(ReadableStream.from([abc, abc, abc]), { status: 201 })", { status: 201, text: ["abc", "abc", "abc"] }],
-])("Node: the value %s arrives", async (expression, answer) => {
-  expect({ isRaw: false, ...(await inNode(expression)) }).toMatchObject(answer);
+])("Node: the value %s arrives", async (expression, expected) => {
+  expect({ isRaw: false, ...(await inNode(expression)) }).toMatchObject(expected);
 });
 
 test.each([
@@ -400,8 +400,8 @@ test.each([
     "context.response('é', content_type='text/html; charset=latin1')",
     { contentType: "text/html; charset=utf-8", text: "é" },
   ],
-])("Python: the value %s arrives", async (expression, answer) => {
-  expect(await inPython(expression)).toMatchObject(answer);
+])("Python: the value %s arrives", async (expression, expected) => {
+  expect(await inPython(expression)).toMatchObject(expected);
 });
 
 test.each([

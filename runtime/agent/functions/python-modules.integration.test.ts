@@ -49,6 +49,6 @@ test.each([
     });
     const worker = await connected;
     await worker.ready();
-    expect(String((await worker.call({ id: "c", body: Buffer.alloc(0) })).answer.body)).toBe('"ok"');
+    expect(String((await worker.call({ id: "c", body: Buffer.alloc(0) })).response.body)).toBe('"ok"');
   },
 );

@@ -1,5 +1,5 @@
 import { isUtf8 } from "node:buffer";
-import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { CallFailedError, type CallFailure, type FunctionCall, type FunctionResponse } from "./call.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
 export interface ShellLinkDeps {
@@ -16,8 +16,8 @@ const ready = "ready\n";
 /** Calls a function in one warm bash process that has loaded the function's file. The program is `programs/worker.sh`. */
 export class ShellLink implements Worker {
   readonly #deps: ShellLinkDeps;
-  readonly #gone = Promise.withResolvers<string>();
-  #isGone = false;
+  readonly #disconnected = Promise.withResolvers<string>();
+  #isDisconnected = false;
   #held: Buffer[] = [];
   #size = 0;
   #arrived = Promise.withResolvers<void>();
@@ -29,12 +29,12 @@ export class ShellLink implements Worker {
     this.#arrived.promise.catch(() => {}); // there may be no waiter when the worker exits
   }
 
-  get gone(): Promise<string> {
-    return this.#gone.promise;
+  get disconnected(): Promise<string> {
+    return this.#disconnected.promise;
   }
 
-  get isGone(): boolean {
-    return this.#isGone;
+  get isDisconnected(): boolean {
+    return this.#isDisconnected;
   }
 
   get calls(): number {
@@ -51,10 +51,10 @@ export class ShellLink implements Worker {
   }
 
   close(reason: string, failure: CallFailure = "WorkerLost"): void {
-    if (this.#isGone) return;
-    this.#isGone = true;
+    if (this.#isDisconnected) return;
+    this.#isDisconnected = true;
     this.#deps.connection.destroy();
-    this.#gone.resolve(reason);
+    this.#disconnected.resolve(reason);
     this.#arrived.reject(new CallFailedError(failure, reason));
   }
 
@@ -66,7 +66,7 @@ export class ShellLink implements Worker {
     if (line !== ready) throw new CallFailedError("HandlerFailed", `the handler cannot be loaded: ${line.trim()}`);
   }
 
-  async call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }> {
+  async call(call: FunctionCall): Promise<{ readonly response: FunctionResponse; readonly free: Promise<void> }> {
     this.#calls++;
     const mark = this.#deps.mark();
     const input = call.body.byteLength === 0 ? "/dev/null" : await this.#deps.writeInput(call.body);
@@ -84,7 +84,7 @@ export class ShellLink implements Worker {
       );
     }
     const contentType = isUtf8(body) ? "text/plain; charset=utf-8" : "application/octet-stream";
-    return { answer: { contentType, body }, free: Promise.resolve() };
+    return { response: { contentType, body }, free: Promise.resolve() };
   }
 
   /** Waits until `read` can parse the output, and consumes it. */

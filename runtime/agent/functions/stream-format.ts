@@ -1,6 +1,6 @@
 import { encodeStreamFrame, frameTypes, framingHeader, framingVersion } from "#api/functions/stream.ts";
 import type { ApiStatus } from "#api/meta.ts";
-import type { FunctionAnswer } from "./call.ts";
+import type { FunctionResponse } from "./call.ts";
 
 /** How a streamed response is written for one caller. */
 export interface StreamFormat {
@@ -12,25 +12,25 @@ export interface StreamFormat {
   end(failure?: ApiStatus): Buffer;
 }
 
-const nothing = Buffer.alloc(0);
+const noBytes = Buffer.alloc(0);
 const dataField = Buffer.from("data: ");
 const newline = Buffer.from("\n");
 const blankLine = Buffer.from("\n\n");
 
-export function streamFormat(answer: FunctionAnswer, request: Readonly<Record<string, unknown>>): StreamFormat {
-  const plain = plainFormat(answer, String(request.accept ?? ""));
+export function streamFormat(response: FunctionResponse, request: Readonly<Record<string, unknown>>): StreamFormat {
+  const plain = plainFormat(response, String(request.accept ?? ""));
   // HTTP clients would decompress the frames instead of their payload.
-  if (request[framingHeader] !== framingVersion || answer.headers?.["content-encoding"] !== undefined) return plain;
+  if (request[framingHeader] !== framingVersion || response.headers?.["content-encoding"] !== undefined) return plain;
   return {
     headers: { ...plain.headers, [framingHeader]: framingVersion },
     isFramed: true,
     chunk: (bytes) => encodeStreamFrame(frameTypes.data, plain.chunk(bytes)),
-    end: (failure) => encodeStreamFrame(frameTypes.end, failure ? Buffer.from(JSON.stringify(failure)) : nothing),
+    end: (failure) => encodeStreamFrame(frameTypes.end, failure ? Buffer.from(JSON.stringify(failure)) : noBytes),
   };
 }
 
-function plainFormat({ contentType, isRaw }: FunctionAnswer, accept: string): StreamFormat {
-  const format = (type: string, chunk: StreamFormat["chunk"], end: StreamFormat["end"] = () => nothing) => ({
+function plainFormat({ contentType, isRaw }: FunctionResponse, accept: string): StreamFormat {
+  const format = (type: string, chunk: StreamFormat["chunk"], end: StreamFormat["end"] = () => noBytes) => ({
     headers: { "content-type": type },
     isFramed: false,
     chunk,
@@ -42,6 +42,6 @@ function plainFormat({ contentType, isRaw }: FunctionAnswer, accept: string): St
   return format(
     "text/event-stream",
     (item) => Buffer.concat([dataField, item, blankLine]),
-    (failure) => (failure ? Buffer.from(`event: error\ndata: ${JSON.stringify(failure)}\n\n`) : nothing),
+    (failure) => (failure ? Buffer.from(`event: error\ndata: ${JSON.stringify(failure)}\n\n`) : noBytes),
   );
 }

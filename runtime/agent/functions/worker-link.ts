@@ -1,8 +1,8 @@
 import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { answerHead } from "./answer-head.ts";
+import { responseHead } from "./answer-head.ts";
 import { AppLink } from "./app-link.ts";
-import { CallFailedError, type CallFailure, type FunctionAnswer, type FunctionCall } from "./call.ts";
+import { CallFailedError, type CallFailure, type FunctionCall, type FunctionResponse } from "./call.ts";
 import { utf8Body } from "./request-body.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
@@ -18,7 +18,7 @@ export class WorkerLink implements Worker {
   readonly #connection: WorkerConnection;
   readonly #reader: FrameReader;
   readonly #maxAnswerBytes: number;
-  readonly #gone = Promise.withResolvers<string>();
+  readonly #disconnected = Promise.withResolvers<string>();
   /** Set when the worker is lost. */
   #loss: CallFailedError | undefined;
   /** The unread message. A worker never has more than one message in flight. */
@@ -33,11 +33,11 @@ export class WorkerLink implements Worker {
     this.#reader = new FrameReader(maxAnswerBytes);
   }
 
-  get gone(): Promise<string> {
-    return this.#gone.promise;
+  get disconnected(): Promise<string> {
+    return this.#disconnected.promise;
   }
 
-  get isGone(): boolean {
+  get isDisconnected(): boolean {
     return this.#loss !== undefined;
   }
 
@@ -69,10 +69,10 @@ export class WorkerLink implements Worker {
   }
 
   close(reason: string, failure: CallFailure = "WorkerLost"): void {
-    if (this.isGone) return;
+    if (this.isDisconnected) return;
     this.#loss = new CallFailedError(failure, reason);
     this.#connection.destroy();
-    this.#gone.resolve(reason);
+    this.#disconnected.resolve(reason);
     this.#waiting?.reject(this.#loss);
     this.app?.close(this.#loss);
   }
@@ -91,7 +91,7 @@ export class WorkerLink implements Worker {
     this.app = new AppLink(this.#connection, (failed) => this.#failureOf(failed));
   }
 
-  async call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }> {
+  async call(call: FunctionCall): Promise<{ readonly response: FunctionResponse; readonly free: Promise<void> }> {
     if (this.app !== undefined) {
       this.#calls++;
       return this.app.call(call);
@@ -105,7 +105,7 @@ export class WorkerLink implements Worker {
     const contentType = textIn(first.head, "contentType") ?? bytesType;
     switch (first.head.type) {
       case "answer":
-        return { answer: { ...answerHead(first.head, contentType), body: first.body }, free: Promise.resolve() };
+        return { response: { ...responseHead(first.head, contentType), body: first.body }, free: Promise.resolve() };
       case "chunk":
       case "end": // the stream is empty
         return this.#stream(first, contentType);
@@ -117,10 +117,13 @@ export class WorkerLink implements Worker {
   async #stream(first: Frame, contentType: string): ReturnType<Worker["call"]> {
     const hasItems = first.head.type === "chunk";
     try {
-      const head = { ...answerHead(first.head, contentType), ...(first.head.raw === true && { isRaw: true as const }) };
+      const head = {
+        ...responseHead(first.head, contentType),
+        ...(first.head.raw === true && { isRaw: true as const }),
+      };
       const free = Promise.withResolvers<void>();
       if (!hasItems) free.resolve();
-      return { answer: { ...head, chunks: this.#chunks(first, free.resolve) }, free: free.promise };
+      return { response: { ...head, chunks: this.#chunks(first, free.resolve) }, free: free.promise };
     } catch (error) {
       if (hasItems) await this.#stop();
       throw error;
@@ -139,7 +142,7 @@ export class WorkerLink implements Worker {
       this.#note(frame);
       if (frame.head.type !== "end") throw this.#failureOf(frame);
     } finally {
-      if (frame.head.type === "chunk" && !this.isGone) await this.#stop();
+      if (frame.head.type === "chunk" && !this.isDisconnected) await this.#stop();
       free();
     }
   }

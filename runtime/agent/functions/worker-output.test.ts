@@ -13,11 +13,11 @@ test.each([
   const sink = new MemorySink();
   const secrets = secretPatterns(["hunter2-password"]);
   const log = new RunLog({ runUid: "u", attempt: 1, sink, clock: new VirtualClock(), limits, secrets });
-  const one = new WorkerOutput(log, 0);
-  const other = new WorkerOutput(log, 0);
-  await one.write("stdout", Buffer.from(`${before}hunter2-`), 0);
-  await other.write("stdout", Buffer.from("other\n"), 0);
-  await one.write("stdout", Buffer.from("password\n"), 0);
+  const first = new WorkerOutput(log, 0);
+  const second = new WorkerOutput(log, 0);
+  await first.write("stdout", Buffer.from(`${before}hunter2-`), 0);
+  await second.write("stdout", Buffer.from("other\n"), 0);
+  await first.write("stdout", Buffer.from("password\n"), 0);
   await log.end();
   const text = sink.records.map(({ message }) => message).join("\n");
   expect(text).toContain("other\n***");

@@ -21,11 +21,11 @@ export class WorkerOutput {
   }
 
   async write(stream: OutputStream, bytes: Uint8Array, time: number): Promise<void> {
-    const all = Buffer.concat([this.#held[stream], this.#maskers[stream].push(bytes)]);
-    const linesEnd = all.lastIndexOf(newline) + 1;
-    const end = all.byteLength - linesEnd > maxHeldBytes ? all.byteLength : linesEnd;
-    this.#held[stream] = all.subarray(end);
-    if (end > 0) await this.#log.write(stream, all.subarray(0, end), time, this.#offset);
+    const buffered = Buffer.concat([this.#held[stream], this.#maskers[stream].push(bytes)]);
+    const linesEnd = buffered.lastIndexOf(newline) + 1;
+    const end = buffered.byteLength - linesEnd > maxHeldBytes ? buffered.byteLength : linesEnd;
+    this.#held[stream] = buffered.subarray(end);
+    if (end > 0) await this.#log.write(stream, buffered.subarray(0, end), time, this.#offset);
   }
 
   async end(): Promise<void> {

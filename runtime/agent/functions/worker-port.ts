@@ -25,7 +25,7 @@ export interface WorkerPort {
 /** How long a worker has to identify itself with its first message. */
 const helloMs = 5000;
 /** The maximum number of connections that have not identified themselves yet. */
-const maxStrangers = 64;
+const maxUnauthenticated = 64;
 
 /**
  * Listens on a Unix socket that only its owner may use.
@@ -41,15 +41,15 @@ export async function listenForWorkers(
 ): Promise<WorkerPort> {
   const expected = new Map<string, { readonly secret: string; readonly resolve: (link: WorkerLink) => void }>();
   const open = new Set<Socket>();
-  let strangers = 0;
+  let unauthenticated = 0;
 
   const server = createServer((socket) => {
     socket.on("error", () => socket.destroy());
-    if (strangers >= maxStrangers) {
+    if (unauthenticated >= maxUnauthenticated) {
       socket.destroy();
       return;
     }
-    strangers++;
+    unauthenticated++;
     open.add(socket);
     const link = new WorkerLink(socket, maxAnswerBytes);
     socket.on("data", (chunk: Buffer) => link.receive(chunk));
@@ -57,16 +57,16 @@ export async function listenForWorkers(
       open.delete(socket);
       link.close("the worker ended");
     });
-    void admit(link).finally(() => strangers--);
+    void admit(link).finally(() => unauthenticated--);
   });
 
   async function admit(link: WorkerLink): Promise<void> {
-    const late = new AbortController();
-    void sleep(clock, helloMs, late.signal).then(
-      () => late.signal.aborted || link.close("the worker did not identify itself in time"),
+    const helloTimeout = new AbortController();
+    void sleep(clock, helloMs, helloTimeout.signal).then(
+      () => helloTimeout.signal.aborted || link.close("the worker did not identify itself in time"),
     );
     const { worker, secret } = await link.hello().catch(() => ({ worker: "", secret: "" })); // it left
-    late.abort();
+    helloTimeout.abort();
     const known = expected.get(worker);
     if (known === undefined || !isSame(known.secret, secret)) return link.close("the worker is unknown");
     expected.delete(worker);
@@ -94,8 +94,8 @@ export async function listenForWorkers(
   };
 }
 
-function isSame(one: string, other: string): boolean {
-  const a = Buffer.from(one);
-  const b = Buffer.from(other);
+function isSame(first: string, second: string): boolean {
+  const a = Buffer.from(first);
+  const b = Buffer.from(second);
   return a.byteLength === b.byteLength && timingSafeEqual(a, b);
 }

@@ -1,4 +1,4 @@
-import type { CallFailedError, CallFailure, FunctionAnswer, FunctionCall } from "./call.ts";
+import type { CallFailedError, CallFailure, FunctionCall, FunctionResponse } from "./call.ts";
 
 /** A process that has the handler loaded. */
 export interface Worker {
@@ -12,7 +12,7 @@ export interface Worker {
    * @returns the response, and a promise that resolves after the last chunk, when the worker can accept the next call
    * @throws CallFailedError
    */
-  call(call: FunctionCall): Promise<{ readonly answer: FunctionAnswer; readonly free: Promise<void> }>;
+  call(call: FunctionCall): Promise<{ readonly response: FunctionResponse; readonly free: Promise<void> }>;
   /** Set once the worker is ready, if its handler is a web application. */
   readonly app?:
     | {
@@ -24,9 +24,9 @@ export interface Worker {
   readonly calls: number;
   /** The peak resident memory that the process reports, or 0 if it reports none. */
   readonly memoryBytes: number;
-  readonly isGone: boolean;
+  readonly isDisconnected: boolean;
   /** Resolves with the reason when the process has exited. */
-  readonly gone: Promise<string>;
+  readonly disconnected: Promise<string>;
   /** Disconnects the worker. A call in progress fails with `failure`, which defaults to WorkerLost. */
   close(reason: string, failure?: CallFailure): void;
 }

@@ -23,11 +23,11 @@ export class AttemptIdentity {
   readonly #signal: AbortSignal;
   #tokens: readonly string[] = [];
 
-  constructor({ deps, life }: AttemptContext, attempt: Attempt, request: IdentityRequest) {
+  constructor({ deps, shutdownSignal }: AttemptContext, attempt: Attempt, request: IdentityRequest) {
     this.#deps = deps;
     this.#attempt = attempt;
     this.#request = request;
-    this.#signal = AbortSignal.any([life, this.#stopped.signal]);
+    this.#signal = AbortSignal.any([shutdownSignal, this.#stopped.signal]);
   }
 
   /** Writes the first token, and starts renewing it. Returns an event if the Run cannot have a token. */

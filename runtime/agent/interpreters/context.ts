@@ -10,7 +10,7 @@ export interface CodeCall {
   /** Aborted with a {@link CodeFailure} when the call is cancelled or times out. */
   readonly stop: AbortSignal;
   /** Called when no earlier call is left. */
-  readonly onTurn: () => void;
+  readonly onDequeued: () => void;
   /** Called just before the interpreter receives the code. */
   readonly onStart: () => void;
   readonly listener: CodeListener;
@@ -24,9 +24,9 @@ export class Context {
   readonly #identity: Omit<CodeContext, "state">;
   readonly #start: () => Interpreter;
   readonly #clock: Clock;
-  readonly #turns = new Semaphore(1);
+  readonly #lock = new Semaphore(1);
   #interpreter: Interpreter | undefined;
-  /** Set while a call has its turn. */
+  /** Set while a call holds the lock. */
   #call: { isInterrupted: boolean } | undefined;
   #isRemoved = false;
 
@@ -46,15 +46,15 @@ export class Context {
    * @throws CodeFailure
    */
   run(call: CodeCall): Promise<number> {
-    return this.#turns.run(async () => {
-      const turn = { isInterrupted: false };
-      this.#call = turn;
+    return this.#lock.run(async () => {
+      const activeCall = { isInterrupted: false };
+      this.#call = activeCall;
       try {
-        call.onTurn();
+        call.onDequeued();
         const interpreter = await this.#whenReady(call.stop);
         call.onStart();
         const finished = interpreter.run(call.source, call.env, call.listener);
-        if (turn.isInterrupted) interpreter.interrupt();
+        if (activeCall.isInterrupted) interpreter.interrupt();
         await this.#supervise(interpreter, finished, call.stop);
         return interpreter.count;
       } finally {
@@ -129,7 +129,10 @@ export class Context {
   /** Reports the end of an interpreter once. The next call starts a new one. */
   #loss(interpreter: Interpreter, when = ""): CodeFailure {
     if (this.#interpreter === interpreter) this.#interpreter = undefined;
-    const what = `the interpreter of context "${this.#identity.name}" ${interpreter.end}`;
-    return new CodeFailure("Lost", interpreter.hasStarted ? `${what}${when}; its variables are lost` : what);
+    const description = `the interpreter of context "${this.#identity.name}" ${interpreter.end}`;
+    return new CodeFailure(
+      "Lost",
+      interpreter.hasStarted ? `${description}${when}; its variables are lost` : description,
+    );
   }
 }

@@ -42,7 +42,7 @@ const discardedResult: CodeEvent = {
   stream: "stderr",
   text: "kruntimes: a result was discarded, because it was displayed between two calls\n",
 };
-/** An executor that does not answer for this long has lost its interpreters. */
+/** An executor that does not respond for this long has lost its interpreters. */
 const executorTimeoutMs = 60_000;
 const flushTimeoutMs = 5000;
 

@@ -64,7 +64,7 @@ async function openSession(env: Record<string, string> = {}) {
   const id = { runUid: systemRandom.uuid(), attempt: 1 };
   const base = { ...id, bootId, workingDir, args: [], env: { PATH, HOME: root, PYTHONDONTWRITEBYTECODE: "", ...env } };
   const files = await openSystemFiles(root, directDisk);
-  // The grace period ends only when a test says so, however slow the machine is.
+  // The grace period ends only when a test ends it, however slow the machine is.
   const graces = new Set<() => void>();
   const clock: Clock = {
     ...systemClock,
@@ -114,12 +114,12 @@ async function openSession(env: Record<string, string> = {}) {
   };
 }
 
-type Stage = Awaited<ReturnType<typeof openSession>>;
+type Fixture = Awaited<ReturnType<typeof openSession>>;
 
-async function ownSession(env?: Record<string, string>): Promise<Stage> {
-  const stage = await openSession(env);
-  onTestFinished(stage.close);
-  return stage;
+async function ownSession(env?: Record<string, string>): Promise<Fixture> {
+  const fixture = await openSession(env);
+  onTestFinished(fixture.close);
+  return fixture;
 }
 
 /** Starts code, and resolves when it has printed something. */
@@ -133,19 +133,19 @@ async function start(session: ConnectedSession, source: string, options: RunCode
 const pngSignature = "89504e470d0a1a0a";
 
 describe.each(["with", "without"])("Python %s IPython", (mode) => {
-  let stage: Stage;
-  const run = (source: string, options?: RunCodeOptions) => stage.session.runCode(source, options);
+  let fixture: Fixture;
+  const run = (source: string, options?: RunCodeOptions) => fixture.session.runCode(source, options);
   beforeAll(async () => {
-    stage = await openSession(mode === "with" ? {} : withoutIPython);
+    fixture = await openSession(mode === "with" ? {} : withoutIPython);
     // This must not replace the module that the interpreter itself imports.
-    writeFileSync(`${stage.workingDir}/textwrap.py`, "raise RuntimeError('shadowed')");
-    return stage.close;
+    writeFileSync(`${fixture.workingDir}/textwrap.py`, "raise RuntimeError('shadowed')");
+    return fixture.close;
   });
 
   test("keeps variables between calls and clients, and returns the last value", async () => {
     const first = await run("x = 20");
     expect(first).toMatchObject({ results: [], text: undefined, error: undefined, stdout: "", stderr: "" });
-    const second = await stage.connect().runCode("\n    x += 1\n    x * 2\n    ");
+    const second = await fixture.connect().runCode("\n    x += 1\n    x * 2\n    ");
     expect(second).toMatchObject({ text: "42", executionCount: first.executionCount + 1 });
     expect((await run("x;")).results).toEqual([]);
     expect((await run("")).error).toBeUndefined();
@@ -159,12 +159,12 @@ os.system("echo child; echo failed >&2")
 display("shown")
 print("warning", file=sys.stderr)
 print("no newline", end="")`;
-    let seen = "";
+    let received = "";
     const execution = await run(source, {
-      onStdout: (text) => (seen += text),
-      onResult: ({ text }) => (seen += `<${text}>`),
+      onStdout: (text) => (received += text),
+      onResult: ({ text }) => (received += `<${text}>`),
     });
-    expect(seen).toBe("größe\nchild\n<'shown'>no newline");
+    expect(received).toBe("größe\nchild\n<'shown'>no newline");
     expect(execution).toMatchObject({ stderr: "failed\nwarning\n", text: undefined });
   });
 
@@ -189,7 +189,7 @@ print("no newline", end="")`;
     expect((await run("import asyncio\nawait asyncio.sleep(0, 1)")).text).toBe("1");
     expect((await run("asyncio.run(asyncio.sleep(0, 2))")).text).toBe("2");
     expect((await run("await asyncio.sleep(0, 3)")).text).toBe("3");
-    await stage.session.writeFile("helper.py", "value = 4");
+    await fixture.session.writeFile("helper.py", "value = 4");
     expect((await run("import helper; helper.value")).text).toBe("4");
     const pool =
       "from multiprocessing import Pool\ndef double(n): return 2 * n\nwith Pool(1) as p: r = p.map(double, [1])";
@@ -288,12 +288,12 @@ pd.DataFrame({"at": [pd.Timestamp("2024-01-02 03:04:05.000006")], "list": [[0.1 
 
   test("returns saved images, and dictionaries as JSON, only in an E2B sandbox", async () => {
     const source = "from PIL import Image\nImage.new('RGB', (1, 1)).save('dot.png')\n{'a': [1]}";
-    const { name: context } = await stage.session.createContext({ env: { E2B_SANDBOX: "true" } });
+    const { name: context } = await fixture.session.createContext({ env: { E2B_SANDBOX: "true" } });
     const [image, value] = (await run(source, { context })).results;
     expect([image?.png?.toString("hex", 0, 8), value?.json]).toEqual([pngSignature, { a: [1] }]);
     expect((await run(source)).results.map(({ json }) => json)).toEqual([undefined]);
     expect((await run("{1: 'a', '1': 'b'}", { context })).results[0]?.json).toBeUndefined();
-    await stage.session.removeContext(context);
+    await fixture.session.removeContext(context);
   });
 
   test("returns the representations that an object defines, however large", async () => {
@@ -313,8 +313,8 @@ Page()`;
     ["an await", "import asyncio; await asyncio.sleep(300)"],
     ["a flood of results", "while True: display('x' * 100_000)"],
   ])("interrupts %s, and keeps the variables", async (name, source) => {
-    const { execution } = await start(stage.session, `kept = '${name}'\nprint('running')\n${source}`);
-    await stage.connect().interrupt();
+    const { execution } = await start(fixture.session, `kept = '${name}'\nprint('running')\n${source}`);
+    await fixture.connect().interrupt();
     expect((await execution).error?.name).toBe("KeyboardInterrupt");
     expect((await run("kept")).text).toBe(`'${name}'`);
   });
@@ -333,14 +333,14 @@ Page()`;
 });
 
 describe("JavaScript", () => {
-  let stage: Stage;
+  let fixture: Fixture;
   const language = "javascript";
-  const run = (source: string, options?: RunCodeOptions) => stage.session.runCode(source, { language, ...options });
+  const run = (source: string, options?: RunCodeOptions) => fixture.session.runCode(source, { language, ...options });
   beforeAll(async () => {
-    stage = await openSession();
-    writeFileSync(`${stage.workingDir}/esm.mjs`, "export default 1; export const two = 2;");
-    writeFileSync(`${stage.workingDir}/common.cjs`, "exports.three = 3;");
-    return stage.close;
+    fixture = await openSession();
+    writeFileSync(`${fixture.workingDir}/esm.mjs`, "export default 1; export const two = 2;");
+    writeFileSync(`${fixture.workingDir}/common.cjs`, "exports.three = 3;");
+    return fixture.close;
   });
 
   test.each<[string, readonly string[], string | undefined]>([
@@ -423,18 +423,18 @@ display(Buffer.from("${pngSignature}00", "hex"));
     ["a loop in a timer", "await new Promise(() => setTimeout(() => { while (true); }))"],
     ["an await", "await new Promise(() => {})"],
   ])("interrupts %s, and keeps the variables", async (name, source) => {
-    const { execution } = await start(stage.session, `const kept = '${name}'; console.log('running'); ${source}`, {
+    const { execution } = await start(fixture.session, `const kept = '${name}'; console.log('running'); ${source}`, {
       language,
     });
-    await stage.session.interrupt(language);
+    await fixture.session.interrupt(language);
     expect((await execution).error?.name).toBe("InterruptError");
     expect((await run("await new Promise((resolve) => setTimeout(resolve)); kept")).text).toBe(name);
   });
 
   test("interrupted code does not continue", async () => {
     const source = "let step = 1, go; console.log(); await new Promise((resolve) => { go = resolve }); step = 2";
-    const { execution } = await start(stage.session, source, { language });
-    await stage.session.interrupt(language);
+    const { execution } = await start(fixture.session, source, { language });
+    await fixture.session.interrupt(language);
     await execution;
     expect((await run("go(); await new Promise(setImmediate); step")).text).toBe("1");
   });
@@ -552,16 +552,16 @@ describe("failures", () => {
   });
 
   test("a call survives a broken connection, and does not run again after the agent restarts", async () => {
-    const stage = await ownSession(withoutIPython);
-    const { session } = stage;
+    const fixture = await ownSession(withoutIPython);
+    const { session } = fixture;
     await session.exec("mkfifo go");
     const source = "open('runs', 'a').write('x'); print('a'); open('go').read(); print('b')";
     const first = await start(session, source);
-    stage.breakConnections();
+    fixture.breakConnections();
     await session.exec(": > go");
     expect((await first.execution).stdout).toBe("a\nb\n");
     const second = await start(session, source);
-    stage.restartAgent();
+    fixture.restartAgent();
     await expect(second.execution).rejects.toMatchObject({ reason: "Lost", stdout: "a\n" });
     await expect(session.runCode("1")).rejects.toThrow("were lost when the Pod's agent restarted");
     expect((await session.runCode("open('runs').read()")).text).toBe("'xx'");

@@ -73,7 +73,7 @@ export class Interpreters {
     };
     try {
       const { runCode } = request;
-      // An explicit timeout includes the time in the queue. The default timeout starts with the call's turn.
+      // An explicit timeout includes the time in the queue. The default timeout starts when the call leaves the queue.
       if (runCode === undefined || runCode.timeoutMs !== undefined) startTimeout(runCode?.timeoutMs);
       const result = await (runCode === undefined
         ? this.#manage(request, stop.signal)
@@ -88,7 +88,7 @@ export class Interpreters {
     }
   }
 
-  async #run(request: Request<"runCode">, events: EventWriter, stop: AbortSignal, onTurn: () => void) {
+  async #run(request: Request<"runCode">, events: EventWriter, stop: AbortSignal, onDequeued: () => void) {
     const { source, language, context: name = language ?? "python", env = {} } = request;
     checkVariables("runCode", env);
     if (this.#lost.delete(name)) {
@@ -107,7 +107,7 @@ export class Interpreters {
     };
     try {
       const listener = events.print.bind(events);
-      return { executionCount: await context.run({ source, env, stop, onTurn, onStart, listener }) };
+      return { executionCount: await context.run({ source, env, stop, onDequeued, onStart, listener }) };
     } catch (error) {
       if (isStarted || error !== stop.reason) throw error;
       const why = `context "${name}" was still starting or running an earlier call`;
@@ -178,7 +178,7 @@ export class Interpreters {
     throw new CodeFailure("NotFound", `context "${name}" not found; create it, or use one of ${names}`);
   }
 
-  /** The time keeps the serials of this agent apart from those of an earlier agent. */
+  /** The time distinguishes this agent's serials from an earlier agent's serials. */
   #nextSerial(): string {
     this.#serial = Math.max(this.#serial + 1, Math.floor(this.#deps.clock.now()));
     return this.#serial.toString(36);

@@ -7,12 +7,12 @@ const frame = (text: string, flag = ".") => `\x1emark${flag}${text}\n`;
 /** Reads the chunks, and joins adjacent text. */
 function read(chunks: readonly (string | Buffer)[]): (InterpreterMessage | string)[] {
   const reader = new MessageReader("stdout", "mark");
-  const all: (InterpreterMessage | string)[] = [];
+  const messages: (InterpreterMessage | string)[] = [];
   for (const message of chunks.flatMap((chunk) => [...reader.read(Buffer.from(chunk))])) {
-    if (message.type !== "text") all.push(message);
-    else all.push(typeof all.at(-1) === "string" ? `${all.pop()}${message.text}` : message.text);
+    if (message.type !== "text") messages.push(message);
+    else messages.push(typeof messages.at(-1) === "string" ? `${messages.pop()}${message.text}` : message.text);
   }
-  return all;
+  return messages;
 }
 
 test("text and messages are separated, wherever the stream is split", () => {

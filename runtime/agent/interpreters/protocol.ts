@@ -6,7 +6,7 @@
  * frames of the form `RS marker flag JSON LF`. The flag is `+` if the message continues in the next frame, and `.` otherwise. A
  * frame is small enough for a pipe to write it atomically.
  *
- * The interpreter sends `ready` once. It answers `run` with `started`, any results, an optional `error`, and then `done` on both
+ * The interpreter sends `ready` once. It responds to `run` with `started`, any results, an optional `error`, and then `done` on both
  * streams. The marker is not a secret: user code can send any message, so every message is validated and bounded.
  */
 
@@ -25,12 +25,12 @@ export type InterpreterRequest =
       readonly env: Readonly<Record<string, string>>;
     }
   | { readonly type: "interrupt"; readonly count: number }
-  /** Asks Python to flush its open files. It answers with `flushed`. */
+  /** Asks Python to flush its open files. It responds with `flushed`. */
   | { readonly type: "flush" };
 
 export type InterpreterMessage = CodeEvent | { readonly type: "ready" | "started" | "done" | "flushed" };
 
-/** The maximum size of a message, which leaves room in a session message. */
+/** The maximum size of a message, which leaves spare capacity in a session message. */
 export const maxMessageBytes = 512 * 1024;
 
 const schemas = new Map<unknown, TSchema>([

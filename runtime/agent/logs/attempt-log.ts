@@ -88,12 +88,14 @@ export class AttemptLog {
   /** Opens the log of a running program. If another agent started the program, the current values are used for masking. */
   async openFor(run: Run, id: ExecutionId): Promise<RunLog> {
     const { references, self } = this.#deps;
-    const recalled = this.#secrets ? undefined : await secretsNow(run.spec, new Lookup(references, self.runtime));
-    if (recalled !== undefined) this.keepSecret(recalled.secrets);
+    const reloadedSecrets = this.#secrets
+      ? undefined
+      : await secretsNow(run.spec, new Lookup(references, self.runtime));
+    if (reloadedSecrets !== undefined) this.keepSecret(reloadedSecrets.secrets);
     const log = this.open(id, await this.#sharedMasks(run));
-    if (recalled !== undefined)
+    if (reloadedSecrets !== undefined)
       await log.system("the agent restarted; earlier records are in the log of its previous container");
-    if (recalled?.isComplete === false) {
+    if (reloadedSecrets?.isComplete === false) {
       await log.system(
         "a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked",
       );

@@ -19,7 +19,7 @@ interface RunningLog {
   readonly ended: AbortController;
   /** Set from the first output that no upload includes, until the next upload is due. */
   cancelTimer?: Cancel | undefined;
-  /** An upload is due but has not begun, so it will include any new output. */
+  /** An upload is due but has not started, so it will include any new output. */
   isDue?: boolean;
   /** The latest upload. It never rejects. */
   upload?: Promise<void>;
@@ -74,10 +74,12 @@ export class Checkpoints {
 
   async #upload(log: RunningLog): Promise<void> {
     const { clock, logger, upload } = this.#deps;
-    const late = new AbortController();
-    const cancel = clock.after(timeoutMs, () => late.abort(new Error("the upload did not finish within two minutes")));
+    const timeout = new AbortController();
+    const cancel = clock.after(timeoutMs, () =>
+      timeout.abort(new Error("the upload did not finish within two minutes")),
+    );
     try {
-      await upload(log.target, late.signal);
+      await upload(log.target, timeout.signal);
       log.isFailing = false;
     } catch (error) {
       if (!log.isFailing) logger.warn("could not store the log of a running attempt", { ...log.target, error });

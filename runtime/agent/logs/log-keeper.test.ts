@@ -68,14 +68,14 @@ test("keeps the first and last lines of a long log, which reads the same before 
   ]);
 });
 
-test("the next agent continues the logs of running attempts, and stores those of finished attempts", async () => {
+test("the next agent continues the logs of running attempts, and stores the logs of finished attempts", async () => {
   keeperWith().copy([record], [Buffer.from("one\n")]);
   const second = keeperWith();
-  second.keepLeft(() => true, signal);
+  second.storeLeftovers(() => true, signal);
   await second.settled();
   second.copy([record], [Buffer.from("two\n")]);
   const third = keeperWith();
-  third.keepLeft(() => false, signal);
+  third.storeLeftovers(() => false, signal);
   await third.settled();
   expect([await textOf(third), readdirSync(directory)]).toEqual(["one\ntwo\n", []]);
 });

@@ -94,8 +94,8 @@ export class LogKeeper {
   }
 
   /** Stores the logs that the previous agent left. */
-  keepLeft(isAtWork: (target: LogTarget) => boolean, signal: AbortSignal): void {
-    for (const target of this.#deps.spool.targets) if (!isAtWork(target)) this.keep(target, signal);
+  storeLeftovers(isRunning: (target: LogTarget) => boolean, signal: AbortSignal): void {
+    for (const target of this.#deps.spool.targets) if (!isRunning(target)) this.keep(target, signal);
   }
 
   /** Resolves when all started uploads have finished or been abandoned. */
@@ -142,28 +142,28 @@ export class LogKeeper {
       store.delete(runUid).catch((error: unknown) => {
         this.#deps.logger.warn("could not remove an old log; retrying in the next sweep", { runUid, error });
       });
-    const ofHour: (StoredRun & { readonly sizeBytes: number })[] = [];
+    const logsInHour: (StoredRun & { readonly sizeBytes: number })[] = [];
     for await (const log of store.list()) {
       signal.throwIfAborted();
       if (hourOf(log) < hour) await remove(log.runUid);
-      else if (hourOf(log) === hour) ofHour.push(log);
+      else if (hourOf(log) === hour) logsInHour.push(log);
     }
     let remainingBytes = keptBytes;
-    for (const { runUid, sizeBytes } of ofHour.sort((a, b) => b.modifiedAt - a.modifiedAt)) {
+    for (const { runUid, sizeBytes } of logsInHour.sort((a, b) => b.modifiedAt - a.modifiedAt)) {
       signal.throwIfAborted();
       remainingBytes -= sizeBytes;
       if (remainingBytes < 0) await remove(runUid);
     }
   }
 
-  async #store(target: LogTarget, life: AbortSignal): Promise<void> {
+  async #store(target: LogTarget, shutdownSignal: AbortSignal): Promise<void> {
     const { clock, random, spool, store } = this.#deps;
     if (store === undefined) return this.#retain(target);
-    const late = new AbortController();
+    const timeout = new AbortController();
     const cancel = clock.after(uploadTimeoutMs, () =>
-      late.abort(new Error("the upload to the store did not finish within ten minutes")),
+      timeout.abort(new Error("the upload to the store did not finish within ten minutes")),
     );
-    const signal = AbortSignal.any([life, late.signal]);
+    const signal = AbortSignal.any([shutdownSignal, timeout.signal]);
     const put = () => this.#upload(target, signal);
     try {
       await this.#checkpoints.end(target);
@@ -172,7 +172,7 @@ export class LogKeeper {
       spool.remove(target);
     } catch (error) {
       // The store has at most a checkpoint, which lacks the end of the log.
-      if (!life.aborted) this.#retain(target);
+      if (!shutdownSignal.aborted) this.#retain(target);
       throw error;
     } finally {
       cancel();

@@ -53,7 +53,7 @@ export class IsolatedCommands implements InstallCommands {
     this.note = settings.note;
     this.#context = context;
     this.#settings = settings;
-    this.#calls = new ExecutorCalls(context.deps, context.life);
+    this.#calls = new ExecutorCalls(context.deps, context.shutdownSignal);
   }
 
   /** Stops the commands with this name that an earlier agent started. They would keep writing to the installation. */

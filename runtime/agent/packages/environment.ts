@@ -72,15 +72,15 @@ export async function ensureEnvironment(
 
 /** The build script of any package can write the template, so it is checked. @throws InstallFailedError */
 export async function readTemplate(files: Files, installation: string): Promise<Template> {
-  const what = "the template of the virtual environment";
+  const description = "the template of the virtual environment";
   const bytes = await files.readFile(`${installation}/template.json`, maxTemplateBytes);
-  const template = parse(what, new TextDecoder().decode(bytes), JSON.parse);
+  const template = parse(description, new TextDecoder().decode(bytes), JSON.parse);
   const isValid = (entry: [string, unknown]): entry is [string, string] =>
     checkRelativePath(entry[0]) === undefined && typeof entry[1] === "string";
   function entriesOf(key: string): [string, string][] {
     const entries = Object.entries<unknown>({ ...(at(template, key) ?? {}) });
     if (entries.length <= maxTemplateEntries && entries.every(isValid)) return entries;
-    throw new InstallFailedError(`${what} has invalid ${key}; check the build scripts of the packages`);
+    throw new InstallFailedError(`${description} has invalid ${key}; check the build scripts of the packages`);
   }
   const versions = listOf(at(template, "versions")).filter((one) => typeof one === "string");
   return { files: entriesOf("files"), links: entriesOf("links"), versions };

@@ -166,12 +166,12 @@ compileall.compile_dir(str(packages), quiet=2)
  * Returns the command that completes an installation. It writes the wrappers in `bin`, and `template.json`, from which
  * the agent creates virtual environments without starting a process.
  *
- * @param own set if the project itself is a package
+ * @param ownPackage set if the project itself is a package
  */
-export const finishInstallation = (directory: string, own: OwnPackage | undefined): string[] => [
+export const finishInstallation = (directory: string, ownPackage: OwnPackage | undefined): string[] => [
   "python3",
   "-c",
   finish,
   directory,
-  JSON.stringify(own ?? {}),
+  JSON.stringify(ownPackage ?? {}),
 ];

@@ -47,7 +47,7 @@ export async function providePackages(
     const message = errorMessage(error);
     // The following lines of the message repeat the installer's output.
     if (reason !== undefined) await note(`Error: ${message.split("\n", 1)[0]}`);
-    if (!context.life.aborted) await attempt.log.end(run, layout);
+    if (!context.shutdownSignal.aborted) await attempt.log.end(run, layout);
     if (reason === undefined) throw error;
     if (reason === "AttemptLost") return lossEvent(context.deps, run, message, signal);
     return { type: "FAILED", reason, message };

@@ -17,7 +17,7 @@ const option = /^(--[a-z-]+|-[a-z])[\s=]*(.*)$/;
 const readsNoFile =
   /^(-i|--(no-index|pre|prefer-binary|no-binary|only-binary|require-hashes|trusted-host|(extra-)?index-url))$/;
 const remote = /^([^@:]*@\s*)?([a-z]+\+)?(https?|ssh|git):\/\//;
-const named = /^[A-Za-z0-9][\w.-]*($|[\s[=<>~!;(][^@/]*$)/;
+const namedRequirement = /^[A-Za-z0-9][\w.-]*($|[\s[=<>~!;(][^@/]*$)/;
 const archive = /\.(whl|zip|tar|t?gz|t?bz2?|t?xz)($|[\s[;])/;
 
 export function readRequirements({ texts }: Project): Requirements {
@@ -43,16 +43,16 @@ interface LineContext {
 
 function readLine(line: string, { file, list, queue, found }: LineContext): void {
   const [, name, value = line] = option.exec(line) ?? [];
-  const beside = localPath(value, posix.dirname(file));
+  const relativePath = localPath(value, posix.dirname(file));
   const hasSeveralOptions = name !== undefined && /\s-/.test(line);
   if (hasSeveralOptions) found.paths.add(".");
   else if (remote.test(value) && value.includes("git+")) list.push(withName(value));
   else if (remote.test(value)) return;
-  else if (name === "-r" || name === "--requirement") queue.set(beside, found.named);
-  else if (name === "-c" || name === "--constraint") queue.set(beside, found.constraints);
-  else if (name === "-f" || name === "--find-links") found.paths.add(beside).add(localPath(value));
+  else if (name === "-r" || name === "--requirement") queue.set(relativePath, found.named);
+  else if (name === "-c" || name === "--constraint") queue.set(relativePath, found.constraints);
+  else if (name === "-f" || name === "--find-links") found.paths.add(relativePath).add(localPath(value));
   else if (name === "-e" || name === "--editable") found.editable.add(localPath(value));
-  else if (name === undefined && named.test(line) && !archive.test(line)) list.push(line);
+  else if (name === undefined && namedRequirement.test(line) && !archive.test(line)) list.push(line);
   else if (name === undefined) found.paths.add(localPath(line));
   else if (!readsNoFile.test(name) || /^(file:|\.)/.test(value)) found.paths.add(".");
 }

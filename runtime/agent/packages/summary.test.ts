@@ -21,7 +21,7 @@ const others: Tree = {
   "deps/pins.txt": "-r base.txt",
   "wheels/a.whl": "",
 };
-const all = Object.keys(others);
+const allPaths = Object.keys(others);
 const project = '[project]\nname = "a"\nversion = "1"\nlicense = {file = "LICENSE"}\n';
 const requiring = (text: string): Tree => ({ "requirements.txt": text });
 
@@ -31,26 +31,26 @@ test.each<[Tree, string[]]>([
   [requiring("-r deps/base.txt"), ["deps/base.txt", "deps/pins.txt"]],
   [requiring("./wheels/a.whl"), ["wheels/a.whl"]],
   [requiring("--no-index\n--find-links=wheels/\na"), ["wheels/a.whl"]],
-  [requiring("--no-index --find-links wheels"), all],
-  [requiring("a @ file:wheels/a.whl"), all],
-  [requiring("-r ${FILE}"), all],
-  [requiring(".[test]"), all],
-  [{ ...requiring("-e ."), "setup.py": "" }, all],
-  [{ ...requiring("-e ."), "pyproject.toml": project }, all.slice(1)],
-  [{ ...requiring("a"), "pip.conf": "[global]\nfind-links = wheels" }, all],
+  [requiring("--no-index --find-links wheels"), allPaths],
+  [requiring("a @ file:wheels/a.whl"), allPaths],
+  [requiring("-r ${FILE}"), allPaths],
+  [requiring(".[test]"), allPaths],
+  [{ ...requiring("-e ."), "setup.py": "" }, allPaths],
+  [{ ...requiring("-e ."), "pyproject.toml": project }, allPaths.slice(1)],
+  [{ ...requiring("a"), "pip.conf": "[global]\nfind-links = wheels" }, allPaths],
   [{ "pyproject.toml": project, "uv.lock": 'source = { editable = "." }\nx = { registry = "https://a.example" }' }, []],
   [{ "pyproject.toml": project, "poetry.lock": 'files = [{file = "a.whl", hash = "0"}]' }, []],
-  [{ "pyproject.toml": `${project}[tool.uv.sources]\nb = {path = "wheels/a.whl"}` }, all],
-  [{ "pyproject.toml": `${project}dynamic = ["dependencies"]` }, all],
-])("%j is installed again after an edit of %j", async (own, expected) => {
-  const tree = { ...own, ...others };
+  [{ "pyproject.toml": `${project}[tool.uv.sources]\nb = {path = "wheels/a.whl"}` }, allPaths],
+  [{ "pyproject.toml": `${project}dynamic = ["dependencies"]` }, allPaths],
+])("%j is installed again after an edit of %j", async (projectFiles, expected) => {
+  const tree = { ...projectFiles, ...others };
   const before = await summaryOf(tree);
   const relevant: string[] = [];
   for (const [path, text] of Object.entries(tree)) {
     const after = await summaryOf({ ...tree, [path]: `${text}\n# edited` });
     if (after.fingerprint !== before.fingerprint) relevant.push(path);
   }
-  expect(relevant).toEqual([...Object.keys(own), ...expected]);
+  expect(relevant).toEqual([...Object.keys(projectFiles), ...expected]);
 });
 
 test.each([

@@ -22,8 +22,8 @@ export function summarize(project: Project): ProjectSummary {
     );
   }
   const names = [...new Set(unpinnedPackages(project))].map((name) => name.slice(0, 100));
-  const shown = names.slice(0, maxNames).join(", ") + (names.length > maxNames ? " and others" : "");
-  const warning = `Warning: no exact version is set for ${shown}, so each Pod can install a different version. Pin versions with == or a Git commit, or use pyproject.toml with a lock file.`;
+  const nameList = names.slice(0, maxNames).join(", ") + (names.length > maxNames ? " and others" : "");
+  const warning = `Warning: no exact version is set for ${nameList}, so each Pod can install a different version. Pin versions with == or a Git commit, or use pyproject.toml with a lock file.`;
   return { fingerprint: fingerprintOf(project), warning: names.length > 0 ? warning : undefined };
 }
 
@@ -41,8 +41,8 @@ const dependenciesOf = (pyproject: unknown): string[] =>
 function unpinnedPackages(project: Project): string[] {
   if (project.texts.has("requirements.txt")) {
     const { named, constraints, editable, paths } = readRequirements(project);
-    const ofLocalProjects = [...editable, ...paths].flatMap((path) => dependenciesOf(pyprojectOf(project, path)));
-    const required = [...named, ...ofLocalProjects];
+    const localDependencies = [...editable, ...paths].flatMap((path) => dependenciesOf(pyprojectOf(project, path)));
+    const required = [...named, ...localDependencies];
     const pinned = new Set([...required, ...constraints].filter(isPinned).map(packageName));
     return required.map(packageName).filter((name) => !pinned.has(name));
   }

@@ -42,8 +42,8 @@ test.for(["127.0.0.1", "::1"])("reaches a server that listens only on %s", async
 test("a client cannot choose the host, or a port that does not exist", async () => {
   const port = await listen("127.0.0.1", (socket) => socket.end());
   await expect(open(new PortTunnels(), { port, host: "127.0.0.1" })).rejects.toThrow(/^host: /);
-  for (const wrong of [0, 65_536, String(port)]) {
-    await expect(open(new PortTunnels(), { port: wrong })).rejects.toThrow(/^port: /);
+  for (const invalidPort of [0, 65_536, String(port)]) {
+    await expect(open(new PortTunnels(), { port: invalidPort })).rejects.toThrow(/^port: /);
   }
 });
 

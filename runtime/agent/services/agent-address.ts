@@ -8,9 +8,9 @@ const isPort = (text: string) => /^\d{1,5}$/.test(text) && Number(text) <= 65_53
  * Reads `--WHAT-port` and `--WHAT-socket`.
  * @returns undefined when it is not served
  */
-export function agentAddress(what: string, port: string | undefined, socket: string | undefined) {
+export function agentAddress(description: string, port: string | undefined, socket: string | undefined) {
   if (socket !== undefined) return { socket };
   if (port === undefined) return undefined;
-  if (!isPort(port)) throw new Error(`kruntimes agent: --${what}-port=${port} is not a valid port`);
+  if (!isPort(port)) throw new Error(`kruntimes agent: --${description}-port=${port} is not a valid port`);
   return { port: Number(port) };
 }

@@ -14,8 +14,8 @@ export async function podKey(clock: Clock, random: Random): Promise<Certificate>
   try {
     return JSON.parse(await readFile(file, "utf8")) as Certificate;
   } catch {
-    const made = loopbackCertificate(clock.now(), random, "agent");
-    await writeFile(file, JSON.stringify(made), { mode: 0o600 }).catch(() => {}); // the next agent then publishes a new key
-    return made;
+    const certificate = loopbackCertificate(clock.now(), random, "agent");
+    await writeFile(file, JSON.stringify(certificate), { mode: 0o600 }).catch(() => {}); // the next agent then publishes a new key
+    return certificate;
   }
 }

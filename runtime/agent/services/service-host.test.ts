@@ -1,10 +1,16 @@
 import { expect, test } from "vitest";
 import { sessionMachine } from "#machines/session/machine.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
-import { observeService, type SeenService, ServiceHost } from "./service-host.ts";
+import { type ObservedService, observeService, ServiceHost } from "./service-host.ts";
 
 const open = sessionMachine.resolveState({ value: "Open", context: {} });
-const quiet: SeenService = { drain: undefined, isFinalizing: false, busy: 0, aloneSince: 1000, idleSince: 5000 };
+const idleService: ObservedService = {
+  drain: undefined,
+  isFinalizing: false,
+  busy: 0,
+  disconnectedSince: 1000,
+  idleSince: 5000,
+};
 
 test.each([
   ["it has no limits", {}, 1e9, undefined],
@@ -19,18 +25,18 @@ test.each([
   ["it was asked something since", { idleMs: 60_000 }, 64_999, undefined],
 ])("a service ends automatically or continues when %s", (_, limits, now, message) => {
   const want = message === undefined ? undefined : { type: "EXPIRE", message };
-  expect(observeService(quiet, limits, open, now)).toEqual(want);
+  expect(observeService(idleService, limits, open, now)).toEqual(want);
   // A service that is in use does not expire.
-  const used = { ...quiet, aloneSince: undefined, idleSince: undefined };
+  const used = { ...idleService, disconnectedSince: undefined, idleSince: undefined };
   expect(observeService(used, limits, open, now)).toBeUndefined();
 });
 
 async function hosted(limits = {}) {
-  const stage = new SessionStage();
+  const fixture = new SessionStage();
   const reported: unknown[] = [];
-  const notify = async (what: unknown) => reported.push(what) > 0;
-  const host = new ServiceHost((changed) => stage.create(changed), {
-    clock: stage.clock,
+  const notify = async (description: unknown) => reported.push(description) > 0;
+  const host = new ServiceHost((changed) => fixture.create(changed), {
+    clock: fixture.clock,
     limits,
     announce: () => notify("ready"),
     finalize: notify,
@@ -39,7 +45,7 @@ async function hosted(limits = {}) {
   });
   void host.ended.then(({ kind }) => notify(kind));
   expect(await host.open()).toBe(true);
-  return { clock: stage.clock, host, reported, client: stage.connect(host.service) };
+  return { clock: fixture.clock, host, reported, client: fixture.connect(host.service) };
 }
 
 test("a draining service accepts no new requests, and ends when the accepted ones finish", async () => {

@@ -12,7 +12,7 @@ import { formatDuration } from "#util/duration.ts";
 import type { Service, ServiceLimits } from "./service.ts";
 
 /** The state of a service as a {@link ServiceHost} observes it. All times are on the monotonic clock. */
-export interface SeenService {
+export interface ObservedService {
   /** Why a drain was requested. Undefined if none was. */
   readonly drain: string | undefined;
   /** Whether a pause was requested. */
@@ -21,34 +21,34 @@ export interface SeenService {
   readonly isFinalizing: boolean;
   readonly busy: number;
   /** When the last client disconnected. Undefined while a client is connected. */
-  readonly aloneSince: number | undefined;
+  readonly disconnectedSince: number | undefined;
   /** When the last request finished. Undefined while a request is in progress. */
   readonly idleSince: number | undefined;
 }
 
 /** Returns the next event of a session, based on its observed state. */
 export function observeService(
-  seen: SeenService,
+  observed: ObservedService,
   { leaseMs, idleMs }: ServiceLimits,
   snapshot: SessionSnapshot,
   now: number,
 ): SessionEvent | undefined {
   if (snapshot.value === "Draining") {
-    return seen.isFinalizing && seen.busy === 0 ? { type: "FINISHED" } : undefined;
+    return observed.isFinalizing && observed.busy === 0 ? { type: "FINISHED" } : undefined;
   }
   if (snapshot.value !== "Open") return undefined;
-  if (seen.drain !== undefined) return { type: "DRAIN", message: seen.drain };
-  if (seen.pause) return { type: "PAUSE" };
-  if (isOver(seen.aloneSince, leaseMs, now)) {
+  if (observed.drain !== undefined) return { type: "DRAIN", message: observed.drain };
+  if (observed.pause) return { type: "PAUSE" };
+  if (hasExpired(observed.disconnectedSince, leaseMs, now)) {
     return { type: "EXPIRE", message: `no client was connected for ${formatDuration(leaseMs ?? 0)}` };
   }
-  if (isOver(seen.idleSince, idleMs, now)) {
+  if (hasExpired(observed.idleSince, idleMs, now)) {
     return { type: "EXPIRE", message: `no requests were received for ${formatDuration(idleMs ?? 0)}` };
   }
   return undefined;
 }
 
-const isOver = (since: number | undefined, ms: number | undefined, now: number) =>
+const hasExpired = (since: number | undefined, ms: number | undefined, now: number) =>
   since !== undefined && ms !== undefined && now >= since + ms;
 
 export interface ServiceHostDeps {
@@ -80,7 +80,7 @@ export class ServiceHost {
   #snapshot: SessionSnapshot = newSession();
   #drain: string | undefined;
   #isFinalizing = false;
-  #aloneSince: number | undefined;
+  #disconnectedSince: number | undefined;
   #idleSince: number | undefined;
   #cancelTimer: Cancel | undefined;
   #isClosed = false;
@@ -88,7 +88,7 @@ export class ServiceHost {
   /** @param make receives the callback that the service must call whenever `busy` or `connected` changes */
   constructor(make: (changed: () => void) => Service, deps: ServiceHostDeps) {
     this.#deps = deps;
-    this.service = make(() => this.#look());
+    this.service = make(() => this.#observe());
   }
 
   /** Resolves when the service ends without being stopped. */
@@ -103,19 +103,19 @@ export class ServiceHost {
     if (this.#isClosed) throw new Error("the service was stopped while it was opening");
     if (!(await this.#deps.announce())) return false;
     this.#send({ type: "ANNOUNCED" });
-    this.#look();
+    this.#observe();
     return true;
   }
 
   /** Requests a graceful shutdown. */
   drain(message: string): void {
     this.#drain ??= message;
-    this.#look();
+    this.#observe();
   }
 
   /** Handles a new version of the Run, which may request a pause. */
   noteChange(): void {
-    this.#look();
+    this.#observe();
   }
 
   /** Aborts the service. */
@@ -125,33 +125,33 @@ export class ServiceHost {
     this.service.close(reason);
   }
 
-  #look(): void {
+  #observe(): void {
     if (this.#isClosed) return;
     const { clock, limits } = this.#deps;
     const { busy, connected } = this.service;
     const now = clock.monotonic();
-    this.#aloneSince = connected > 0 ? undefined : (this.#aloneSince ?? now);
+    this.#disconnectedSince = connected > 0 ? undefined : (this.#disconnectedSince ?? now);
     this.#idleSince = busy > 0 ? undefined : (this.#idleSince ?? now);
-    const seen = {
+    const observed = {
       drain: this.#drain,
       pause: this.#deps.shouldPause(),
       isFinalizing: this.#isFinalizing,
       busy,
-      aloneSince: this.#aloneSince,
+      disconnectedSince: this.#disconnectedSince,
       idleSince: this.#idleSince,
     };
-    const event = observeService(seen, limits, this.#snapshot, now);
+    const event = observeService(observed, limits, this.#snapshot, now);
     if (event !== undefined) this.#send(event);
-    this.#plan(now);
+    this.#scheduleCheck(now);
   }
 
   /** Schedules another check for when the next limit is due. */
-  #plan(now: number): void {
+  #scheduleCheck(now: number): void {
     const { clock, limits } = this.#deps;
     this.#cancelTimer?.();
     if (this.#snapshot.value !== "Open") return;
-    const due = Math.min(dueAt(this.#aloneSince, limits.leaseMs), dueAt(this.#idleSince, limits.idleMs));
-    if (Number.isFinite(due)) this.#cancelTimer = clock.after(Math.max(1, due - now), () => this.#look());
+    const due = Math.min(dueAt(this.#disconnectedSince, limits.leaseMs), dueAt(this.#idleSince, limits.idleMs));
+    if (Number.isFinite(due)) this.#cancelTimer = clock.after(Math.max(1, due - now), () => this.#observe());
   }
 
   #send(event: SessionEvent): void {
@@ -163,18 +163,18 @@ export class ServiceHost {
   #perform(effect: SessionEffect): void {
     switch (effect.type) {
       case "finalize":
-        this.service.refuse();
+        this.service.stopAccepting();
         void this.#deps.finalize(effect.message).then((isOwned) => {
           this.#isFinalizing = isOwned;
-          this.#look();
+          this.#observe();
         }, this.#ended.reject);
         return;
       case "save":
         void this.#deps.save(this.service).then((snapshot) => {
           this.#send(snapshot === undefined ? { type: "SAVE_FAILED" } : { type: "SAVED", snapshot });
           // A client gets the full time limits to react to a failed pause.
-          this.#aloneSince = this.#idleSince = undefined;
-          this.#look();
+          this.#disconnectedSince = this.#idleSince = undefined;
+          this.#observe();
         }, this.#ended.reject);
         return;
       case "pause":

@@ -10,7 +10,7 @@ import { Lookup } from "#runtime/references/lookup.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
-import type { Prepared } from "../attempts/prepare.ts";
+import type { PreparedAttempt } from "../attempts/prepare.ts";
 import type { AttemptControl, RunMode } from "../attempts/run-mode.ts";
 import type { Service } from "./service.ts";
 import { ServiceHost, type ServiceHostDeps } from "./service-host.ts";
@@ -46,7 +46,7 @@ export class ServiceMode implements RunMode {
     return this.#definition.stage?.(signal);
   }
 
-  async start(prepared: Omit<Prepared, "event">, signal: AbortSignal): Promise<AttemptEvent> {
+  async start(prepared: Omit<PreparedAttempt, "event">, signal: AbortSignal): Promise<AttemptEvent> {
     const request = executeRequest(this.#context.deps, this.#attempt, prepared);
     // A session can receive files before it runs a command. If this call fails, the first command opens the account.
     await this.#context.deps.executor.account(request).catch(() => undefined);
@@ -107,7 +107,7 @@ export class ServiceMode implements RunMode {
 
   /** Waits until the service has drained, expired or been saved for a pause. After an agent restart, this opens the service again first. */
   async #follow(control: AttemptControl): Promise<void> {
-    const { deps, life } = this.#context;
+    const { deps, shutdownSignal } = this.#context;
     const attempt = this.#attempt;
     if (attempt.tokensMasked) await attempt.tokensMasked;
     if (this.host === undefined && isFinalizing(attempt.run) && !this.#definition.reopensToDrain) {
@@ -115,7 +115,7 @@ export class ServiceMode implements RunMode {
     } else if (this.host === undefined) {
       const variables = await programEnvironment(attempt.run.spec, new Lookup(deps.references, deps.self.runtime));
       attempt.log.keepSecret(variables.secrets);
-      const event = await this.start({ variables }, life);
+      const event = await this.start({ variables }, shutdownSignal);
       if (event.type !== "STARTED") return control.send(event);
       control.onReopened();
     }
@@ -123,7 +123,7 @@ export class ServiceMode implements RunMode {
     if (end?.kind === "expired") return control.send({ type: "TIMEOUT", message: end.message });
     if (end?.kind === "saved") return control.send({ type: "SAVED", snapshot: end.snapshot });
     // Background processes must exit before artifacts are collected and the slot is reused.
-    await killAttempt(deps, attempt.id, "cancelled", life);
+    await killAttempt(deps, attempt.id, "cancelled", shutdownSignal);
     control.onProcessesExited();
     // A client can close the service before the agent's periodic check has seen a breach.
     const breach = await this.#breach();
@@ -131,8 +131,8 @@ export class ServiceMode implements RunMode {
   }
 
   async #breach(): Promise<Breach | undefined> {
-    const { deps, life } = this.#context;
-    return this.#attempt.breachIn(await deps.executor.health(life).catch(() => undefined));
+    const { deps, shutdownSignal } = this.#context;
+    return this.#attempt.breachIn(await deps.executor.health(shutdownSignal).catch(() => undefined));
   }
 }
 

@@ -19,14 +19,14 @@ test("a caller whose key cannot be looked up is disconnected, and the reason is 
   const address = { host: "127.0.0.1", port: 0, pair, identify: () => Promise.reject(error) };
   const port = await serveServices(address, { clock: systemClock, logger, find: () => expect.unreachable() });
   onTestFinished(() => port.close());
-  const asked = get(port.endpoint.url, {
+  const request = get(port.endpoint.url, {
     agent: false,
     ca: pair.cert,
     servername: "localhost",
     cert: pair.cert,
     key: pair.key,
   });
-  await expect(once(asked, "response")).rejects.toThrow();
+  await expect(once(request, "response")).rejects.toThrow();
   expect(logger.lines).toContainEqual({ level: "warn", message: "could not look up a caller's key", error });
 });
 
@@ -60,20 +60,20 @@ test.each([
 
 test("a session that accepts no clients rejects them with a reason", async () => {
   const pair = makeCertificate("localhost");
-  const refusal = failure(429, "TooManyRequests", "it has enough clients");
-  const full = { refusal: () => refusal, connect: () => expect.unreachable() } as unknown as Service;
+  const rejection = failure(429, "TooManyRequests", "it has enough clients");
+  const full = { rejection: () => rejection, connect: () => expect.unreachable() } as unknown as Service;
   const address = { host: "127.0.0.1", port: 0, pair, identify: async () => "gateway" as const };
   const port = await serveServices(address, { clock: systemClock, logger: memoryLogger(), find: () => full });
   onTestFinished(() => port.close());
   const tls = { agent: false, ca: pair.cert, servername: "localhost", cert: pair.cert, key: pair.key };
   const headers = { connection: "Upgrade", upgrade: "websocket" };
   const [response] = await once(get(`${port.endpoint.url}/runs/u/session`, { ...tls, headers }), "response");
-  expect([response.statusCode, JSON.parse(await text(response))]).toEqual([429, refusal]);
+  expect([response.statusCode, JSON.parse(await text(response))]).toEqual([429, rejection]);
 });
 
 test("connections that send nothing neither lock the gateway out nor displace a session", async () => {
   const pair = makeCertificate("localhost");
-  const session = { refusal() {}, async connect() {} } as unknown as Service;
+  const session = { rejection() {}, async connect() {} } as unknown as Service;
   const address = { host: "127.0.0.1", port: 0, pair, identify: async () => "gateway" as const };
   const deps = { clock: systemClock, logger: memoryLogger(), find: () => session, maxConnections: 4 };
   const { endpoint, close } = await serveServices(address, deps);
@@ -82,11 +82,11 @@ test("connections that send nothing neither lock the gateway out nor displace a 
   const client = new WebSocket(`${endpoint.url}/runs/u/session`, tls);
   await once(client, "open");
   const port = Number(new URL(endpoint.url).port);
-  const silent = Array.from({ length: 10 }, () => connect(port, "127.0.0.1").on("error", () => {}));
-  await expect.poll(() => silent.filter(({ closed }) => closed).length).toBe(8);
+  const idleSockets = Array.from({ length: 10 }, () => connect(port, "127.0.0.1").on("error", () => {}));
+  await expect.poll(() => idleSockets.filter(({ closed }) => closed).length).toBe(8);
   const [response] = await once(get(`${endpoint.url}/runs/u/call`, { ...tls, agent: false }), "response");
   expect(response.statusCode).toBe(409);
   client.ping();
   await once(client, "pong");
-  for (const socket of silent) socket.destroy();
+  for (const socket of idleSockets) socket.destroy();
 });

@@ -132,10 +132,10 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     protect(new ServerResponse(request));
     const [, uid = ""] = form.exec(request.url ?? "") ?? [];
     const service = (await waitUntilOpen(uid, deps)) ? find(uid) : undefined;
-    const refusal =
-      service === undefined ? failure(409, "Conflict", "the session is not open on this Pod") : service.refusal();
-    if (service === undefined || refusal !== undefined) {
-      connection.end(rawResponse(refusal ?? failure(409, "Conflict", "the session is not open")));
+    const rejection =
+      service === undefined ? failure(409, "Conflict", "the session is not open on this Pod") : service.rejection();
+    if (service === undefined || rejection !== undefined) {
+      connection.end(rawResponse(rejection ?? failure(409, "Conflict", "the session is not open")));
       return;
     }
     sockets.handleUpgrade(request, connection, head, (client) => {
@@ -159,8 +159,8 @@ export async function serveServices(address: ServiceAddress, deps: ServicePortDe
     });
   });
   limitConnections(server, maxConnections, deps.logger);
-  const ending = new AbortController();
-  const port = await listen(server, address, { ...deps, what: "sessions", ending: ending.signal });
+  const shutdown = new AbortController();
+  const port = await listen(server, address, { ...deps, description: "sessions", shutdownSignal: shutdown.signal });
   return {
     endpoint:
       "socket" in address

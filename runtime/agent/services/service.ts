@@ -10,11 +10,11 @@ export interface Service {
   /** Sets up the service. After an agent restart, it recovers the work in progress. */
   open(): Promise<void>;
   /** Rejects new requests. Accepted requests continue. */
-  refuse(): void;
+  stopAccepting(): void;
   /** Disconnects all clients. The attempt stops the processes. */
   close(reason: string): void;
   /** Returns why a client cannot connect, or undefined if it can. */
-  refusal(): ApiStatus | undefined;
+  rejection(): ApiStatus | undefined;
   /** Serves one client until it disconnects. */
   connect(socket: MessageSocket): Promise<void>;
   /** Counts a connection to a port as activity until the returned function is called. Only sessions have ports. */

@@ -36,7 +36,7 @@ export interface CommandInput {
 const killGraceMs = 2000;
 /** Keeps a list of all commands below the size limit of a message. */
 const maxDescriptionLength = 500;
-/** An executor that does not answer for this long has lost its commands. */
+/** An executor that does not respond for this long has lost its commands. */
 const executorTimeoutMs = 60_000;
 
 /** Makes the calls to the executor for the commands of one session. */
@@ -93,7 +93,7 @@ export class Commands {
     return appending;
   }
 
-  /** Returns those of the commands whose process is running, each with its record at the executor. */
+  /** Returns the commands whose process is running, each with its record at the executor. */
   async running(commands: readonly Operation[]): Promise<[Operation, ExecutionSummary][]> {
     await Promise.allSettled(commands.map((command) => this.#starts.get(command)));
     const summaries = await this.#calls.retry((executor) => executor.list());
@@ -150,10 +150,10 @@ export class Commands {
 
   /** Passes the events of a running command to its operation until the command ends. */
   async watch(operation: Operation): Promise<void> {
-    let seen = operation.acknowledged;
+    let lastSeq = operation.acknowledged;
     const onEvent = (event: ExecutionEvent) => {
-      if (event.seq <= seen) return;
-      seen = event.seq;
+      if (event.seq <= lastSeq) return;
+      lastSeq = event.seq;
       operation.add(operationEventOf(event));
     };
     try {
@@ -161,7 +161,7 @@ export class Commands {
     } catch (error) {
       if (this.#closed.aborted) return;
       const message = errorMessage(error);
-      operation.add({ type: "failed", seq: seen + 1, reason: "Lost", message });
+      operation.add({ type: "failed", seq: lastSeq + 1, reason: "Lost", message });
     }
   }
 

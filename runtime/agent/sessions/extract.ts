@@ -41,7 +41,7 @@ export class Extraction {
   /** @throws InvalidOperationError, ArtifactInvalidError. The entries before the failed entry stay. */
   async run(archive: Bytes, signal: AbortSignal): Promise<void> {
     const reader = new BlockReader(archive);
-    const head = await reader.exactly(4);
+    const head = await reader.readExactly(4);
     const magic = head.toString("hex");
     if (Object.hasOwn(otherFormats, magic)) {
       throw new InvalidOperationError(
@@ -138,5 +138,6 @@ function invalidEntry(name: string, problem: string): InvalidOperationError {
 }
 
 async function* rejoined(head: Uint8Array, reader: BlockReader): AsyncGenerator<Uint8Array> {
-  for (let piece: Uint8Array | undefined = head; piece !== undefined; piece = await reader.some(Infinity)) yield piece;
+  for (let piece: Uint8Array | undefined = head; piece !== undefined; piece = await reader.readUpTo(Infinity))
+    yield piece;
 }

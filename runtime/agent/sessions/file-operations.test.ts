@@ -2,12 +2,12 @@ import { beforeEach, expect, test } from "vitest";
 import { type SessionOperation, sessionChunkBytes } from "#api/sessions/api.ts";
 import { SessionStage } from "#runtime/testing/session-stage.ts";
 
-let stage: SessionStage;
+let fixture: SessionStage;
 let client: ReturnType<SessionStage["connect"]>;
 let count = 0;
 beforeEach(async () => {
-  stage = new SessionStage();
-  client = stage.connect(await stage.open());
+  fixture = new SessionStage();
+  client = fixture.connect(await fixture.open());
   await done({ writeFile: { path: "d/a", mode: 0o4755 } }, "hello");
 });
 
@@ -19,7 +19,7 @@ async function done(operation: SessionOperation, input?: string) {
   const events = client.of(id).filter(({ type }) => type !== "taken");
   return { ...events.at(-1), text: events.map(({ text }) => text).join("") };
 }
-const namesIn = async (path: string) => (await stage.files.list(path, 100)).map(({ name }) => name);
+const namesIn = async (path: string) => (await fixture.files.list(path, 100)).map(({ name }) => name);
 
 test("a file is appended to, partly read, and replaced", async () => {
   expect(await done({ writeFile: { path: "d/a", append: true } }, " you")).toMatchObject({ result: { sizeBytes: 9 } });
@@ -34,7 +34,7 @@ test("a file is appended to, partly read, and replaced", async () => {
 test("appending to a file keeps its mode", async () => {
   await done({ writeFile: { path: "d/a", append: true } }, "!");
   await done({ writeFile: { path: "d/b", append: true } }, "!");
-  expect(await stage.files.list("/w/d", 10)).toMatchObject([{ mode: 0o755 }, { mode: 0o644 }]);
+  expect(await fixture.files.list("/w/d", 10)).toMatchObject([{ mode: 0o755 }, { mode: 0o644 }]);
 });
 
 test("directories are copied with their modes, renamed, removed, and listed in pages", async () => {
@@ -82,7 +82,7 @@ test("an append that is cancelled adds nothing", async () => {
 });
 
 test("a file is read no further than 4 MiB ahead of its reader", async () => {
-  await stage.files.writeFile("/w/large", Buffer.alloc(65 * sessionChunkBytes));
+  await fixture.files.writeFile("/w/large", Buffer.alloc(65 * sessionChunkBytes));
   expect(await client.send("r", { readFile: { path: "large" } })).toMatchObject({ type: "output", seq: 64 });
   expect(await client.sendMessage({ type: "acknowledge", id: "r", seq: 64 })).toMatchObject({
     type: "completed",

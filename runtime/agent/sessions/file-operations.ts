@@ -42,17 +42,17 @@ type Request<Name extends keyof SessionOperation> = NonNullable<SessionOperation
 export class FileOperations {
   readonly paths: SessionPaths;
   readonly #files: Files;
-  readonly #life: AbortSignal;
+  readonly #shutdownSignal: AbortSignal;
   readonly #listings: Listings;
   readonly #appender: Appender;
   readonly #watches: Watches;
   readonly #uploads = new Map<string, Upload>();
 
-  constructor({ files, clock, base, home }: FileOperationsDeps, life: AbortSignal) {
+  constructor({ files, clock, base, home }: FileOperationsDeps, shutdownSignal: AbortSignal) {
     this.paths = new SessionPaths(files, base, home);
     this.#files = files;
-    this.#life = life;
-    this.#listings = new Listings(files, clock, life);
+    this.#shutdownSignal = shutdownSignal;
+    this.#listings = new Listings(files, clock, shutdownSignal);
     this.#appender = new Appender(files);
     this.#watches = new Watches(files, clock);
   }
@@ -63,14 +63,14 @@ export class FileOperations {
   }
 
   /** Performs the request, and adds its events to the operation. */
-  async perform(operation: Operation, asked: SessionOperation, stop: AbortSignal): Promise<void> {
+  async perform(operation: Operation, request: SessionOperation, stop: AbortSignal): Promise<void> {
     let seq = 0;
-    const signal = AbortSignal.any([stop, this.#life]);
-    if (asked.writeFile !== undefined || asked.extract !== undefined) {
+    const signal = AbortSignal.any([stop, this.#shutdownSignal]);
+    if (request.writeFile !== undefined || request.extract !== undefined) {
       this.#uploads.set(operation.id, new Upload(signal));
     }
     try {
-      const result = await this.#do(operation, asked, signal, async (data) => {
+      const result = await this.#do(operation, request, signal, async (data) => {
         operation.add({ type: "output", seq: ++seq, stream: "stdout", data });
         while (seq - operation.acknowledged >= maxUnread) await operation.acknowledgedMore(signal);
       });

@@ -29,14 +29,14 @@ interface Snapshot {
 export class Listings {
   readonly #files: Files;
   readonly #clock: Clock;
-  readonly #life: AbortSignal;
+  readonly #shutdownSignal: AbortSignal;
   readonly #snapshots = new Map<string, Snapshot>();
 
-  constructor(files: Files, clock: Clock, life: AbortSignal) {
+  constructor(files: Files, clock: Clock, shutdownSignal: AbortSignal) {
     this.#files = files;
     this.#clock = clock;
-    this.#life = life;
-    life.addEventListener("abort", () => {
+    this.#shutdownSignal = shutdownSignal;
+    shutdownSignal.addEventListener("abort", () => {
       for (const directory of this.#snapshots.keys()) this.#drop(directory);
     });
   }
@@ -69,7 +69,7 @@ export class Listings {
   }
 
   #keep(directory: string, keys: readonly string[]): void {
-    if (this.#life.aborted) return;
+    if (this.#shutdownSignal.aborted) return;
     this.#drop(directory);
     this.#snapshots.set(directory, { keys, cancelExpiry: this.#clock.after(snapshotMs, () => this.#drop(directory)) });
     let names = [...this.#snapshots.values()].reduce((sum, snapshot) => sum + snapshot.keys.length, 0);

@@ -20,7 +20,7 @@ export async function saveForPause(
   session: Session,
 ): Promise<ArtifactRef | undefined> {
   const { deps } = context;
-  const signal = AbortSignal.any([session.closed, context.life]);
+  const signal = AbortSignal.any([session.closed, context.shutdownSignal]);
   try {
     requireStore(deps.store, deps); // before any command is stopped
     await session.suspend();
@@ -49,7 +49,7 @@ async function reportFailure(context: AttemptContext, attempt: Attempt, message:
     if (written.kind === "written") attempt.noteWrite(written.run);
     return written.kind === "written";
   } catch (error) {
-    context.life.throwIfAborted();
+    context.shutdownSignal.throwIfAborted();
     context.deps.logger.error("could not report a failed pause", { ...attempt.logFields, error });
     return false;
   }

@@ -43,17 +43,17 @@ const sh = (script: string): string => output(script).toString().trim();
 
 /** Returns the result and the output of an operation, or throws `REASON: MESSAGE`. */
 async function perform(
-  asked: SessionOperation,
+  request: SessionOperation,
   input: string | Buffer = "",
 ): Promise<SessionResult & { text: string }> {
-  const problem = checkOperation(asked);
+  const problem = checkOperation(request);
   if (problem !== undefined) throw new Error(`Invalid: ${problem}`);
   const id = `op-${count++}`;
   const operation = new Operation(
     { id, digest: "", text: "", terminal: false, background: false, isCommand: false },
     { perform: () => {}, onAcknowledged: () => {} },
   );
-  const performing = operations.perform(operation, asked, never);
+  const performing = operations.perform(operation, request, never);
   void operations.upload(id)?.take(0, Buffer.from(input), true);
   await performing;
   let text = "";
@@ -103,7 +103,7 @@ describe("paths", () => {
     sh(
       `ln -s ../other out; ln -s ${base}/real/other/file absolute; ln -s . self; ln -s loop loop; ln -s ../work2 sibling`,
     );
-    const all: SessionOperation[] = [
+    const requests: SessionOperation[] = [
       { readFile: { path } },
       { writeFile: { path } },
       { writeFile: { path, append: true } },
@@ -113,7 +113,7 @@ describe("paths", () => {
       { copy: { from: path, to: "x" } },
       { copy: { from: "d/a", to: path } },
     ];
-    for (const asked of all) await expect(perform(asked, "x")).rejects.toThrow(rule);
+    for (const request of requests) await expect(perform(request, "x")).rejects.toThrow(rule);
     expect(sh("cat ../other/*; ls ..")).toBe("secret\nhome\nother\ntmp\nwork");
   });
 
@@ -123,10 +123,10 @@ describe("paths", () => {
     { writeFile: { path: "d/file", append: true } },
     { remove: { path: "d/file" } },
     { listFiles: { path: "d" } },
-  ])("%j fails if a link is swapped in after the path was resolved", async (asked) => {
+  ])("%j fails if a link is swapped in after the path was resolved", async (request) => {
     const resolve = operations.paths.resolve.bind(operations.paths);
     operations.paths.resolve = (path, last) => resolve(path, last).finally(() => sh("mv d old; ln -s ../other d"));
-    await expect(perform(asked, "x")).rejects.toThrow(/symbolic link/);
+    await expect(perform(request, "x")).rejects.toThrow(/symbolic link/);
     expect(sh("cat ../other/*")).toBe("secret");
   });
 
@@ -148,8 +148,8 @@ describe("paths", () => {
   });
 
   test("a command can start in any directory of the session", () => {
-    const directories = [undefined, "./d/", "~/x", `${base}/real/work`].map((one) =>
-      operations.paths.commandDirectory(one),
+    const directories = [undefined, "./d/", "~/x", `${base}/real/work`].map((directory) =>
+      operations.paths.commandDirectory(directory),
     );
     expect(directories).toEqual([work, `${work}/d`, `${base}/volume/home/x`, work]);
     expect(() => operations.paths.commandDirectory(`${work}/../other`)).toThrow(/directory: .* outside the session/);
@@ -161,9 +161,9 @@ describe("writing", () => {
     { writeFile: { path: "link" } },
     { writeFile: { path: "link", append: true } },
     { copy: { from: "new", to: "link" } },
-  ])("%j keeps the link and the mode", async (asked) => {
+  ])("%j keeps the link and the mode", async (request) => {
     sh("chmod 750 d/a; ln -s d/a link; printf two > new");
-    await perform(asked, "two");
+    await perform(request, "two");
     expect(sh("readlink link; cat d/a")).toMatch(/^d\/a\n(one)?two$/);
     expect(statSync(`${work}/d/a`).mode & 0o777).toBe(0o750);
   });

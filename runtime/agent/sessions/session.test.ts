@@ -2,13 +2,13 @@ import { beforeEach, expect, test } from "vitest";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
 import type { Session } from "./session.ts";
 
-let stage: SessionStage;
+let fixture: SessionStage;
 let session: Session;
 let client: ReturnType<SessionStage["connect"]>;
 beforeEach(async () => {
-  stage = new SessionStage();
-  session = await stage.open();
-  client = stage.connect(session);
+  fixture = new SessionStage();
+  session = await fixture.open();
+  client = fixture.connect(session);
 });
 
 const endless = { durationMs: 1e9 };
@@ -23,8 +23,8 @@ test("a command streams its events, resumes on another connection, and never run
   await client.send("a", printing);
   await client.leave();
   expect([session.connected, session.busy]).toEqual([0, 1]);
-  await stage.clock.elapse(10);
-  const next = stage.connect(session);
+  await fixture.clock.elapse(10);
+  const next = fixture.connect(session);
   await next.sendMessage({ type: "send", id: "a", operation: printing, after: 2 });
   expect([session.connected, session.busy]).toEqual([1, 0]);
   expect([...client.of("a"), ...next.of("a")]).toMatchObject([
@@ -37,7 +37,7 @@ test("a command streams its events, resumes on another connection, and never run
   ]);
   expect(await next.send("a", commandOf(endless))).toMatchObject({ reason: "Conflict" });
   await next.sendMessage({ type: "acknowledge", id: "a", seq: 4 });
-  expect(await stage.executor.list()).toEqual([]);
+  expect(await fixture.executor.list()).toEqual([]);
   expect(await next.sendMessage({ type: "attach", id: "a" })).toMatchObject({ reason: "NotFound" });
   expect(await next.send("a", printing)).toMatchObject({ reason: "AlreadyDone" });
   expect(await next.send("b", commandOf(endless))).toMatchObject({ type: "started" });
@@ -68,10 +68,10 @@ test("a command's directory and variables override the Run's, and its input wait
   await client.send("a", commandOf({ durationMs: 100 }, { directory: "." }));
   await client.send("b", commandOf(endless, { directory: "d", env: { OF: "own" }, input: true }));
   await client.sendMessage({ type: "input", id: "b", offset: 0 }, "abc");
-  await stage.clock.elapse(200);
+  await fixture.clock.elapse(200);
   await client.send("t", commandOf(endless, { terminal }));
   expect(client.of("b").at(-1)).toMatchObject({ type: "taken", offset: 3 });
-  expect(stage.started).toMatchObject([
+  expect(fixture.started).toMatchObject([
     { workingDir: "/w", env: { OF: "run" } },
     { workingDir: "/w/d", env: { OF: "own" }, input: true },
     { workingDir: "/w", env: { TERM: "xterm-256color" }, terminal },
@@ -90,16 +90,16 @@ test.each([
   ],
 ])("after a minute %j is %j", async (operation, last) => {
   await client.send("a", operation);
-  await stage.clock.elapse(60_001);
+  await fixture.clock.elapse(60_001);
   expect(client.of("a").at(-1)).toMatchObject(last);
 });
 
 test("a command is lost when its executor has been unavailable for a minute", async () => {
   await client.send("a", commandOf(endless, { terminal }));
-  stage.executor.crash();
-  await stage.clock.elapse(59_000);
+  fixture.executor.crash();
+  await fixture.clock.elapse(59_000);
   expect(session.busy).toBe(1);
-  await stage.clock.elapse(2000);
+  await fixture.clock.elapse(2000);
   expect(client.of("a").at(-1)).toMatchObject({ seq: 2, reason: "Lost" });
 });
 
@@ -107,10 +107,10 @@ test("the next agent resumes running commands, and a terminal still blocks no co
   await client.send("t", commandOf(endless, { terminal }));
   await client.send("a.1", printing);
   session.close("the agent ends");
-  const next = stage.connect(await stage.open());
+  const next = fixture.connect(await fixture.open());
   await next.send("a.1", printing);
   await next.send("b", commandOf(endless));
-  await stage.clock.elapse(10);
+  await fixture.clock.elapse(10);
   expect(await next.sendMessage({ type: "list" })).toMatchObject({
     operations: [
       { id: "t", state: "Running", terminal: true },
@@ -118,15 +118,15 @@ test("the next agent resumes running commands, and a terminal still blocks no co
       { id: "b", state: "Running" },
     ],
   });
-  expect(stage.started).toHaveLength(3);
+  expect(fixture.started).toHaveLength(3);
 });
 
 test("an ending session accepts nothing new, and then disconnects its clients", async () => {
-  session.refuse();
+  session.stopAccepting();
   expect(await client.send("a", printing)).toMatchObject({ reason: "Finalizing" });
-  expect(session.refusal()).toBeUndefined();
+  expect(session.rejection()).toBeUndefined();
   session.close("over");
-  expect([client.closes, session.refusal()?.code]).toEqual([[4000], 409]);
+  expect([client.closes, session.rejection()?.code]).toEqual([[4000], 409]);
 });
 
 test.each(["{", "{}"])("a client that sends %s is disconnected", async (text) => {
@@ -150,17 +150,21 @@ test("a client is limited to 64 unacknowledged results and 256 running operation
 test("a session finds none of the commands of other Runs or attempts on its Pod", async () => {
   await client.send("own", commandOf(endless));
   for (const other of [{ runUid: "other" }, { attempt: 2 }])
-    await stage.executor.execute({ ...(stage.started[0] ?? expect.unreachable()), ...other, operation: "foreign.x" });
-  expect(await stage.connect(await stage.open()).sendMessage({ type: "list" })).toMatchObject({
+    await fixture.executor.execute({
+      ...(fixture.started[0] ?? expect.unreachable()),
+      ...other,
+      operation: "foreign.x",
+    });
+  expect(await fixture.connect(await fixture.open()).sendMessage({ type: "list" })).toMatchObject({
     operations: [{ id: "own" }],
   });
 });
 
 test.each([{ runUid: "other" }, { attempt: 2 }])("a session does not take over the commands of %j", async (other) => {
   await client.send("a", commandOf(endless));
-  const own = stage.started[0] ?? expect.unreachable();
-  await stage.executor.execute({ ...own, ...other, operation: `foreign-${own.operation}` });
-  expect(await stage.connect(await stage.open()).sendMessage({ type: "list" })).toMatchObject({
+  const firstExecution = fixture.started[0] ?? expect.unreachable();
+  await fixture.executor.execute({ ...firstExecution, ...other, operation: `foreign-${firstExecution.operation}` });
+  expect(await fixture.connect(await fixture.open()).sendMessage({ type: "list" })).toMatchObject({
     operations: [{ id: "a" }],
   });
 });
@@ -171,7 +175,7 @@ test("a background command bypasses the queue, and only has a timeout if one is 
   await client.send("server", commandOf(endless, background));
   for (const id of ["running", "queued"]) await client.send(id, commandOf(endless, { timeoutMs: 1e8 }));
   await client.send("limited", commandOf(endless, { ...background, timeoutMs: 1000 }));
-  await stage.clock.elapse(1e6);
+  await fixture.clock.elapse(1e6);
   expect(["server", "running", "queued", "limited"].map((id) => client.of(id).at(-1))).toMatchObject([
     { type: "started" },
     { type: "started" },
@@ -185,8 +189,8 @@ test("a background command prevents idling only while a client is connected, and
   expect(session.busy).toBe(1);
   await client.leave();
   expect(session.busy).toBe(0);
-  stage.connect(session);
-  session.refuse();
+  fixture.connect(session);
+  session.stopAccepting();
   expect(session.busy).toBe(0);
 });
 
@@ -194,8 +198,8 @@ test("a background command is not paused while no client is attached, also after
   const output = Array.from({ length: 100 }, (_, n) => ({ atMs: n + 1, data: `${n}`.padEnd(10_000) }));
   await client.send("server", commandOf({ durationMs: 1e9, output }, background));
   session.close("the agent ends");
-  const next = stage.connect(await stage.open());
-  await stage.clock.elapse(1000);
+  const next = fixture.connect(await fixture.open());
+  await fixture.clock.elapse(1000);
   expect(await next.send("a", commandOf(endless))).toMatchObject({ type: "started" });
   await next.sendMessage({ type: "attach", id: "server" });
   const kept = next.of("server").map(({ text }) => text);
@@ -206,22 +210,22 @@ test("a background command is not paused while no client is attached, also after
 test("an explicit timeout includes the time in the queue, and the default timeout does not", async () => {
   await client.send("first", commandOf({ durationMs: 50_000 }));
   await client.send("never", commandOf(endless, { timeoutMs: 2000 }));
-  await stage.clock.elapse(2000);
+  await fixture.clock.elapse(2000);
   expect(client.of("never").at(-1)).toMatchObject({ reason: "TimedOut", message: expect.stringContaining("queued") });
   await client.send("late", commandOf(endless, { timeoutMs: 49_000 }));
-  await stage.clock.elapse(48_000);
+  await fixture.clock.elapse(48_000);
   await client.send("default", commandOf({ durationMs: 59_500 }));
-  await stage.clock.elapse(1000);
+  await fixture.clock.elapse(1000);
   expect(client.of("late").slice(1)).toMatchObject([{ type: "started" }, { reason: "TimedOut" }]);
-  await stage.clock.elapse(59_500);
+  await fixture.clock.elapse(59_500);
   expect(client.of("default").at(-1)).toMatchObject({ type: "completed" });
-  expect(stage.started).toHaveLength(3);
+  expect(fixture.started).toHaveLength(3);
 });
 
 test("a queued command does not start after its session has closed", async () => {
   await client.send("first", commandOf({ durationMs: 10 }));
   await client.send("queued", commandOf(endless));
   session.close("over");
-  await stage.clock.elapse(100);
-  expect(stage.started).toHaveLength(1);
+  await fixture.clock.elapse(100);
+  expect(fixture.started).toHaveLength(1);
 });

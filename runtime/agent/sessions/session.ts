@@ -41,13 +41,13 @@ export class Session implements Service {
   readonly #deps: SessionDeps;
   readonly #operations: Operations;
   readonly #clients = new Set<MessageSocket>();
-  readonly #life = new AbortController();
+  readonly #shutdown = new AbortController();
   #held = 0;
   #isSuspended = false;
 
   constructor(deps: SessionDeps) {
     this.#deps = deps;
-    this.#operations = new Operations(deps, this.#life.signal);
+    this.#operations = new Operations(deps, this.#shutdown.signal);
   }
 
   /** Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is connected. */
@@ -63,7 +63,7 @@ export class Session implements Service {
 
   /** Aborted when the session ends. */
   get closed(): AbortSignal {
-    return this.#life.signal;
+    return this.#shutdown.signal;
   }
 
   /** Counts a connection to a port as a client and as activity until the returned function is called. */
@@ -99,18 +99,18 @@ export class Session implements Service {
     if (!this.#deps.isNew) await this.#operations.resume();
   }
 
-  refuse(): void {
+  stopAccepting(): void {
     this.#operations.drain();
   }
 
   close(reason: string): void {
     this.#operations.drain();
-    this.#life.abort(new Error(reason));
+    this.#shutdown.abort(new Error(reason));
     for (const client of this.#clients) client.close(sessionCloseCodes.ended, reason);
   }
 
-  refusal(): ApiStatus | undefined {
-    if (!this.#life.signal.aborted) return undefined;
+  rejection(): ApiStatus | undefined {
+    if (!this.#shutdown.signal.aborted) return undefined;
     return failure(409, "Conflict", "the session has ended");
   }
 
@@ -140,7 +140,7 @@ export class Session implements Service {
       }
     } finally {
       left.abort();
-      for (const one of attached.values()) one.abort();
+      for (const attachment of attached.values()) attachment.abort();
       this.#clients.delete(socket);
       this.#deps.changed();
     }
@@ -153,8 +153,8 @@ export class Session implements Service {
     attached: Map<string, AbortController>,
     left: AbortSignal,
   ): Promise<void> {
-    const reply = (answer: ServerMessage, bytes?: Uint8Array) =>
-      socket.send(encodeMessage(maskMessage(answer, this.#deps.mask), bytes));
+    const reply = (response: ServerMessage, bytes?: Uint8Array) =>
+      socket.send(encodeMessage(maskMessage(response, this.#deps.mask), bytes));
     if (message.type === "list") {
       const operations = this.#operations.all.map(({ id, state, terminal, background, text }) => ({
         id,

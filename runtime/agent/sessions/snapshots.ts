@@ -66,8 +66,8 @@ export async function restoreSession(
   } catch (error) {
     signal.throwIfAborted();
     const reason = error instanceof StoreUnavailableError ? "ArtifactStoreUnavailable" : "ArtifactInputFailed";
-    const what = paused === undefined ? `snapshot ${name}` : "the files of the paused session";
-    return { type: "FAILED", reason, message: `could not restore ${what}: ${errorMessage(error)}` };
+    const description = paused === undefined ? `snapshot ${name}` : "the files of the paused session";
+    return { type: "FAILED", reason, message: `could not restore ${description}: ${errorMessage(error)}` };
   }
 }
 

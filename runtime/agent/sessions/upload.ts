@@ -17,13 +17,13 @@ export class Upload {
   take(offset: number, data: Uint8Array, end: boolean): Promise<number> {
     const taking = this.#last.then(async () => {
       if (offset > this.#taken || this.#isEnded || this.#isClosed) return this.#taken;
-      const fresh = data.subarray(this.#taken - offset);
-      if (fresh.byteLength > 0) {
+      const newBytes = data.subarray(this.#taken - offset);
+      if (newBytes.byteLength > 0) {
         await new Promise<void>((done) => {
-          this.#piece = { data: fresh, done };
+          this.#piece = { data: newBytes, done };
           this.#wake();
         });
-        this.#taken += fresh.byteLength;
+        this.#taken += newBytes.byteLength;
       }
       if (end) this.#isEnded = true;
       this.#wake();

@@ -6,24 +6,27 @@ import { maxTreeEntries } from "./file-tree.ts";
 
 const bytes = (text: string) => Buffer.from(text);
 
-async function watching(request: Partial<SessionOperation["watch"]>, prepare?: (stage: SessionStage) => Promise<void>) {
-  const stage = new SessionStage();
-  await stage.files.makeDirectory("/w/d/sub");
-  await prepare?.(stage);
-  const session = await stage.open();
-  const client = stage.connect(session);
+async function watching(
+  request: Partial<SessionOperation["watch"]>,
+  prepare?: (fixture: SessionStage) => Promise<void>,
+) {
+  const fixture = new SessionStage();
+  await fixture.files.makeDirectory("/w/d/sub");
+  await prepare?.(fixture);
+  const session = await fixture.open();
+  const client = fixture.connect(session);
   await client.send("w", { watch: { path: "d", ...request } });
-  let seen = 0;
+  let readCount = 0;
   /** Returns the events that were reported since the last call. */
   async function events(): Promise<string[]> {
-    await stage.clock.elapse(300);
+    await fixture.clock.elapse(300);
     const chunks = client.of("w").filter(({ type }) => type === "output");
-    const all = chunks.flatMap(({ text }): FileEvent[] => JSON.parse(text));
-    const fresh = all.slice(seen);
-    seen = all.length;
-    return fresh.map(({ type, path }) => `${type} ${path}`);
+    const allEvents = chunks.flatMap(({ text }): FileEvent[] => JSON.parse(text));
+    const newEvents = allEvents.slice(readCount);
+    readCount = allEvents.length;
+    return newEvents.map(({ type, path }) => `${type} ${path}`);
   }
-  return { stage, files: stage.files, session, client, events, initial: await events() };
+  return { fixture, files: fixture.files, session, client, events, initial: await events() };
 }
 
 test("a watch reports that it is ready, and then only the changes directly in its directory", async () => {
@@ -59,8 +62,8 @@ test("a file that is being uploaded appears only when it is complete", async () 
 });
 
 test("a directory with too many entries is reported as dropped, and the rest is still watched", async () => {
-  const { files, events, initial } = await watching({ recursive: true }, async (stage) => {
-    for (let n = 0; n < maxTreeEntries; n++) stage.files.plant(`/w/d/sub/${n}`, "Other");
+  const { files, events, initial } = await watching({ recursive: true }, async (fixture) => {
+    for (let n = 0; n < maxTreeEntries; n++) fixture.files.plant(`/w/d/sub/${n}`, "Other");
   });
   expect(initial).toEqual(["Dropped sub"]);
   await files.writeFile("/w/d/a", bytes("1"));
@@ -87,40 +90,40 @@ test("removing the watched directory removes its entries and ends the watch", as
 });
 
 test("a session has at most 8 watches, and a cancelled watch frees its slot", async () => {
-  const { stage, client } = await watching({});
+  const { fixture, client } = await watching({});
   for (let n = 2; n <= 9; n++) await client.send(`w${n}`, { watch: { path: "d" } });
   expect(client.of("w9").at(-1)).toMatchObject({ reason: "Invalid", message: expect.stringContaining("8 watches") });
   await client.sendMessage({ type: "cancel", id: "w" });
   await client.send("again", { watch: { path: "d" } });
-  await stage.clock.elapse(100);
+  await fixture.clock.elapse(100);
   expect(client.of("again").at(-1)).toMatchObject({ type: "output", text: "[]" });
 });
 
 test("a watch does not delay a drain, and ends only when its client has been away for a while", async () => {
-  const { stage, session, client } = await watching({});
-  await stage.clock.elapse(31_000);
+  const { fixture, session, client } = await watching({});
+  await fixture.clock.elapse(31_000);
   expect(client.of("w").at(-1)).toMatchObject({ type: "output" });
-  session.refuse();
+  session.stopAccepting();
   expect(session.busy).toBe(0);
   await client.leave();
-  await stage.clock.elapse(31_000);
-  const last = await stage.connect(session).sendMessage({ type: "attach", id: "w", after: 1 });
+  await fixture.clock.elapse(31_000);
+  const last = await fixture.connect(session).sendMessage({ type: "attach", id: "w", after: 1 });
   expect(last).toMatchObject({ type: "failed", reason: "Cancelled" });
 });
 
-test("a watcher reports each change once to any client, however long nobody asks", async () => {
-  const stage = new SessionStage();
-  await stage.files.makeDirectory("/w/d");
-  const session = await stage.open();
+test("a watcher reports each change once to any client, regardless of the time between reads", async () => {
+  const fixture = new SessionStage();
+  await fixture.files.makeDirectory("/w/d");
+  const session = await fixture.open();
   const request = async (id: string, operation: SessionOperation) => {
-    const client = stage.connect(session);
+    const client = fixture.connect(session);
     await client.send(id, operation);
-    await stage.clock.elapse(60_000);
+    await fixture.clock.elapse(60_000);
     await client.leave();
     return client.of(id).slice(1);
   };
   await request("w", { createWatcher: { path: "d" } });
-  await stage.files.makeDirectory("/w/d/new");
+  await fixture.files.makeDirectory("/w/d/new");
   const read = { readWatcher: { id: "w" } };
   const created = JSON.stringify([{ type: "Created", path: "new", kind: "Directory" }]);
   expect(await request("first", read)).toMatchObject([{ text: created }, { type: "completed" }]);

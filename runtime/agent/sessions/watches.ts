@@ -7,7 +7,7 @@ import type { Operation } from "./operation.ts";
 import { InvalidOperationError } from "./paths.ts";
 
 const maxWatches = 8;
-const shortestPauseMs = 100;
+const minPauseMs = 100;
 /** The watches of a session together pause this many times as long as they read. */
 const pauseFactor = 4;
 /**
@@ -120,7 +120,7 @@ export class Watches {
     await print(Buffer.from("[]"));
     await printEvents(droppedIn(tree), print);
     for (;;) {
-      await sleep(clock, Math.max(shortestPauseMs, readingMs * pauseFactor * this.#count), signal);
+      await sleep(clock, Math.max(minPauseMs, readingMs * pauseFactor * this.#count), signal);
       const before = tree;
       tree = await read().catch(async (error: unknown) => {
         if (isFilesError(error, "Missing")) await printEvents(changesIn(before, undefined), print);
@@ -149,7 +149,8 @@ async function printEvents(events: Iterable<FileEvent>, print: Print): Promise<v
     const size = Buffer.byteLength(json) + 1;
     if (bytes + size > sessionChunkBytes) {
       await flush();
-      [batch, bytes] = [[], 1];
+      batch = [];
+      bytes = 1;
     }
     batch.push(json);
     bytes += size;

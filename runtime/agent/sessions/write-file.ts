@@ -108,7 +108,7 @@ async function withTemporaryFile<T>(
       }
       if (modifiedAt !== undefined) await writer.setModifiedAt(modifiedAt);
     } catch (error) {
-      throw blame(error, temporary, path);
+      throw withTargetPath(error, temporary, path);
     } finally {
       await writer.close();
     }
@@ -123,7 +123,7 @@ async function createBeside<T>(path: string, create: (temporary: string) => Prom
       return [temporary, await create(temporary)];
     } catch (error) {
       // An agent that crashed may have left a file with this name.
-      if (!isFilesError(error, "Exists")) throw blame(error, temporary, path);
+      if (!isFilesError(error, "Exists")) throw withTargetPath(error, temporary, path);
     }
   }
 }
@@ -138,7 +138,7 @@ async function removeOnError<T>(files: Files, path: string, work: () => Promise<
 }
 
 /** Makes an error about a temporary file name the file that the client asked for. */
-function blame(error: unknown, temporary: string, path: string): unknown {
+function withTargetPath(error: unknown, temporary: string, path: string): unknown {
   if (!isFilesError(error) || error.path !== temporary) return error;
   const message = error.message.replace(temporary, () => path);
   return new FilesError(error.code, path, message, { cause: error });

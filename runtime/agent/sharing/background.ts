@@ -14,7 +14,7 @@ import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
 export const sharesIn = ({ spec }: Run): string | undefined => spec.mode?.task?.shared && spec.workspace?.name;
 
 /** Whether the workspace's background processes should be stopped. */
-export const isOver = ({ metadata, spec }: PersistentWorkspace): boolean =>
+export const hasEnded = ({ metadata, spec }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused !== undefined || metadata.deletionTimestamp !== undefined;
 
 /** Stops the background processes of a workspace, and resolves when they have exited. */
@@ -24,7 +24,7 @@ export async function endBackground({ executor }: AgentDeps, name: string): Prom
 }
 
 /** Creates a queue of workspace names, which stops the background processes of finished workspaces, and then removes their TMPDIR. */
-export function createBackgroundEnder(
+export function createBackgroundCleaner(
   deps: AgentDeps,
   workspaces: {
     get(name: string): PersistentWorkspace | undefined;
@@ -36,7 +36,7 @@ export function createBackgroundEnder(
     const workspace =
       workspaces.get(name) ??
       (await orNothing(client.of(persistentWorkspaces).get({ name, namespace: self.namespace })));
-    if (workspace !== undefined && !isOver(workspace)) return done;
+    if (workspace !== undefined && !hasEnded(workspace)) return done;
     await endBackground(deps, name);
     if (workspace !== undefined && !workspace.metadata.deletionTimestamp) await workspaces.removeTmp(workspace);
     return done;

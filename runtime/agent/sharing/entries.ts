@@ -54,21 +54,21 @@ export function checkEntries(file: SharedFile, content: Uint8Array, writer?: Wri
   const isTooLarge = content.length > sharedLimits.totalBytes;
   if (isTooLarge) lines.pop();
   const undecodable = undecodableLines(content);
-  const all: Entry[] = [];
+  const allEntries: Entry[] = [];
   let error = isTooLarge ? `the file exceeds ${sharedLimits.totalBytes} bytes` : undefined;
   for (const entry of file === "env" ? variablesIn(lines) : directoriesIn(lines)) {
     const entryError = entry.error ?? encodingError(entry, undecodable) ?? optionsError(entry, writer);
     error ??= entry.isStray ? `${entryError}; ${strayAdvice}` : entryError;
-    if (!entry.isStray) all.push({ ...entry, error: entryError });
+    if (!entry.isStray) allEntries.push({ ...entry, error: entryError });
   }
 
   // A value can match the lines of an earlier Run by chance.
   const earlierLines = writer?.earlierLines ?? 0;
   const ownLines = lines.map((line, index) => (index < earlierLines ? "" : line));
-  const ownEntries = all.filter(({ first }) => first >= earlierLines);
+  const ownEntries = allEntries.filter(({ first }) => first >= earlierLines);
   const values = writer?.values ?? [];
   const injectedAt = findInjection(ownLines, ownEntries, [...values, ...(writer?.secrets ?? [])]);
-  const entries = all.filter((entry) => entry.error === undefined && entry.last < (injectedAt ?? lines.length));
+  const entries = allEntries.filter((entry) => entry.error === undefined && entry.last < (injectedAt ?? lines.length));
   if (injectedAt === undefined && error === undefined) return { content, entries };
 
   const kept = entries.map(({ first, last }) => `${lines.slice(first, last + 1).join("\n")}\n`);
@@ -93,10 +93,10 @@ function optionsError({ key, value, first }: Entry, writer: Writer | undefined):
 function* variablesIn(lines: readonly string[]): Generator<Entry> {
   // A malformed line may be part of a secret, so the errors do not quote it.
   for (const entry of scanEntries(lines, () => "...", sharedLimits)) {
-    const { key, first, refusal } = entry;
+    const { key, first, rejection } = entry;
     const isReserved = key !== "TMPDIR" && isReservedVariable(key);
     const reserved = isReserved ? `line ${first + 1}: ${key} is set by kruntimes; choose another name` : undefined;
-    yield { ...entry, error: refusal?.message.replace(/^outputs /, "") ?? reserved };
+    yield { ...entry, error: rejection?.message.replace(/^outputs /, "") ?? reserved };
   }
 }
 

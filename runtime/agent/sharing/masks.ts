@@ -23,7 +23,7 @@ interface MaskedSecrets {
 export async function sharedMasks(
   { files, references, logger }: AgentDeps,
   { workspace, ...masked }: { readonly workspace: string } & MaskedSecrets,
-  own: readonly string[],
+  ownSecrets: readonly string[],
   hasToken: (value: string) => boolean,
 ): Promise<Pick<RunLogOptions, "secrets" | "onMasks"> & { readonly secretValues: readonly string[] }> {
   const path = workspaceLayout(files.root, workspace).masks;
@@ -32,21 +32,21 @@ export async function sharedMasks(
     maskedValues(references, masked),
     files.readFile(path, maxBytes).catch(() => undefined),
   ]);
-  const named = new Set(new TextDecoder().decode(stored).split("\n", maxLines));
-  let patterns = secretPatterns(withEncodings([...own, ...secrets, ...named]));
+  const knownMasks = new Set(new TextDecoder().decode(stored).split("\n", maxLines));
+  let patterns = secretPatterns(withEncodings([...ownSecrets, ...secrets, ...knownMasks]));
   return {
     secrets: patterns,
     secretValues: secrets.map((value) => Buffer.from(value).toString()),
     async onMasks(values) {
-      const fresh = values.flatMap((value) => value.split(/\r?\n/)).filter((line) => !named.has(line));
-      if (fresh.length === 0) return patterns;
-      for (const line of fresh) named.add(line);
-      if (Buffer.byteLength([...named].join("\n")) > maxBytes || named.size > maxLines) return undefined;
-      const text = Buffer.from([...named].filter((line) => !hasToken(line)).join("\n"));
+      const newMasks = values.flatMap((value) => value.split(/\r?\n/)).filter((line) => !knownMasks.has(line));
+      if (newMasks.length === 0) return patterns;
+      for (const line of newMasks) knownMasks.add(line);
+      if (Buffer.byteLength([...knownMasks].join("\n")) > maxBytes || knownMasks.size > maxLines) return undefined;
+      const text = Buffer.from([...knownMasks].filter((line) => !hasToken(line)).join("\n"));
       await files
         .writeFile(path, text)
         .catch((error) => logger.warn("could not save the masked values for later Runs", { workspace, error }));
-      patterns = secretPatterns([...patterns, ...withEncodings(fresh)]);
+      patterns = secretPatterns([...patterns, ...withEncodings(newMasks)]);
       return patterns;
     },
   };

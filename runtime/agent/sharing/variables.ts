@@ -37,14 +37,14 @@ export async function sharedVariables(
     return checked;
   };
   const [written, directories] = await Promise.all([startWith("env"), startWith("path")]);
-  const own = spec.mode?.task?.shared?.ownEnv ?? [];
-  const inherited = written.entries.filter(({ key }) => !own.includes(key));
-  const { TMPDIR = workspace.sharedTmp, ...handed } = Object.fromEntries(
+  const ownNames = spec.mode?.task?.shared?.ownEnv ?? [];
+  const inherited = written.entries.filter(({ key }) => !ownNames.includes(key));
+  const { TMPDIR = workspace.sharedTmp, ...passedEnv } = Object.fromEntries(
     inherited.map(({ key, value }) => [key, value]),
   );
   // The record can be saved with the workspace, so it omits the values of Secrets.
   const literals = (spec.env ?? []).flatMap(({ value }) => value ?? []);
-  const received = [...literals, ...Object.values(handed)];
+  const received = [...literals, ...Object.values(passedEnv)];
   // A single line matters only if it can follow another value's line break.
   const values = received.some(endsInLineBreak) ? received : received.filter(canSpanLines);
   const deniedOptions = env[deniedNodeOptionsVariable]?.split("\n") ?? [];
@@ -52,17 +52,17 @@ export async function sharedVariables(
   const hasStaleRecord = found.values.length > 0 || found.deniedOptions.length > 0;
   if (needsRecord || hasStaleRecord)
     await recordWriter(files, workspace, { env: written, path: directories, values, deniedOptions });
-  const both = {
+  const combinedEnv = {
     ENV: workspace.env,
     PATH: workspace.path,
     STEP_SUMMARY: summary,
     WORKSPACE: workspace.directory,
   };
-  const named = (prefix: string) =>
-    Object.fromEntries(Object.entries(both).map(([name, value]) => [prefix + name, value]));
+  const withPrefix = (prefix: string) =>
+    Object.fromEntries(Object.entries(combinedEnv).map(([name, value]) => [prefix + name, value]));
   return {
-    env: { CI: "true", GITHUB_OUTPUT: outputs, ...named("GITHUB_"), ...env, ...handed },
-    platformEnv: { ...named("KRUNTIME_"), TMPDIR },
+    env: { CI: "true", GITHUB_OUTPUT: outputs, ...withPrefix("GITHUB_"), ...env, ...passedEnv },
+    platformEnv: { ...withPrefix("KRUNTIME_"), TMPDIR },
     pathPrefix: directories.entries
       .map(({ value }) => value)
       .reverse()

@@ -1,5 +1,5 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
-import { isOver } from "../sharing/background.ts";
+import { hasEnded } from "../sharing/background.ts";
 
 /**
  * Whether Runs wait for a workspace, or its owner will create more. They can run on no other Pod, and often must finish before the
@@ -7,4 +7,4 @@ import { isOver } from "../sharing/background.ts";
  */
 export const isAwaited = (workspace: PersistentWorkspace): boolean =>
   (workspace.status?.activeRuns ?? 0) > 0 ||
-  (!isOver(workspace) && (workspace.metadata.ownerReferences ?? []).some(({ controller }) => controller));
+  (!hasEnded(workspace) && (workspace.metadata.ownerReferences ?? []).some(({ controller }) => controller));

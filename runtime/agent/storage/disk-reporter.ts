@@ -81,12 +81,12 @@ export class DiskReporter {
     if (this.#isUpdating || storages.length === 0 || this.#deps.oneRun !== undefined) return;
     this.#isUpdating = true;
     try {
-      const ofWorkspaces = storages.filter(({ holdsWorkspaces }) => holdsWorkspaces);
-      this.#installations.capacityBytes = Math.min(...ofWorkspaces.map(({ capacityBytes }) => capacityBytes));
+      const workspaceStorages = storages.filter(({ holdsWorkspaces }) => holdsWorkspaces);
+      this.#installations.capacityBytes = Math.min(...workspaceStorages.map(({ capacityBytes }) => capacityBytes));
       // Downloads count as written, so that unused workspaces make way for them.
-      const expected = ofWorkspaces.map((one) => ({
-        ...one,
-        usedBytes: one.usedBytes + downloads.wantedBytes + downloads.unwrittenBytes,
+      const expected = workspaceStorages.map((storage) => ({
+        ...storage,
+        usedBytes: storage.usedBytes + downloads.wantedBytes + downloads.unwrittenBytes,
       }));
       const { evict, evictableBytes } = await this.#select(expected);
       await this.#publish({ pressure: Boolean(diskPressure), evict, ...spaceOf(expected, evictableBytes) });

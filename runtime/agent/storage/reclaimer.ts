@@ -32,16 +32,16 @@ const minRestMs = 1000;
  *
  * @param sweep must not fail
  */
-export function createReclaimer(clock: Clock, sweep: () => Promise<void>, life: AbortSignal): Reclaim {
+export function createReclaimer(clock: Clock, sweep: () => Promise<void>, shutdownSignal: AbortSignal): Reclaim {
   let previous = Promise.resolve();
   let next: Promise<void> | undefined;
   let restUntil = Number.NEGATIVE_INFINITY;
 
   async function sweepAfter(earlier: Promise<void>): Promise<void> {
     await earlier;
-    if (clock.monotonic() < restUntil) await sleep(clock, restUntil - clock.monotonic(), life);
+    if (clock.monotonic() < restUntil) await sleep(clock, restUntil - clock.monotonic(), shutdownSignal);
     next = undefined;
-    if (life.aborted) return;
+    if (shutdownSignal.aborted) return;
     const start = clock.monotonic();
     await sweep();
     restUntil = clock.monotonic() + Math.max(minRestMs, restFactor * (clock.monotonic() - start));

@@ -101,7 +101,7 @@ export async function hasProcesses(deps: AgentDeps, name: string, signal: AbortS
 }
 
 /** Unlike an artifact, a workspace also waits for a store that rejects it, for example while a key is rotated. */
-const canPass = (error: unknown): boolean =>
+const isTransientError = (error: unknown): boolean =>
   error instanceof StoreUnavailableError || (error instanceof NoDiskSpaceError && error.isTemporary);
 
 /** Repeats `work` while its error can pass and `mayWait` allows it. */
@@ -122,7 +122,7 @@ async function transfer<T>(
     lastError = `: ${errorMessage(error)}`;
     // A terminating Pod cannot wait for the end of a sweep, so the save keeps trying during the sweep.
     if (isStoreFull(error)) void pools.reclaim?.(signal);
-    if (!canPass(error) || !mayWait()) return false;
+    if (!isTransientError(error) || !mayWait()) return false;
     onRetry(errorMessage(error));
     return true;
   }

@@ -16,8 +16,8 @@ type Usage = Pick<StorageUsage, "usedBytes" | "capacityBytes">;
 export const bytesAbove = (threshold: EvictionThreshold, { usedBytes, capacityBytes }: Usage): number =>
   usedBytes - (threshold === "HalfFull" ? capacityBytes / 2 : capacityBytes - 2 * reserveOf(capacityBytes));
 
-export const totalBytes = (all: readonly { readonly bytes: number }[]): number =>
-  all.reduce((sum, { bytes }) => sum + bytes, 0);
+export const totalBytes = (items: readonly { readonly bytes: number }[]): number =>
+  items.reduce((sum, { bytes }) => sum + bytes, 0);
 
 /** Returns the UIDs of the workspaces to delete. Small workspaces come last, and only if they free notable space together. */
 export function selectEvictions(usage: Usage, candidates: readonly EvictionCandidate[]): string[] {

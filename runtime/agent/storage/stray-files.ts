@@ -11,10 +11,10 @@ import { retryTransient } from "../retry.ts";
  * How soon to recheck files that could not be removed yet, in milliseconds. This is not urgent, because they only use disk
  * space.
  */
-const againMs = 60_000;
+const retryDelayMs = 60_000;
 
 /** The number of directories per batch. A Pod only has this many if a program created them. */
-const together = 10_000;
+const batchSize = 10_000;
 
 /** The number of Runs per response. */
 const pageSize = 500;
@@ -38,7 +38,7 @@ export async function removeStrayFiles(
       if (signal.aborted) return;
       deps.logger.warn("could not remove the files of finished Runs; retrying", { error });
     }
-    await sleep(deps.clock, againMs, signal);
+    await sleep(deps.clock, retryDelayMs, signal);
   }
 }
 
@@ -48,7 +48,7 @@ async function removeOnce(deps: AgentDeps, isOwned: (runUid: string) => boolean,
   let kept = 0;
   for await (const uid of listRuns(deps.files)) {
     if (!isOwned(uid)) strays.add(uid);
-    if (strays.size < together) continue;
+    if (strays.size < batchSize) continue;
     kept += await removeEnded(strays, deps, signal);
     strays.clear();
   }

@@ -25,7 +25,7 @@ export interface SweeperDeps extends SweepDeps {
 }
 
 /** The agents of a pool start together, so their Lease checks are spread over this fraction of the interval. */
-const spread = 1 / 12;
+const jitter = 1 / 12;
 
 /** A live agent's upload never takes a day. */
 const abandonedMs = 86_400_000;
@@ -45,15 +45,15 @@ export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promis
   const { clock, random, logger, intervalMs } = deps;
   let waitMs = 0;
   while (!signal.aborted) {
-    await sleep(clock, waitMs + random.next() * intervalMs * spread, signal);
+    await sleep(clock, waitMs + random.next() * intervalMs * jitter, signal);
     if (signal.aborted) return;
     waitMs = intervalMs;
     try {
-      const turn = await takeTurn(deps, signal);
-      if (turn === "mine") {
+      const acquisition = await acquireLease(deps, signal);
+      if (acquisition === "mine") {
         await sweep(deps, signal);
       } else {
-        waitMs = turn.dueInMs;
+        waitMs = acquisition.dueInMs;
       }
     } catch (error) {
       if (!signal.aborted) logger.warn("could not sweep artifacts; retrying in the next sweep", { error });
@@ -104,7 +104,7 @@ async function maySweep(deps: SweeperDeps, signal: AbortSignal): Promise<boolean
 }
 
 /** Writes the Lease if it has expired. */
-async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" | { dueInMs: number }> {
+async function acquireLease(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" | { dueInMs: number }> {
   const { client, clock, namespace, runtime, intervalMs } = deps;
   const api = client.of(leases);
   const lease = await api.get({ namespace, name: sweepLease(runtime.name) }, signal).catch((error: unknown) => {
@@ -117,9 +117,9 @@ async function takeTurn(deps: SweeperDeps, signal: AbortSignal): Promise<"mine" 
   if (dueInMs > 0 && dueInMs <= intervalMs && isOf(lease, runtime.uid)) return { dueInMs };
   if (!(await maySweep(deps, signal))) return { dueInMs: intervalMs };
   try {
-    const mine = leaseOf(deps);
-    if (lease === undefined) await api.create(mine);
-    else await api.update({ ...mine, metadata: { ...lease.metadata, ...mine.metadata } });
+    const ownLease = leaseOf(deps);
+    if (lease === undefined) await api.create(ownLease);
+    else await api.update({ ...ownLease, metadata: { ...lease.metadata, ...ownLease.metadata } });
     return "mine";
   } catch (error) {
     if (isConflict(error) || isAlreadyExists(error) || isNotFound(error)) return { dueInMs: intervalMs };

@@ -40,16 +40,16 @@ const isUndecided = ({ status }: PersistentWorkspace) => status?.phase === "Boun
 export class WorkspaceTransfers {
   readonly #context: TransferContext;
   readonly #view: WorkspaceView;
-  readonly #life: AbortSignal;
+  readonly #shutdownSignal: AbortSignal;
   /** By workspace name. An entry remains until the watch shows its report, so that the transfer is not repeated. */
   readonly #transfers = new Map<string, Transfer>();
   readonly #withoutProcesses = new Set<string>();
   #isAnnouncing = false;
 
-  constructor(context: TransferContext, view: WorkspaceView, life: AbortSignal) {
+  constructor(context: TransferContext, view: WorkspaceView, shutdownSignal: AbortSignal) {
     this.#context = context;
     this.#view = view;
-    this.#life = life;
+    this.#shutdownSignal = shutdownSignal;
   }
 
   /** Starts or cancels the transfer of a workspace. Call this when the workspace changes, and when one of its Runs ends. */
@@ -65,11 +65,12 @@ export class WorkspaceTransfers {
       });
     }
     if (workspace !== undefined && expectsSave(workspace)) void this.#announceSaves();
-    if (current !== undefined || workspace === undefined || request === undefined || this.#life.aborted) return;
+    if (current !== undefined || workspace === undefined || request === undefined || this.#shutdownSignal.aborted)
+      return;
     if (this.#isSaving(workspace)) void this.#announceSaves();
     if (this.#view.isReferenced(name)) return;
     const cancel = new AbortController();
-    const done = this.#perform(workspace, request, AbortSignal.any([cancel.signal, this.#life]));
+    const done = this.#perform(workspace, request, AbortSignal.any([cancel.signal, this.#shutdownSignal]));
     this.#transfers.set(name, { request, cancel, done });
   }
 
@@ -183,11 +184,11 @@ export class WorkspaceTransfers {
     const { clock, logger, self, savedWorkspaces: store } = this.#context.deps;
     if (this.#isAnnouncing || store === undefined) return;
     this.#isAnnouncing = true;
-    while (!this.#life.aborted && this.#some((one) => this.#isSaving(one) || expectsSave(one))) {
+    while (!this.#shutdownSignal.aborted && this.#some((one) => this.#isSaving(one) || expectsSave(one))) {
       await store
-        .put(`${self.podUid}.pending`, only(Buffer.from(self.pod)), { maxBytes: 256, signal: this.#life })
+        .put(`${self.podUid}.pending`, only(Buffer.from(self.pod)), { maxBytes: 256, signal: this.#shutdownSignal })
         .catch((error: unknown) => logger.debug("could not announce a save to the store", { error }));
-      await sleep(clock, announceIntervalMs, this.#life);
+      await sleep(clock, announceIntervalMs, this.#shutdownSignal);
     }
     this.#isAnnouncing = false;
   }

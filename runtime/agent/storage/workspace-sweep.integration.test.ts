@@ -41,7 +41,7 @@ async function volume() {
     use,
     createWorkspace: () =>
       plane.create(persistentWorkspaces, { metadata: { name: "w", namespace }, spec: { runtime: "bash" } }),
-    sweep: (through: Files = files) => sweepWorkspaces({ ...deps, files: through }, new AbortController().signal),
+    sweep: (sweptFiles: Files = files) => sweepWorkspaces({ ...deps, files: sweptFiles }, new AbortController().signal),
     contents: () =>
       Promise.all([...paths, layout.uidMarker].map(async (path) => String(await files.readFile(path, 99)))),
   };
@@ -53,7 +53,7 @@ test("removes all files of a deleted workspace whose Pod no longer exists", asyn
   expect([await files.stat(layout.directory), await files.stat(layout.reserved)]).toEqual([undefined, undefined]);
 });
 
-const doubts: Record<string, (on: Awaited<ReturnType<typeof volume>>) => Promise<unknown>> = {
+const uncertainCases: Record<string, (fixture: Awaited<ReturnType<typeof volume>>) => Promise<unknown>> = {
   "the workspace exists": ({ createWorkspace }) => createWorkspace(),
   "they belong to another Runtime": ({ files, layout }) => writeBinding(files, layout, { ...lost, runtimeUid: "x" }),
   "the record is for another workspace": ({ files, layout }) =>
@@ -67,29 +67,29 @@ const doubts: Record<string, (on: Awaited<ReturnType<typeof volume>>) => Promise
   },
 };
 
-test.each(Object.entries(doubts))("keeps the files if %s", async (_, arrange) => {
-  const on = await volume();
-  await arrange(on);
-  await on.sweep();
-  expect(await on.contents()).toEqual(["lost", "lost", "lost"]);
+test.each(Object.entries(uncertainCases))("keeps the files if %s", async (_, arrange) => {
+  const fixture = await volume();
+  await arrange(fixture);
+  await fixture.sweep();
+  expect(await fixture.contents()).toEqual(["lost", "lost", "lost"]);
 });
 
 test("a new workspace with the same name keeps its files, at whichever point of a sweep it is prepared", async () => {
   for (let point = 1; ; point++) {
-    const on = await volume();
+    const fixture = await volume();
     let calls = 0;
-    const interrupted = new Proxy(on.files, {
+    const interrupted = new Proxy(fixture.files, {
       get(target, key) {
         const member: unknown = Reflect.get(target, key);
         if (typeof member !== "function") return member;
         return async (...args: unknown[]) => {
-          if (++calls === point) await on.createWorkspace().then(() => on.use("new"));
+          if (++calls === point) await fixture.createWorkspace().then(() => fixture.use("new"));
           return Reflect.apply(member, target, args);
         };
       },
     });
-    await on.sweep(interrupted);
+    await fixture.sweep(interrupted);
     if (calls < point) return expect(point).toBeGreaterThan(10);
-    expect(await on.contents(), `before call ${point}`).toEqual(["new", "new", "new"]);
+    expect(await fixture.contents(), `before call ${point}`).toEqual(["new", "new", "new"]);
   }
 });

@@ -11,7 +11,7 @@ import { isFilesError } from "#files/port.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound } from "#kube/transport.ts";
-import { endBackground, isOver } from "#runtime/agent/sharing/background.ts";
+import { endBackground, hasEnded } from "#runtime/agent/sharing/background.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
@@ -53,7 +53,7 @@ export class Workspaces {
   }
 
   /** Returns why no Run may start in the workspace now, or undefined if Runs may start. */
-  refusal(name: string): string | undefined {
+  rejection(name: string): string | undefined {
     if (this.#removing.has(name)) return `workspace ${name} is being removed from this Pod`;
     const workspace = this.#view.get(name);
     if (workspace === undefined ? this.#moved.has(name) : holdsRuns(workspace))
@@ -83,7 +83,7 @@ export class Workspaces {
   ): Promise<void> {
     const uid = workspace.metadata.uid;
     await this.#withLock(uid, async () => {
-      await prepare((isThere) => this.#wasUsed(workspace, isThere));
+      await prepare((exists) => this.#wasUsed(workspace, exists));
       if (!this.#used.has(uid)) await this.#recordBinding(workspace);
       this.#used.add(uid);
     });
@@ -103,21 +103,21 @@ export class Workspaces {
         if (!isFilesError(error)) throw error;
         // The cache may not show yet that the workspace is in use again, and that these files are new.
         const live = await orNothing(client.of(persistentWorkspaces).get(metadata));
-        if (live?.metadata.uid === metadata.uid && isOver(live)) await files.remove(tmp);
+        if (live?.metadata.uid === metadata.uid && hasEnded(live)) await files.remove(tmp);
       }
     });
   }
 
   async #withLock(uid: string, work: () => Promise<void>): Promise<void> {
     const before = this.#preparing.get(uid) ?? Promise.resolve();
-    const turn = before
+    const lock = before
       .catch(() => {}) // its caller handles the error
       .then(work);
-    this.#preparing.set(uid, turn);
+    this.#preparing.set(uid, lock);
     try {
-      await turn;
+      await lock;
     } finally {
-      if (this.#preparing.get(uid) === turn) this.#preparing.delete(uid);
+      if (this.#preparing.get(uid) === lock) this.#preparing.delete(uid);
     }
   }
 
@@ -137,10 +137,10 @@ export class Workspaces {
    * The common case needs no request: the workspace is newer than this process, and has no directory and no `lastUsedTime`.
    * All other cases are checked, because the controller may not have recorded the use yet.
    */
-  async #wasUsed({ metadata, status }: PersistentWorkspace, isThere: boolean): Promise<boolean> {
+  async #wasUsed({ metadata, status }: PersistentWorkspace, exists: boolean): Promise<boolean> {
     if (this.#used.has(metadata.uid) || status?.restoreTime !== undefined) return true;
-    const made = parseTime(metadata.creationTimestamp) ?? 0;
-    if (status?.lastUsedTime === undefined && !isThere && made > this.#since) return false;
+    const createdAt = parseTime(metadata.creationTimestamp) ?? 0;
+    if (status?.lastUsedTime === undefined && !exists && createdAt > this.#since) return false;
     const { client, self } = this.#deps;
     const fieldSelector = `status.assignedPod=${self.pod}`;
     const { items } = await client.of(runs).list({ namespace: self.namespace, fieldSelector });
@@ -148,7 +148,7 @@ export class Workspaces {
     // This process would know if a Run that it claimed had created the directory. Such a Run was cancelled or failed before that
     // point.
     const endedEarly = ({ status }: Run) =>
-      !isThere && status?.attempt === 1 && (parseTime(status.startTime) ?? 0) > this.#since;
+      !exists && status?.attempt === 1 && (parseTime(status.startTime) ?? 0) > this.#since;
     return items.some(
       (run) =>
         run.spec.workspace?.name === metadata.name &&
@@ -159,7 +159,8 @@ export class Workspaces {
         // Exclude Runs of an earlier workspace with the same name. A Run that waited across the replacement was created earlier,
         // and can only be recognized using clocks that may differ. For all other Runs, both creation times come from the API
         // server.
-        ((parseTime(run.metadata.creationTimestamp) ?? 0) >= made || (parseTime(run.status.startTime) ?? 0) >= bound),
+        ((parseTime(run.metadata.creationTimestamp) ?? 0) >= createdAt ||
+          (parseTime(run.status.startTime) ?? 0) >= bound),
     );
   }
 

@@ -23,7 +23,7 @@ export const taskMode: CreateRunMode = (context, attempt) => ({
   follow(control) {
     const server = cacheServerOf(context, attempt);
     const exited = server && new AbortController();
-    if (exited) void serveCaches(server, AbortSignal.any([context.life, exited.signal]));
+    if (exited) void serveCaches(server, AbortSignal.any([context.shutdownSignal, exited.signal]));
     control.track(() => followTask(context, attempt, control).finally(() => exited?.abort()));
   },
 });
@@ -38,11 +38,11 @@ function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt
 
 /** Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is logged. */
 async function followTask(context: AttemptContext, attempt: Attempt, control: AttemptControl): Promise<void> {
-  const { deps, life } = context;
+  const { deps, shutdownSignal } = context;
   try {
     if (attempt.tokensMasked) await attempt.tokensMasked;
     const log = await attempt.log.openFor(attempt.run, attempt.id);
-    const end = await follow(deps, attempt.id, log, life);
+    const end = await follow(deps, attempt.id, log, shutdownSignal);
     if ("exit" in end && end.exit.cause === "exited" && end.exit.leftoverProcesses > 0) {
       await log.system(`${end.exit.message}: background processes are stopped when the program exits`);
     }
@@ -53,17 +53,17 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     await attempt.log.end(attempt.run, attempt.layout);
     if ("exit" in end && end.exit.cause === "executor-stopped" && !context.isLeaving()) {
       // The kubelet also stops the executor's container when it evicts the Pod, and it signals the agent last.
-      await nextExecutor(deps, attempt.bootId, life);
-      life.throwIfAborted();
+      await nextExecutor(deps, attempt.bootId, shutdownSignal);
+      shutdownSignal.throwIfAborted();
     }
     // The agent does not know whether the Pod was evicted, deleted or lost. As after an agent crash, the status stays unchanged
     // until the controller has seen what happened to the Pod.
     if (context.isLeaving() && ("lost" in end || end.exit.cause === "executor-stopped")) return control.onAbandoned();
-    if ("lost" in end) return control.send(await lossEvent(deps, attempt.run, end.lost, life));
+    if ("lost" in end) return control.send(await lossEvent(deps, attempt.run, end.lost, shutdownSignal));
     if (end.exit.cause === "cancelled" || end.exit.cause === "timed-out") control.onKilled(end.exit.cause);
     control.send(exitEvent(end.exit, log));
   } catch (thrown) {
-    if (life.aborted) return;
+    if (shutdownSignal.aborted) return;
     const error = asError(thrown);
     deps.logger.error("attempt: could not follow the program's output", { ...attempt.logFields, error });
     control.send({ type: "FAILED", reason: "AttemptLost", message: error.message });

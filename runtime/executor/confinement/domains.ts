@@ -33,18 +33,18 @@ export class Domains {
     const key = [attempt, ...allowedPaths, "", ...readOnlyPaths].join("\0");
     const known = this.#attempts.get(key);
     if (known !== undefined) return known.domain;
-    const parent = owner === undefined ? undefined : this.#ofOwner(owner);
-    const domain = withDirectories(allowedPaths, (own) =>
+    const parent = owner === undefined ? undefined : this.#ownerDomain(owner);
+    const domain = withDirectories(allowedPaths, (ownPaths) =>
       withDirectories(readOnlyPaths, (opened) => {
         const readOnly = opened.map((path) => ({ ...path, isReadOnly: true }));
-        return this.#landlock.createDomain([...this.#shared.current(), ...own, ...readOnly], parent);
+        return this.#landlock.createDomain([...this.#shared.current(), ...ownPaths, ...readOnly], parent);
       }),
     );
     this.#attempts.set(key, { attempt, owner, domain });
     return domain;
   }
 
-  #ofOwner(owner: string): Domain {
+  #ownerDomain(owner: string): Domain {
     const domain = this.#owners.get(owner) ?? withDirectories(["/"], this.#landlock.createDomain);
     this.#owners.set(owner, domain);
     return domain;

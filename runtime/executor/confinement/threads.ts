@@ -48,8 +48,8 @@ interface Ring {
   readonly completed: bigint;
 }
 
-export const systemError = (what: string, code = "EIO"): Error =>
-  Object.assign(new Error(`${what} (${code})`), { code });
+export const systemError = (description: string, code = "EIO"): Error =>
+  Object.assign(new Error(`${description} (${code})`), { code });
 
 /** @throws if Koffi is unavailable, or the C library is not glibc */
 export async function loadThreads(): Promise<Threads> {

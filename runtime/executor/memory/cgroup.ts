@@ -27,8 +27,8 @@ export const sumOf = (text: string, lines: RegExp): number =>
 export function usageOf(cgroup: string): { readonly used: number; readonly limit: number } {
   const stat = textOf(`${cgroup}/memory.stat`);
   // Linux has the line `kernel` since 5.18.
-  const ofKernel = sumOf(stat, /^kernel (\d+)$/gm) - sumOf(stat, /^slab_reclaimable (\d+)$/gm);
-  const used = sumOf(stat, /^(?:anon|shmem|sock) (\d+)$/gm) + Math.max(0, ofKernel);
+  const kernelBytes = sumOf(stat, /^kernel (\d+)$/gm) - sumOf(stat, /^slab_reclaimable (\d+)$/gm);
+  const used = sumOf(stat, /^(?:anon|shmem|sock) (\d+)$/gm) + Math.max(0, kernelBytes);
   const limit = Number(textOf(`${cgroup}/memory.max`)) || sumOf(textOf("/proc/meminfo"), /^MemTotal:\s*(\d+)/gm) * 1024;
   return { used, limit };
 }

@@ -27,12 +27,12 @@ function container() {
     note: (runUid) => notes.push(runUid),
   });
   const accounts = ["a", "b"].map((runUid) => memory.open({ runUid, attempt: 1 }));
-  const become = (...all: number[]) => {
-    for (const [index, size] of all.entries()) sizes.set(index + 1, size);
+  const setSizes = (...newSizes: number[]) => {
+    for (const [index, size] of newSizes.entries()) sizes.set(index + 1, size);
     clock.runNext();
   };
   return {
-    become,
+    setSizes,
     killed,
     notes,
     wasOomKilled: () => accounts.map((account) => account.wasOomKilled({ signal: "SIGKILL" })),
@@ -40,11 +40,11 @@ function container() {
 }
 
 test("near the limit, kills all processes of the largest Run, and no other while memory is released", () => {
-  const { become, killed, wasOomKilled } = container();
-  become(200, 140, 139);
+  const { setSizes, killed, wasOomKilled } = container();
+  setSizes(200, 140, 139);
   expect(killed).toEqual([]);
-  become(200, 140, 141);
-  become(200, 140, 141);
+  setSizes(200, 140, 141);
+  setSizes(200, 140, 141);
   expect([killed, wasOomKilled()]).toEqual([
     [2, 3],
     [false, true],
@@ -52,7 +52,7 @@ test("near the limit, kills all processes of the largest Run, and no other while
 });
 
 test("records the largest Run while more than half of the memory is in use", () => {
-  const { become, notes } = container();
-  for (const size of [100, 300, 400, 10]) become(size);
+  const { setSizes, notes } = container();
+  for (const size of [100, 300, 400, 10]) setSizes(size);
   expect(notes).toEqual(["a", ""]);
 });

@@ -9,7 +9,7 @@ import { executionKey } from "#runtime/executor-client.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { type Memory, reserveOf } from "./port.ts";
 
-export interface GuardWorld {
+export interface GuardDeps {
   readonly clock: Clock;
   readonly processes: Processes;
   /** Returns the container's usage, in bytes. */
@@ -24,14 +24,14 @@ export interface GuardWorld {
  * up.
  */
 const fillRate = 4 * 2 ** 20;
-const soonestMs = 5;
-const latestMs = 1000;
+const minIntervalMs = 5;
+const maxIntervalMs = 1000;
 /** How long to wait for a killed execution's memory to be released before killing another. */
 const releaseMs = 1000;
 
 /** Starts polling until {@link Memory.stop} is called. */
-export function guardedMemory(world: GuardWorld): Memory {
-  const { clock, processes } = world;
+export function guardedMemory(deps: GuardDeps): Memory {
+  const { clock, processes } = deps;
   /** For each running execution, whether this guard has killed it. */
   const killed = new Map<string, boolean>();
   let cancel: Cancel | undefined;
@@ -39,22 +39,24 @@ export function guardedMemory(world: GuardWorld): Memory {
   let noted = { runUid: "", used: 0 };
 
   function largest() {
-    const all = processes.scan();
-    const ids = new Map(all.flatMap(({ marks }) => (marks === undefined ? [] : [[executionKey(marks), marks]])));
+    const allProcesses = processes.scan();
+    const ids = new Map(
+      allProcesses.flatMap(({ marks }) => (marks === undefined ? [] : [[executionKey(marks), marks]])),
+    );
     const sized = [...ids].map(([key, { runUid }]) => {
-      const members = membersOf({ owns: (marks) => executionKey(marks) === key }, all);
-      return { key, runUid, members, size: members.reduce((sum, { pid }) => sum + world.sizeOf(pid), 0) };
+      const members = membersOf({ owns: (marks) => executionKey(marks) === key }, allProcesses);
+      return { key, runUid, members, size: members.reduce((sum, { pid }) => sum + deps.sizeOf(pid), 0) };
     });
     return sized.sort((a, b) => b.size - a.size)[0];
   }
 
-  function look(): void {
-    const { used, limit } = world.usage();
+  function check(): void {
+    const { used, limit } = deps.usage();
     const reserve = reserveOf(limit);
     const headroom = limit - reserve - used;
     if (Math.abs(used - noted.used) > reserve) {
       const runUid = used > limit / 2 ? (largest()?.runUid ?? "") : "";
-      if (runUid !== noted.runUid) world.note(runUid);
+      if (runUid !== noted.runUid) deps.note(runUid);
       noted = { runUid, used };
     }
     if (headroom > 0) quietUntil = 0;
@@ -64,8 +66,9 @@ export function guardedMemory(world: GuardWorld): Memory {
       for (const { pid } of members) processes.signal(pid, "SIGKILL");
       quietUntil = clock.monotonic() + releaseMs;
     }
-    const ms = killed.size === 0 ? latestMs : Math.min(latestMs, Math.max(soonestMs, headroom / fillRate));
-    cancel = clock.after(ms, look);
+    const ms =
+      killed.size === 0 ? maxIntervalMs : Math.min(maxIntervalMs, Math.max(minIntervalMs, headroom / fillRate));
+    cancel = clock.after(ms, check);
   }
 
   return {
@@ -73,7 +76,7 @@ export function guardedMemory(world: GuardWorld): Memory {
       const key = executionKey(id);
       if (killed.set(key, false).size === 1) {
         cancel?.();
-        cancel = clock.after(soonestMs, look);
+        cancel = clock.after(minIntervalMs, check);
       }
       return {
         within: (start) => start(),

@@ -44,25 +44,25 @@ export function ownCgroups(root: string): Memory | undefined {
   const shared = countedMemory(() => countIn(`${home}/memory.events`));
   /** The cgroups that still had processes when their execution ended. */
   const left = new Set<string>();
-  let made = 0;
+  let nextId = 0;
   return {
     takeBreach: (scope) => limited.get(scope)?.takeBreach(),
     open(id, { scope, limits } = { scope: "", limits: {} }) {
       if ((limits.memory || limits.processes) && !limited.has(scope))
-        limited.set(scope, new LimitCgroup(`${runs}/${made++}`));
+        limited.set(scope, new LimitCgroup(`${runs}/${nextId++}`));
       const parent = limited.get(scope);
-      const own = `${parent?.path ?? runs}/${made++}`;
-      const atHome = shared.open(id);
+      const ownCgroup = `${parent?.path ?? runs}/${nextId++}`;
+      const sharedAccount = shared.open(id);
       succeeds(() => {
-        mkdirSync(own);
-        writeFileSync(`${own}/memory.oom.group`, "1");
+        mkdirSync(ownCgroup);
+        writeFileSync(`${ownCgroup}/memory.oom.group`, "1");
       });
       return {
         within(start) {
           // The limits must not apply to the executor while it is in the cgroup.
           parent?.apply({});
           // A child that is moved afterwards may have forked by then.
-          move(process.pid, own);
+          move(process.pid, ownCgroup);
           try {
             return start();
           } finally {
@@ -70,10 +70,11 @@ export function ownCgroups(root: string): Memory | undefined {
             parent?.apply(limits);
           }
         },
-        wasOomKilled: (end) => (countIn(`${own}/memory.events`) ?? 0) > 0 || atHome.wasOomKilled(end),
+        wasOomKilled: (end) => (countIn(`${ownCgroup}/memory.events`) ?? 0) > 0 || sharedAccount.wasOomKilled(end),
         close() {
-          for (const one of left.add(own)) {
-            if (succeeds(() => rmdirSync(one)) || textOf(`${one}/cgroup.events`) === "") left.delete(one);
+          for (const leftover of left.add(ownCgroup)) {
+            if (succeeds(() => rmdirSync(leftover)) || textOf(`${leftover}/cgroup.events`) === "")
+              left.delete(leftover);
           }
           for (const [name, { path }] of limited) if (succeeds(() => rmdirSync(path))) limited.delete(name);
         },

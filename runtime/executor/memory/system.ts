@@ -1,6 +1,6 @@
 /** Adapter that selects the best available protection against a Run that uses all of the container's memory. */
 import { readlinkSync, rmSync, symlinkSync } from "node:fs";
-import type { KillWorld } from "#runtime/executor/kill.ts";
+import type { KillDeps } from "#runtime/executor/kill.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import type { Logger } from "#system/ports.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
@@ -17,17 +17,19 @@ import type { Memory } from "./port.ts";
  */
 export function systemMemory(
   notePath: string,
-  { clock, processes }: KillWorld,
+  { clock, processes }: KillDeps,
   log: Logger,
 ): { readonly memory: Memory } & Pick<ExecutorHealth, "oomGroup" | "largestBefore"> {
   // If the parent is not PID 1, the executor does not have a dedicated container. This happens with a local cluster inside a Pod.
   const cgroup = process.ppid <= 1 ? oomGroup() : undefined;
   if (cgroup === undefined) return { memory: countedMemory() };
-  const own = ownCgroups(cgroup);
+  const cgroupMemory = ownCgroups(cgroup);
   log.info(
-    own ? "each Run has a dedicated cgroup" : "Runs share a cgroup; near the memory limit, the largest Run is killed",
+    cgroupMemory
+      ? "each Run has a dedicated cgroup"
+      : "Runs share a cgroup; near the memory limit, the largest Run is killed",
   );
-  if (own !== undefined) return { memory: own };
+  if (cgroupMemory !== undefined) return { memory: cgroupMemory };
   const note = (runUid: string) => {
     try {
       rmSync(notePath, { force: true });

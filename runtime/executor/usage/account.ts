@@ -9,8 +9,8 @@ const cleanupBytes = 2 ** 20;
 
 const zero: Counters = { cpuMs: 0, writtenBytes: 0 };
 
-const total = (all: readonly Counters[]): Counters =>
-  all.reduce((a, b) => ({ cpuMs: a.cpuMs + b.cpuMs, writtenBytes: a.writtenBytes + b.writtenBytes }), zero);
+const total = (counters: readonly Counters[]): Counters =>
+  counters.reduce((a, b) => ({ cpuMs: a.cpuMs + b.cpuMs, writtenBytes: a.writtenBytes + b.writtenBytes }), zero);
 
 export class Account {
   readonly id: ExecutionId;
@@ -30,7 +30,7 @@ export class Account {
   /** A breach that killed only the background processes of earlier steps. The next step reports it. */
   unreported: Breach | undefined;
   /** Whether the attempt has ended. Its background processes may still be running. */
-  isOver = false;
+  isFinished = false;
   processes: readonly ProcessSample[] = [];
   /** The counters of the processes that have exited, except for those that a running parent has taken over. */
   #exited = zero;
@@ -70,14 +70,14 @@ export class Account {
   update(processes: readonly ProcessSample[], reaped?: Counters & { readonly pid: number }): void {
     const next = new Map<number, Counters>([...processes, ...(reaped ? [reaped] : [])].map((one) => [one.pid, one]));
     const last = new Map(this.processes.map((one) => [one.pid, one]));
-    const heirOf = ({ parent }: ProcessSample): number => {
+    const reaperOf = ({ parent }: ProcessSample): number => {
       const above = last.get(parent);
-      return above === undefined || next.has(parent) ? parent : heirOf(above);
+      return above === undefined || next.has(parent) ? parent : reaperOf(above);
     };
-    const gone = this.processes.filter(({ pid }) => !next.has(pid));
-    const lost = [...Map.groupBy(gone, heirOf)].map(([heir, children]): Counters => {
-      const expected = total([last.get(heir) ?? zero, ...children]);
-      const found = next.get(heir) ?? zero;
+    const exitedProcesses = this.processes.filter(({ pid }) => !next.has(pid));
+    const lost = [...Map.groupBy(exitedProcesses, reaperOf)].map(([reaper, children]): Counters => {
+      const expected = total([last.get(reaper) ?? zero, ...children]);
+      const found = next.get(reaper) ?? zero;
       const missing = (name: keyof Counters) => Math.max(0, expected[name] - found[name]);
       return { cpuMs: missing("cpuMs"), writtenBytes: missing("writtenBytes") };
     });

@@ -2,7 +2,7 @@
 import type { LimitAmounts } from "#api/runs/limits.ts";
 import type { Background } from "#runtime/executor/background.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
-import { type KillWorld, killAll } from "#runtime/executor/kill.ts";
+import { type KillDeps, killAll } from "#runtime/executor/kill.ts";
 import type { ResourceUsage } from "#runtime/executor/libc.ts";
 import type { Memory } from "#runtime/executor/memory/port.ts";
 import {
@@ -19,7 +19,7 @@ import type { DiskGuard } from "./disk-guard.ts";
 import { pauseOnly } from "./pause.ts";
 import { exceedsOwnPeak, memoryOf, type ProcessSampler } from "./sampler.ts";
 
-export interface AccountsDeps extends KillWorld {
+export interface AccountsDeps extends KillDeps {
   /** Marks the processes of this executor. */
   readonly executor: string;
   readonly defaults: LimitAmounts;
@@ -65,10 +65,10 @@ export class Accounts {
   open(request: AccountRequest & { readonly backgroundOwner?: string }): Account {
     const known = this.get(request);
     if (known !== undefined) return known;
-    const { runUid, attempt, limits: own, backgroundOwner } = request;
-    const limit = (name: keyof LimitAmounts) => own?.[name] || (this.#deps.defaults[name] ?? 0);
+    const { runUid, attempt, limits: requestedLimits, backgroundOwner } = request;
+    const limit = (name: keyof LimitAmounts) => requestedLimits?.[name] || (this.#deps.defaults[name] ?? 0);
     const limits = { memory: limit("memory"), disk: limit("disk"), processes: limit("processes") };
-    const account = new Account({ runUid, attempt }, limits, own?.directories ?? [], backgroundOwner);
+    const account = new Account({ runUid, attempt }, limits, requestedLimits?.directories ?? [], backgroundOwner);
     account.startTime = this.#deps.clock.now();
     this.#accounts.set(keyOf(request), account);
     this.#deps.disk.noteUse(account);
@@ -79,7 +79,7 @@ export class Accounts {
 
   close(id: ExecutionId): void {
     const account = this.get(id);
-    if (account !== undefined) account.isOver = true;
+    if (account !== undefined) account.isFinished = true;
   }
 
   /** Records what the kernel reported about a main process and the descendants that it waited for. */
@@ -121,7 +121,8 @@ export class Accounts {
   #check(): void {
     const { clock, sampler, disk, background } = this.#deps;
     const start = clock.monotonic();
-    for (const [key, { isOver, id }] of this.#accounts) if (isOver && !background.has(id)) this.#accounts.delete(key);
+    for (const [key, { isFinished, id }] of this.#accounts)
+      if (isFinished && !background.has(id)) this.#accounts.delete(key);
     const accounts = [...this.#accounts.values()];
     this.#isIdle = accounts.length === 0;
     const samples = Map.groupBy(this.#isIdle ? [] : sampler.sample(), ({ owner }) => keyOf(owner));
@@ -143,14 +144,16 @@ export class Accounts {
 
   /** There is no grace period, because the program would continue to use what the other Runs need. */
   #kill(scope: string, breach: Breach): void {
-    const all = [...this.#accounts.values()].filter((one) => one.scope === scope);
-    const members = all.filter((one) => !this.#killing.has(one));
+    const scopeAccounts = [...this.#accounts.values()].filter((one) => one.scope === scope);
+    const members = scopeAccounts.filter((one) => !this.#killing.has(one));
     const [first] = members;
     if (first === undefined) return;
     // A task that has reported a breach can still have dying processes, which must not fail the next step too.
-    const isBetweenTasks = all.every(({ isSettled }) => isSettled) && all.at(-1)?.breach === undefined;
+    const isBetweenTasks =
+      scopeAccounts.every(({ isSettled }) => isSettled) && scopeAccounts.at(-1)?.breach === undefined;
     // In a cgroup, the kernel has already killed the processes that used too much memory.
-    const hasVictims = breach.reason === "MemoryLimitExceeded" || all.some(({ processes }) => processes.length > 0);
+    const hasVictims =
+      breach.reason === "MemoryLimitExceeded" || scopeAccounts.some(({ processes }) => processes.length > 0);
     if (isBetweenTasks && hasVictims) first.unreported = breach;
     const keys = new Set(members.map(({ id }) => keyOf(id)));
     const owns = (marks: Marks) => marks.executor === this.#deps.executor && keys.has(keyOf(marks));
@@ -167,10 +170,10 @@ export class Accounts {
 
 function breachOf(members: readonly Account[]): Breach | undefined {
   const { memory, processes } = members.at(-1)?.limits ?? {};
-  const all = members.flatMap((account) => account.processes);
-  const threads = all.reduce((sum, one) => sum + one.threads, 0);
+  const memberProcesses = members.flatMap((account) => account.processes);
+  const threads = memberProcesses.reduce((sum, one) => sum + one.threads, 0);
   if (processes && threads > processes) return processBreach(threads, processes);
   // When a process exits or forks during a measurement, shared pages count twice. A second measurement must therefore agree.
-  const used = memory && memoryOf(all, memory) > memory ? memoryOf(all, memory) : 0;
+  const used = memory && memoryOf(memberProcesses, memory) > memory ? memoryOf(memberProcesses, memory) : 0;
   return memory && used > memory ? memoryBreach(used, memory) : undefined;
 }

@@ -136,7 +136,7 @@ test("deleting old files does not raise a Run's limit", async () => {
   expect(pod.stopped()).toEqual(["old DiskLimitExceeded"]);
 });
 
-test("a fast writer is not blamed for another Run's files in a shared directory", async () => {
+test("a fast writer is not charged for another Run's files in a shared directory", async () => {
   const pod = podWith({ name: "the container's files", paths: ["/"], bytes: 1000 * mib });
   const filler = pod.start("filler");
   const fast = pod.start("fast");

@@ -111,14 +111,14 @@ export class DiskGuard {
     const paths = new Set([...watched.flatMap(({ directories }) => directories), ...this.#mounts, ...this.#listed]);
     for (const meter of this.#meters.values()) if (!paths.has(meter.path)) this.#retire(meter);
     const meters = [...paths].map((path) => this.#meterOf(path));
-    const active = watched.filter(({ isOver, processes }) => !isOver || processes.length > 0);
+    const active = watched.filter(({ isFinished, processes }) => !isFinished || processes.length > 0);
     this.#enforce(active, stop);
     const sharers = Math.max(1, meters.filter(({ wasUsed, costMs }) => wasUsed && costMs > largeMs / 10).length);
     let running = meters.filter(({ measuring }) => measuring).length;
-    const ofRuns = runParents(this.#deps.root).map((parent) => `${parent}/`);
+    const runPrefixes = runParents(this.#deps.root).map((parent) => `${parent}/`);
     for (const meter of meters) {
       // The agent downloads a Run's source and inputs before the Run has an account.
-      meter.wasUsed ||= ofRuns.some((parent) => meter.path.startsWith(parent));
+      meter.wasUsed ||= runPrefixes.some((parent) => meter.path.startsWith(parent));
       if (meter.measuring || running >= maxMeasurements) continue;
       if (!meter.wasUsed && !meter.isStale(meters.length)) continue;
       const writers = this.#writersOf(meter, active);
@@ -135,14 +135,14 @@ export class DiskGuard {
   async checkNow(account: Account): Promise<Breach | undefined> {
     const { disk } = account.limits;
     if (!disk) return undefined;
-    const all = this.#metersOf(account);
-    if (sizeOf(all) + account.counters.cpuMs * maxBytesPerCpuMs < disk / 2) return undefined;
+    const accountMeters = this.#metersOf(account);
+    if (sizeOf(accountMeters) + account.counters.cpuMs * maxBytesPerCpuMs < disk / 2) return undefined;
     const isDue = (meter: DirectoryMeter) =>
-      meter.costMs < largeMs || meter.writtenBy(account) > Math.max(toleratedBytes, disk - sizeOf(all));
-    await Promise.all(all.filter(isDue).map(({ measuring }) => measuring));
-    await Promise.all(all.filter(isDue).map((meter) => this.#measure(meter, [account])));
+      meter.costMs < largeMs || meter.writtenBy(account) > Math.max(toleratedBytes, disk - sizeOf(accountMeters));
+    await Promise.all(accountMeters.filter(isDue).map(({ measuring }) => measuring));
+    await Promise.all(accountMeters.filter(isDue).map((meter) => this.#measure(meter, [account])));
     // The files may have been removed from a large directory since it was measured.
-    if (this.#breachOf(account)) await Promise.all(all.map((meter) => this.#measure(meter, [account])));
+    if (this.#breachOf(account)) await Promise.all(accountMeters.map((meter) => this.#measure(meter, [account])));
     return this.#breachOf(account);
   }
 
@@ -180,7 +180,7 @@ export class DiskGuard {
       for (const account of fillers) if (waits || wasPaused.has(account)) this.#paused.add(account);
       if (waits || !isConfirmed(filler)) continue;
       stop(filler, { reason: "DiskPressure", message: `${storage.pressure}, and this Run was filling it` });
-      for (const each of this.#storages) each.noteStopped(now);
+      for (const sharedStorage of this.#storages) sharedStorage.noteStopped(now);
     }
     this.#checkedAt = now;
   }
@@ -228,8 +228,8 @@ export class DiskGuard {
       const top = written.sort((a, b) => rank(a) - rank(b)).at(-1);
       if (top === undefined) return;
       if (!isShared) top.account.grownBytes = Math.max(0, top.account.grownBytes + growth);
-      for (const one of this.#storagesOf(meter))
-        one.noteGrowth(top.account, isShared ? Math.min(growth, top.bytes) : growth);
+      for (const storage of this.#storagesOf(meter))
+        storage.noteGrowth(top.account, isShared ? Math.min(growth, top.bytes) : growth);
     });
     return meter.measuring;
   }
@@ -282,11 +282,11 @@ export class DiskGuard {
   }
 
   #headroomOf(meter: DirectoryMeter, writers: readonly Account[]): number {
-    const ofRuns = (this.#mounts.has(meter.path) ? [] : writers).flatMap((account) => {
+    const runHeadrooms = (this.#mounts.has(meter.path) ? [] : writers).flatMap((account) => {
       const { disk } = account.limits;
       return disk ? [Math.max(disk / 100, disk - sizeOf(this.#metersOf(account)))] : [];
     });
-    return Math.min(...ofRuns, ...this.#storagesOf(meter).map(({ headroom }) => headroom));
+    return Math.min(...runHeadrooms, ...this.#storagesOf(meter).map(({ headroom }) => headroom));
   }
 }
 

@@ -55,14 +55,14 @@ export class ProcessSampler {
       const { 1: parent = 0, 6: flags = 0, 17: threads = 1, 20: virtual, 21: resident } = fields;
       addressSpaces.set(pid, `${virtual} ${resident}`);
       // Between vfork and exec, a child reports the memory of its parent.
-      const isBorrowing = (flags & PF_FORKNOEXEC) !== 0 && addressSpaces.get(parent) === addressSpaces.get(pid);
+      const sharesParentMemory = (flags & PF_FORKNOEXEC) !== 0 && addressSpaces.get(parent) === addressSpaces.get(pid);
       // An orphan that has exited waits for PID 1. It must not count against the next item of a Batch.
       const isAbandoned = stat[0] === "Z" && threads <= 1 && !(known.get(parent) ?? this.#owners.get(parent));
       samples.push({
         ...{ pid, parent, owner, threads: isAbandoned ? 0 : threads },
         cpuMs: fields.slice(11, 15).reduce((sum, ticks) => sum + ticks * tickMs, 0),
         writtenBytes: sumOf(textOf(`/proc/${pid}/io`), /^write_bytes: (\d+)/gm),
-        memoryBytes: isBorrowing ? 0 : sizeOf(pid),
+        memoryBytes: sharesParentMemory ? 0 : sizeOf(pid),
       });
     }
     return samples;
@@ -84,8 +84,8 @@ export class ProcessSampler {
  * pages for that, so a rough sum that is at most `relevantBytes` is returned unchanged.
  */
 export function memoryOf(processes: readonly ProcessSample[], relevantBytes: number): number {
-  const rough = processes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
-  if (rough <= relevantBytes || processes.length === 1) return rough;
+  const estimate = processes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
+  if (estimate <= relevantBytes || processes.length === 1) return estimate;
   const shareOf = (pid: number) => sumOf(textOf(`/proc/${pid}/smaps_rollup`), /^Pss_(?:Anon|Shmem):\s*(\d+)/gm) * 1024;
   // gVisor does not have the file.
   return processes.reduce((sum, { pid, memoryBytes }) => sum + (memoryBytes && (shareOf(pid) || sizeOf(pid))), 0);

@@ -70,7 +70,7 @@ export function traceOf(thrown, seen = new Set()) {
   if (!isError(thrown) || seen.has(thrown)) return describe(thrown);
   seen.add(thrown);
   const stack = typeof thrown.stack === "string" ? thrown.stack : describe(thrown);
-  const own = stack
+  const ownTrace = stack
     .split("\n")
     .filter((line) => !(/^\s+at /.test(line) && workerFiles.some((url) => line.includes(url))));
   const causes = [
@@ -80,7 +80,7 @@ export function traceOf(thrown, seen = new Set()) {
     ...(Array.isArray(thrown.errors) ? thrown.errors : []),
   ];
   const traces = causes.filter((cause) => cause !== undefined).map((cause) => `Caused by: ${traceOf(cause, seen)}`);
-  return [...own, ...traces].join("\n");
+  return [...ownTrace, ...traces].join("\n");
 }
 
 const pollMs = 20;

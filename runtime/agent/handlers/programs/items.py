@@ -89,7 +89,9 @@ def main(loop):
     out.note(b"ready")
     err.note(b"ready")
     handler.warn()
-    stop, limit, index = f"{prefix}.stop", int(limit), None
+    stop = f"{prefix}.stop"
+    limit = int(limit)
+    index = None
     with open(f"{prefix}.items", "rb") as lines:
         for line in lines:
             if os.access(stop, os.F_OK):

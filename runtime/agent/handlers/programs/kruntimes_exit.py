@@ -16,7 +16,7 @@ THREAD_SECONDS = 5
 
 @contextlib.contextmanager
 def exit_when_flushed(loop):
-    """Wraps the life of a worker. Exit hooks run in reverse order, so these hooks run after the handler's hooks."""
+    """Wraps a worker's lifetime. Exit hooks run in reverse order, so these hooks run after the handler's hooks."""
     atexit.register(flush_files)
     # Work in the queues of concurrent.futures is meant to finish, so the time limit starts after their exit hooks.
     pools_finished = threading.Event()

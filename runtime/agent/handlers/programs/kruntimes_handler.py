@@ -63,7 +63,8 @@ class EventLoop:
             return self.run(main)
 
         asyncio.set_event_loop(self.loop)
-        asyncio.run, self.is_importing = run, True
+        asyncio.run = run
+        self.is_importing = True
         try:
             return work()
         finally:

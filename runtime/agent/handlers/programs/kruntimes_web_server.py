@@ -24,11 +24,13 @@ class Exchange:
     """One request and its response. Only the thread of the event loop may send."""
 
     def __init__(self, worker: Any, request: dict[str, Any], body: bytes) -> None:
-        self.worker, self.request, self.body = worker, request, body
+        self.worker = worker
+        self.request = request
+        self.body = body
         self.head: dict[str, Any] | None = None
         self.length: int | None = None
         self.written = 0
-        self.is_streaming = self.is_complete = self.is_answered = self.is_disconnected = self.is_done = False
+        self.is_streaming = self.is_complete = self.has_responded = self.is_disconnected = self.is_done = False
         # Whether the client left while the application was writing.
         self.is_cut_off = False
         # Set when the application has nothing left to wait for.
@@ -65,19 +67,19 @@ class Exchange:
             if data:
                 raise RuntimeError("the application sent more data after the end of its response")
         elif self.request["method"] == "HEAD" or self.head["status"] in (204, 304):
-            self.answer("answer", **self.head)
+            self.send_last("answer", **self.head)
             self.disconnect()
         elif self.length is not None and not has_length and (is_last or self.written > self.length):
             raise RuntimeError(f"the application sent {self.written} bytes, but its Content-Length is {self.length}")
         elif not self.is_streaming and (has_length or (is_last and data)) and len(data) <= self.worker.limit:
-            self.answer("answer", data, **self.head)
+            self.send_last("answer", data, **self.head)
         else:
             if data or not self.is_streaming:
                 await self.stream(data)
             if has_length:
-                self.answer("end")
+                self.send_last("end")
             elif is_last:
-                asyncio.get_running_loop().call_later(LATE_ERROR_SECONDS, self.answer, "end")
+                asyncio.get_running_loop().call_later(LATE_ERROR_SECONDS, self.send_last, "end")
         self.is_complete = self.is_complete or is_last or has_length
         if is_last:
             self.closed.set()
@@ -92,18 +94,18 @@ class Exchange:
             self.send("chunk", data[start : start + self.worker.limit], **({} if self.is_streaming else self.head))
             self.is_streaming = True
 
-    def answer(self, kind: str, data: bytes = b"", **head: Any) -> None:
+    def send_last(self, kind: str, data: bytes = b"", **head: Any) -> None:
         """Sends the last message of the response, unless the response has already ended or failed."""
-        if not self.is_answered and not self.is_disconnected:
+        if not self.has_responded and not self.is_disconnected:
             self.send(kind, data, **head)
-        self.is_answered = True
+        self.has_responded = True
 
     def fail(self, error: BaseException) -> None:
-        if self.is_answered or self.is_disconnected:
+        if self.has_responded or self.is_disconnected:
             if not isinstance(error, Disconnected):
                 print(trace_of(error), file=sys.stderr, flush=True)
             return
-        self.is_answered = True
+        self.has_responded = True
         with contextlib.suppress(OSError):
             self.worker.fail("HandlerFailed", describe(error), trace_of(error), **self.fields())
 
@@ -116,7 +118,7 @@ class Exchange:
     def finish(self) -> None:
         """Frees the request's slot."""
         if self.is_complete:
-            self.answer("end")
+            self.send_last("end")
         self.send("done")
         self.is_done = True
         self.disconnect()
@@ -126,7 +128,8 @@ class Server:
     """Subclasses implement `handle`, and optionally the hooks."""
 
     def __init__(self, worker: Any, app: Any) -> None:
-        self.worker, self.app = worker, app
+        self.worker = worker
+        self.app = app
         self.running: dict[int, tuple[Exchange, asyncio.Task[None]]] = {}
 
     async def handle(self, exchange: Exchange) -> None:
@@ -164,7 +167,8 @@ class Server:
         loop.call_soon_threadsafe(closed.set)
 
     def dispatch(self, head: dict[str, Any], body: bytes) -> None:
-        kind, channel = head["type"], head["channel"]
+        kind = head["type"]
+        channel = head["channel"]
         if kind == "call":
             exchange = Exchange(self.worker, head, body)
             task = asyncio.create_task(self.respond(exchange))
@@ -184,7 +188,7 @@ class Server:
     async def respond(self, exchange: Exchange) -> None:
         try:
             await self.handle(exchange)
-            if not exchange.is_complete and not exchange.is_answered and not exchange.is_disconnected:
+            if not exchange.is_complete and not exchange.has_responded and not exchange.is_disconnected:
                 raise RuntimeError("the application returned before it had completed its response")
         except FAILURES as error:
             exchange.fail(error)

@@ -60,7 +60,7 @@ export function serve(listeners, directory, { send, fail, memory, maxAnswerBytes
   async function respond({ channel, method, prefix, path, query, headers, client: address }, body) {
     const [client, socket] = socketPair(address);
     const reply = (type, data, head) => send({ type, channel, memory: memory(), ...head }, data);
-    let isAnswered = false;
+    let hasResponded = false;
     let isStopped = false;
     let thrown;
     let served;
@@ -82,7 +82,7 @@ export function serve(listeners, directory, { send, fail, memory, maxAnswerBytes
       try {
         await Promise.all(listeners.map((listener) => listener(request, response)));
       } catch (error) {
-        if (isAnswered || isStopped || response.writableEnded) return console.error(traceOf(error));
+        if (hasResponded || isStopped || response.writableEnded) return console.error(traceOf(error));
         thrown = { error };
         // Node.js holds back the writes of the current tick.
         await nextTurn();
@@ -122,7 +122,7 @@ export function serve(listeners, directory, { send, fail, memory, maxAnswerBytes
       }
       if (isStopped) return;
       if (whole === undefined && !(length > 0) && !served.writableEnded) throw new Error("the stream has no end");
-      isAnswered = true;
+      hasResponded = true;
       reply(whole === undefined ? "end" : "answer", whole, head);
       // A stream in response to HEAD may never end.
       if (served.writableEnded || !isBodiless) await closed;

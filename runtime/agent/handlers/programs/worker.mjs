@@ -11,7 +11,7 @@ import { decodeJson, encodeJson, isStream, tagOf } from "./exact-json.mjs";
 import { describe, exitWhenFlushed, isReadable, load, traceOf } from "./handler.mjs";
 import { startApp } from "./web.mjs";
 
-/** An answer with its own HTTP status and headers. */
+/** A response with its own HTTP status and headers. */
 class Response {
   constructor(body = null, { status = 200, headers = {}, contentType } = {}) {
     this.body = body;
@@ -106,9 +106,9 @@ function decode(contentType = jsonType, body) {
 function fail(reason, message, trace = "", fields = {}) {
   if (trace) console.error(trace);
   const fits = (text) => Buffer.byteLength(text) <= worker.maxAnswerBytes;
-  const shown = fits(message) ? message : "the error is too large to send; see the log";
-  const head = { type: "error", reason, messageBytes: Buffer.byteLength(shown), memory: memory(), ...fields };
-  send(head, Buffer.from(fits(shown + trace) ? shown + trace : shown));
+  const sentMessage = fits(message) ? message : "the error is too large to send; see the log";
+  const head = { type: "error", reason, messageBytes: Buffer.byteLength(sentMessage), memory: memory(), ...fields };
+  send(head, Buffer.from(fits(sentMessage + trace) ? sentMessage + trace : sentMessage));
 }
 
 class TooLarge extends Error {}
@@ -164,8 +164,8 @@ async function bodyOfFetch(body) {
   const first = await chunks.next();
   if (first.done) return Buffer.alloc(0);
   const second = chunks.next();
-  const soon = await Promise.race([second, nextTurn()]);
-  if (soon?.done) return first.value;
+  const readyChunk = await Promise.race([second, nextTurn()]);
+  if (readyChunk?.done) return first.value;
   const read = [first, second];
   // Not awaited: the stream is cancelled only after the pending read, which may never finish.
   const cancel = () => void chunks.return().catch(() => {});
@@ -177,8 +177,8 @@ async function bodyOfFetch(body) {
 async function sendChunk(head, data) {
   send({ type: "chunk", ...head }, data);
   const whenCalled = take;
-  const { type } = await new Promise((answered) => {
-    take = answered;
+  const { type } = await new Promise((resolve) => {
+    take = resolve;
   });
   take = whenCalled;
   return type !== "stop";

@@ -157,11 +157,11 @@ class Worker:
         """Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two."""
         if trace:
             print(trace, file=sys.stderr, flush=True)
-        shown, rest = (text.encode(errors="backslashreplace") for text in (message, trace))
-        if len(shown) > self.limit:
-            shown = b"the error is too large to send; see the log"
-        head = {"type": "error", "reason": reason, "messageBytes": len(shown), "memory": self.memory(), **fields}
-        self.connection.send(head, shown + rest if len(shown) + len(rest) <= self.limit else shown)
+        summary, rest = (text.encode(errors="backslashreplace") for text in (message, trace))
+        if len(summary) > self.limit:
+            summary = b"the error is too large to send; see the log"
+        head = {"type": "error", "reason": reason, "messageBytes": len(summary), "memory": self.memory(), **fields}
+        self.connection.send(head, summary + rest if len(summary) + len(rest) <= self.limit else summary)
 
     def check(self, body):
         if len(body) > self.limit:
@@ -179,8 +179,8 @@ class Worker:
             if isinstance(response.body, (Iterator, AsyncIterable)):
                 return self.stream(response)
             content_type, data, _ = encode(response.body, response.content_type)
-            answer = {"type": "answer", **head_of(response, content_type), "memory": self.memory()}
-            self.connection.send(answer, self.check(data))
+            reply = {"type": "answer", **head_of(response, content_type), "memory": self.memory()}
+            self.connection.send(reply, self.check(data))
         except TooLarge as error:
             self.fail("AnswerTooLarge", str(error))
         except FAILURES as error:

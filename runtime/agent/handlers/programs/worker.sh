@@ -1,7 +1,7 @@
 # Loads one function and calls it for each line that comes; see shell-link.ts for the other side.
 #
 # Usage: worker.sh FILE FUNCTION. A line is: MARK ID INPUT, where INPUT is the path of a file. The function's output follows, and
-# then a line with the mark and the exit code. What the function changes in the shell is gone after the call.
+# then a line with the mark and the exit code. The function's changes to the shell are discarded after the call.
 # The file is loaded into this shell: so our variables have a prefix, and nothing here counts on its IFS or its options.
 __krt_file=./${1##*/}
 __krt_function=$2

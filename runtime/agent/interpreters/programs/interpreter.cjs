@@ -235,7 +235,7 @@ function helpersFor(call) {
       throw new SyntaxError(`The module '${specifier}' does not provide an export named '${name}'`);
     },
     /** Interrupted code must not continue when the promise that it awaits settles. */
-    wait: (value) => Promise.resolve(value).finally(() => (call.isOver ? new Promise(() => {}) : undefined)),
+    wait: (value) => Promise.resolve(value).finally(() => (call.isFinished ? new Promise(() => {}) : undefined)),
   };
 }
 
@@ -248,16 +248,16 @@ function setEnvironment(variables) {
   return before;
 }
 
-let current = { isOver: true };
+let current = { isFinished: true };
 
 async function run({ source, env, count }) {
-  const call = { count, isOver: false, environment: setEnvironment(env) };
+  const call = { count, isFinished: false, environment: setEnvironment(env) };
   current = call;
   send({ type: "started" });
   try {
     const last = (await compile(withObjectInParentheses(source), `<cell-${count}>`)(helpersFor(call)))?.[0];
     const value = types.isPromise(last) ? await last : last;
-    if (value !== undefined && !call.isOver) sendResult(value, true);
+    if (value !== undefined && !call.isFinished) sendResult(value, true);
     finish(call);
   } catch (error) {
     finish(call, describe(error));
@@ -265,8 +265,8 @@ async function run({ source, env, count }) {
 }
 
 function finish(call, error) {
-  if (call.isOver) return;
-  call.isOver = true;
+  if (call.isFinished) return;
+  call.isFinished = true;
   setEnvironment(call.environment);
   // Node.js reports unhandled rejections first, so they appear in the output of this call.
   setImmediate(() => {

@@ -605,7 +605,7 @@ def serve():
         interrupts.is_allowed = False
         flush()
         if os.getpid() != PID:
-            os._exit(0 if error is None else 1)  # the code forked, and only the parent may answer
+            os._exit(0 if error is None else 1)  # the code forked, and only the parent may respond
         with sending:
             if error is not None:
                 send({"type": "error", "error": describe(error)})
