@@ -1,180 +1,147 @@
 /**
- * An operator's month in about an hour, on three nodes: an upgrade from 0.2.0, new settings, a rollout, drains and restarts, while
- * schedules and webhooks keep starting runs. Only the retentions and the interval of the sweep are shorter than their defaults.
+ * An operator's month in about an hour, on three nodes: an upgrade from 0.3.0, new settings, a rollout, drains, restarts and a
+ * power failure, while schedules and webhooks keep starting runs. Only the retentions and the interval of the sweep are shorter
+ * than their defaults.
  */
 import { randomUUID } from "node:crypto";
-import { join } from "node:path";
-import { expect, test } from "vitest";
-import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { workflowRuns, workflows } from "#api/resources.ts";
-import { createInformer } from "#kube/informer.ts";
-import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
+import { expect, inject, test } from "vitest";
 import { drainNode, nodeNames } from "#test/cluster/nodes.ts";
 import { script } from "#test/cluster/setup.ts";
-import { adminClient, kubectl, nodeAddress, testNamespace } from "#test/cluster/support.ts";
+import { adminClient, nodeAddress, testNamespace } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { startLedger } from "#test/support/ledger.ts";
-import { longJobs, pipeline, pipelineSteps, startSender } from "#test/support/month-workload.ts";
+import { log, type MonthFixture, softPhase } from "#test/support/month/fixture.ts";
+import { pushReleases } from "#test/support/month/installation.ts";
+import { startLongJobs, startSavedJob } from "#test/support/month/long-jobs.ts";
+import { retryMatrix, startMatrix } from "#test/support/month/matrix.ts";
+import {
+  createPipelines,
+  expectPipelinesRanOnce,
+  scheduledRuns,
+  startSender,
+  waitForScheduledRuns,
+} from "#test/support/month/pipelines.ts";
+import { survivePowerFailure } from "#test/support/month/power-failure.ts";
+import { deployProject, runProject, serveProjectPackages } from "#test/support/month/project.ts";
+import { polling, RunHistory } from "#test/support/month/run-history.ts";
+import { expectSteadyUsage, runsPerPeriod, waitUntilEmpty } from "#test/support/month/usage.ts";
 import { startPostgres } from "#test/support/postgres.ts";
-import { checkOutRelease } from "#test/support/releases.ts";
 import { PageShell } from "#test/support/task-page.ts";
 
-const patiently = { timeout: 900_000, interval: 2000 };
-/** The number of scheduled runs in each period whose usage is compared. A period is longer than any data is kept. */
-const period = 8;
-const kinds = ["workflowruns", "runs", "persistentworkspaces", "controllerrevisions", "archivedworkflowruns"];
+const firstValues = {
+  platform: {
+    archive: { secretName: "archive", retention: "4m" },
+    retention: { maxAge: "2m" },
+    controller: { artifactSweepInterval: "1m" },
+  },
+  runtimes: {
+    // The store's volume cannot move, and the first node never loses power.
+    artifacts: { included: { nodeSelector: { "kubernetes.io/hostname": "node1" } } },
+    runtimes: {
+      // One Pod has enough slots for all long jobs and for the short runs.
+      bash: { runs: 6 },
+      // The test setup has already loaded this image on every node.
+      python: { replicas: 1, image: { repository: `${inject("imagePrefix")}/kruntimes-python`, tag: "test" } },
+      node: { enabled: false },
+    },
+  },
+};
 
-type Usage = Readonly<Record<string, number>>;
-
-/** Counts the objects of a namespace, and the files and bytes on the volume of its store. */
-async function usageOf(namespace: string): Promise<Usage> {
-  const linesOf = async (...args: string[]) => (await kubectl(["-n", namespace, ...args])).split("\n").filter(Boolean);
-  const sizes = await linesOf("exec", "deploy/store-runtimes", "--", "find", "/data", "-type", "f", "-printf", "%s\n");
-  const usage: Record<string, number> = { files: sizes.length, bytes: sizes.reduce((sum, n) => sum + Number(n), 0) };
-  for (const kind of kinds) usage[kind] = (await linesOf("get", kind, "-o", "name")).length;
-  return usage;
-}
-
-const once = (keys: readonly string[]) => Object.fromEntries(keys.map((key) => [key, 1]));
-const stepsOf = (prefixes: readonly string[]) =>
-  prefixes.flatMap((one) => pipelineSteps.map((step) => `${one}/${step}`));
+/** The settings that an upgrade leaves off, and a change of a Runtime's template. */
+const laterValues = {
+  platform: { retention: { runsPerWorkflow: 10 } },
+  runtimes: {
+    artifacts: { artifactRetention: "3m" },
+    runtimes: { bash: { resources: { limits: { memory: "3Gi" } } } },
+  },
+};
 
 test.runIf(ownCluster)("workflows can be left alone for a month of maintenance", { timeout: 7_200_000 }, async () => {
+  log("Preparing the cluster and the images");
   await using stack = new AsyncDisposableStack();
   const client = adminClient();
+  const host = await nodeAddress();
   const shell = stack.use(await PageShell.open({}, {}));
-  const postgres = stack.use(await startPostgres(await nodeAddress()));
-  const ledger = stack.use(await startLedger(await nodeAddress()));
+  const postgres = stack.use(await startPostgres(host));
+  const ledger = stack.use(await startLedger(host));
+  const wheels = stack.use(await serveProjectPackages(host));
   stack.defer(() => void script("install-cluster.sh", "restore"));
   await shell.run(script("install-cluster.sh", "prepare"));
   const { name: namespace } = await testNamespace("month");
-  const k = (command: string) => shell.run(`kubectl -n ${namespace} ${command}`);
+  const kubectl = (command: string) => shell.run(`kubectl -n ${namespace} ${command}`);
+  const install = await pushReleases(shell, namespace);
 
-  const checkouts = { old: await checkOutRelease("14d9c59"), current: join(import.meta.dirname, "../../..") };
-  for (const [tag, root] of Object.entries(checkouts))
-    await shell.run(
-      `'${root}/scripts/push-images.sh' "$REGISTRY" $BUILD_FLAGS --tag ${tag} --image store --image bash --image platform`,
-    );
-  async function install(tag: keyof typeof checkouts, platform: object = {}, runtimes: object = {}): Promise<void> {
-    await shell.writeFile("platform.json", JSON.stringify(platform));
-    await shell.writeFile("runtimes.json", JSON.stringify(runtimes));
-    const values = "--platform-values platform.json --runtimes-values runtimes.json";
-    await shell.run(`'${checkouts[tag]}/scripts/install.sh' "$REGISTRY" --tag ${tag} -n ${namespace} ${values}`);
-  }
-
-  console.log("Installing 0.2.0 with an archive");
+  log("Installing 0.3.0 with an archive and a retention");
   await shell.run(`
-    kubectl wait --for=delete namespace/kruntimes --timeout=5m; kubectl create namespace kruntimes
+    kubectl wait --for=delete namespace/kruntimes --timeout=5m
+    kubectl create namespace kruntimes
     kubectl create secret generic archive -n kruntimes --from-literal=uri='${postgres.url}'`);
-  await install(
-    "old",
-    { archive: { secretName: "archive", retention: "4m" }, controller: { artifactSweepInterval: "1m" } },
-    { runtimes: { python: { enabled: false }, node: { enabled: false } } },
-  );
+  await install("old", firstValues);
+  const history = stack.use(new RunHistory(client, namespace));
+  const fixture: MonthFixture = { client, namespace, shell, ledger, history };
+  const finishSavedJob = await softPhase("Saving a job's workspace", () => startSavedJob(fixture, "saved"));
 
-  // The retention deletes runs, so a watch keeps their last versions.
-  const lastSeen = new Map<string, WorkflowRun>();
-  const informer = createInformer(client, workflowRuns, { clock, random, logger, namespace });
-  informer.onChange((_, run) => run && lastSeen.set(run.metadata.name, run));
-  informer.start(stack.adopt(new AbortController(), (watching) => watching.abort()).signal);
-  const unsuccessful = () =>
-    [...lastSeen].flatMap(([name, { status }]) => (status?.phase === "Succeeded" ? [] : [{ name, ...status }]));
-  /** Stops at the first failed run, instead of waiting for work that will never be done. */
-  async function waitFor(holds: () => unknown): Promise<void> {
-    const failed = () => unsuccessful().filter(({ completionTime }) => completionTime);
-    await expect.poll(async () => failed().length > 0 || (await holds()), patiently).toBeTruthy();
-    expect(failed()).toEqual([]);
-  }
-
-  const scheduled = { on: { schedule: [{ cron: "* * * * *" }] }, jobs: pipeline(ledger, "schedule/${{ run.name }}") };
-  await client.of(workflows).create({ metadata: { namespace, name: "minutely" }, spec: scheduled });
-  const scheduledRuns = () => [...new Set(Object.keys(ledger.counts("schedule/")).map((key) => key.split("/")[1]))];
-  async function duringScheduledRuns(count: number, work: () => unknown = () => {}): Promise<void> {
-    const target = scheduledRuns().length + count;
-    await waitFor(async () => {
-      await work();
-      return scheduledRuns().length >= target;
-    });
-  }
-
-  /** Returns a function that lets the jobs finish, and checks them. */
-  async function startLongJobs(name: string, length: number): Promise<() => Promise<void>> {
-    const { jobs, keys } = longJobs(ledger, name, length);
-    await client.of(workflowRuns).create({ metadata: { namespace, name }, spec: { jobs } });
-    const status = () => lastSeen.get(name)?.status;
-    await waitFor(() => status()?.jobs?.gated?.phase === "Suspended" && `${name}/busy-0` in ledger.counts(name));
-    return async () => {
-      ledger.release(name);
-      await shell.run(`krt -n ${namespace} workflow resume ${name}`);
-      await waitFor(() => status()?.phase === "Succeeded");
-      expect(ledger.counts(`${name}/`)).toEqual(once(keys));
-    };
-  }
-
-  const finishOldJobs = await startLongJobs("across-upgrade", 1);
-  await duringScheduledRuns(1);
-  console.log("Upgrading");
-  await install("current");
-  await duringScheduledRuns(1);
-  await finishOldJobs();
-
-  console.log("Turning on the new settings");
+  log("Starting the schedule and the webhook");
   const secret = randomUUID();
-  await k(`create secret generic webhook-secrets --from-literal=hook=${secret}`);
-  const webhook = { inputs: { n: "${{ body.n }}" }, duplicateWindow: "3m" };
-  const hook = { inputs: { n: {} }, on: { webhook }, jobs: pipeline(ledger, "delivery/${{ inputs.n }}") };
-  await client.of(workflows).create({ metadata: { namespace, name: "hook" }, spec: hook });
-  await install(
-    "current",
-    { retention: { maxAge: "2m" }, receiver: { namespaces: { [namespace]: { workflows: ["hook"] } } } },
-    { artifacts: { saveWorkspaces: true } },
-  );
-  const receiver = await k("get service kruntimes-receiver -o jsonpath={.spec.clusterIP}");
+  await kubectl(`create secret generic webhook-secrets --from-literal=hook=${secret}`);
+  await createPipelines(fixture);
+  await install("old", { platform: { receiver: { namespaces: { [namespace]: { workflows: ["hook"] } } } } });
+  const receiver = await kubectl("get service kruntimes-receiver -o jsonpath={.spec.clusterIP}");
   const sender = startSender(`http://${receiver}/v1/namespaces/${namespace}/workflows/hook/webhook`, secret);
   stack.defer(async () => void (await Promise.allSettled([sender.stop()])));
-  const finishNewJobs = await startLongJobs("across-maintenance", 100);
+  const finishOldJobs = await startLongJobs(fixture, "across-upgrade", 1);
+  await expect.poll(() => ledger.executions("delivery/0/load"), polling).not.toEqual([]);
+  await expect.poll(() => scheduledRuns(ledger), polling).not.toEqual([]);
 
-  console.log("Changing a template");
-  await install("current", {}, { runtimes: { bash: { resources: { limits: { memory: "3Gi" } } } } });
+  log("Upgrading");
+  await install("current");
+  await waitForScheduledRuns(ledger, 1);
+  await softPhase("Finishing the jobs that 0.3.0 started", finishOldJobs);
+  if (finishSavedJob) await softPhase("Restoring the workspace that 0.3.0 saved", finishSavedJob);
+  await softPhase("Deploying and running the project", async () => {
+    await deployProject(fixture, wheels);
+    await runProject(fixture, wheels, "project-first");
+  });
+
+  log("Starting the matrix and the long jobs");
+  await startMatrix(fixture);
+  const finishNewJobs = await startLongJobs(fixture, "across-maintenance", 100);
+  await softPhase("Turning on the new settings and changing a template", () => install("current", laterValues));
   for (const node of nodeNames) {
-    console.log(`Draining ${node}`);
-    await drainNode(node, "12m");
-    await k("rollout status deployment/store-runtimes --timeout=5m");
+    await softPhase(`Draining ${node}`, () => drainNode(node, "12m"));
+    await kubectl("rollout status deployment/store-runtimes --timeout=5m");
   }
-  console.log("Restarting the database and the store");
+
+  log("Restarting the database and the store");
   await postgres.kill();
-  await duringScheduledRuns(1);
+  await waitForScheduledRuns(ledger, 1);
   await postgres.start();
-  await k("rollout restart deployment/store-runtimes");
-  await k("rollout status deployment/store-runtimes --timeout=12m");
-  await finishNewJobs();
-  expect(lastSeen.get("across-maintenance")?.status?.jobs?.busy?.moves).toBeDefined();
+  await kubectl("rollout restart deployment/store-runtimes");
+  await kubectl("rollout status deployment/store-runtimes --timeout=12m");
+  await softPhase("Finishing the long jobs", finishNewJobs);
+  expect.soft(history.status("across-maintenance")?.jobs?.busy?.moves).toBeDefined();
+  await softPhase("Retrying the matrix", () => retryMatrix(fixture));
 
-  async function meanUsage(): Promise<Usage> {
-    const samples: Usage[] = [];
-    await duringScheduledRuns(period, async () => samples.push(await usageOf(namespace)));
-    const meanOf = (key: string) => samples.reduce((sum, usage) => sum + (usage[key] ?? 0), 0) / samples.length;
-    return Object.fromEntries(Object.keys(samples[0] ?? {}).map((key) => [key, Math.round(meanOf(key))]));
-  }
-  console.log("Leaving the installation alone");
-  await duringScheduledRuns(period);
-  const earlier = await meanUsage();
-  const later = await meanUsage();
-  console.table({ earlier, later });
-  for (const [key, value] of Object.entries(later))
-    expect.soft(value, `${key} level off`).toBeLessThanOrEqual(1.15 * (earlier[key] ?? 0) + 2);
+  // The large files need one period to leave the store. The power failure adds little data, so it shares that period.
+  const [lostWork] = await Promise.all([
+    softPhase("Losing a node", () => survivePowerFailure(fixture)),
+    softPhase("Waiting for the sweeps", () => waitForScheduledRuns(ledger, runsPerPeriod)),
+  ]);
+  log("Leaving the installation alone");
+  await expectSteadyUsage(fixture);
 
-  await k(`patch kwf minutely --type=json -p '[{"op": "add", "path": "/spec/on/schedule/0/suspend", "value": true}]'`);
-  const deliveries = Array.from({ length: await sender.stop() }, (_, n) => `delivery/${n}`);
-  await expect.poll(unsuccessful, patiently).toEqual([]);
-  // A slow leak would pass the comparison above. The byte limit allows for a few metadata files.
-  const empty = { ...Object.fromEntries(kinds.map((kind) => [kind, 0])), bytes: expect.toSatisfy((n) => n < 10_000) };
-  await expect.poll(() => usageOf(namespace), patiently).toMatchObject(empty);
+  await softPhase("Running the project again, and deleting it", async () => {
+    await runProject(fixture, wheels, "project-last");
+    // The store keeps a source for as long as its Workflow exists.
+    await kubectl("delete kwf project");
+  });
 
-  expect(ledger.counts("delivery/")).toEqual(once(stepsOf(deliveries)));
-  expect(ledger.counts("schedule/")).toEqual(once(stepsOf(scheduledRuns().map((name) => `schedule/${name}`))));
-  // The name of a scheduled run contains its time, in minutes since the epoch.
-  const minutes = scheduledRuns().map((name) => Number(name?.split("-")[1]));
-  expect(minutes.toSorted((a, b) => a - b)).toEqual(minutes.map((_, index) => Math.min(...minutes) + index));
-  console.log(`${minutes.length} scheduled times and ${deliveries.length} deliveries ran once each`);
+  log("Stopping the schedule and the webhook");
+  const suspend = [{ op: "add", path: "/spec/on/schedule/0/suspend", value: true }];
+  await kubectl(`patch kwf minutely --type=json -p '${JSON.stringify(suspend)}'`);
+  const deliveries = await sender.stop();
+  await softPhase("Waiting until the namespace and the store are empty", () => waitUntilEmpty(namespace));
+  expect.soft(history.unfinished(), "unfinished runs").toEqual([]);
+  expect.soft(history.failed(), "failed runs").toEqual([]);
+  expectPipelinesRanOnce(fixture, deliveries, lostWork);
 });
