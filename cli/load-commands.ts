@@ -6,7 +6,7 @@ import { kinds } from "./kinds/kinds.ts";
 const verb = (name: VerbName) => async () => (await import("./kinds/commands.ts")).addVerb(name);
 
 /** Listed in the order in which they appear in the help. */
-const written: Readonly<Record<string, () => Promise<AddCommand>>> = {
+const explicitCommands: Readonly<Record<string, () => Promise<AddCommand>>> = {
   run: async () => (await import("./commands/run.ts")).addRun,
   map: async () => (await import("./commands/map.ts")).addMap,
   list: verb("list"),
@@ -34,15 +34,15 @@ const written: Readonly<Record<string, () => Promise<AddCommand>>> = {
 
 /** A kind that has no command above gets a command with only the verbs. */
 const commands = {
-  ...written,
+  ...explicitCommands,
   ...Object.fromEntries(
     Object.values(kinds)
-      .filter(({ command }) => !(command in written))
+      .filter(({ command }) => !(command in explicitCommands))
       .map((kind) => [kind.command, async () => (await import("./kinds/commands.ts")).addKind(kind)]),
   ),
 };
 
-function commandCalled(word: string): string | undefined {
+function commandByName(word: string): string | undefined {
   if (Object.hasOwn(commands, word)) return word;
   // `krt workflows` would differ from `krt workflow` by one letter, and delete another kind.
   if (word === "workflows") return undefined;
@@ -55,7 +55,7 @@ export function loadCommands([word = "", ...rest]: readonly string[]): Promise<A
   if (clusterOptions().some(({ short, long }) => flag === short || flag === long)) {
     return loadCommands(value === undefined ? rest.slice(1) : rest);
   }
-  const all = Object.entries(commands);
-  const named = all.filter(([name]) => name === commandCalled(word));
-  return Promise.all((named.length > 0 || word === "--version" ? named : all).map(([, load]) => load()));
+  const entries = Object.entries(commands);
+  const named = entries.filter(([name]) => name === commandByName(word));
+  return Promise.all((named.length > 0 || word === "--version" ? named : entries).map(([, load]) => load()));
 }

@@ -40,7 +40,7 @@ test("help of a command has examples", async () => {
   expect(out).toContain("    krt local run runtime.yaml workflow.yaml --follow");
 });
 
-const mistakes: Record<string, { argv: string[]; want: string[] }> = {
+const usageErrors: Record<string, { argv: string[]; want: string[] }> = {
   "a command that is misspelt": {
     argv: ["locl"],
     want: ['krt: unknown command "locl"', "     Did you mean local?"],
@@ -60,21 +60,21 @@ const mistakes: Record<string, { argv: string[]; want: string[] }> = {
       "     Specify the files to run, or run this command in a repository that has GitHub workflows.",
     ],
   },
-  "a timeout that is no duration": {
+  "a timeout that is not a duration": {
     argv: ["local", "run", "x", "--timeout", "soon"],
     want: [
       "krt: option '--timeout <duration>' argument 'soon' is invalid. Use a duration such as 90s, 5m or 1h.",
       "     See krt local run --help.",
     ],
   },
-  "a timeout of nothing": {
+  "a zero timeout": {
     argv: ["local", "run", "x", "--timeout", "0s"],
     want: [
       "krt: option '--timeout <duration>' argument '0s' is invalid. Use a duration such as 90s, 5m or 1h.",
       "     See krt local run --help.",
     ],
   },
-  "a file that is not there": {
+  "a missing file": {
     argv: ["local", "run", "nowhere.yaml"],
     want: ['krt: file "nowhere.yaml" not found', "     Check the path, or use `-` to read standard input."],
   },
@@ -101,7 +101,7 @@ const mistakes: Record<string, { argv: string[]; want: string[] }> = {
   },
 };
 
-test.each(Object.entries(mistakes))("%s", async (_, { argv, want }) => {
+test.each(Object.entries(usageErrors))("%s", async (_, { argv, want }) => {
   expect(await krt(...argv)).toEqual({ code: exitCodes.usage, out: [], err: want });
 });
 

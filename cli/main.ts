@@ -41,8 +41,8 @@ export async function runCommand(
   const err = withRecentOutput(humanReadable(base.err));
   const env = { ...base, out: humanReadable(base.out), err };
   let code: ExitCode = exitCodes.succeeded;
-  const end = (ended: ExitCode) => {
-    code = ended;
+  const end = (commandCode: ExitCode) => {
+    code = commandCode;
   };
   let program: Command | undefined;
   let error: unknown;

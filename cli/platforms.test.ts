@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { runCommand } from "./main.ts";
-import { parseEnd } from "./sessions/copy.ts";
+import { parseEndpoint } from "./sessions/copy.ts";
 import { browserCommand } from "./system/browser.ts";
 import { fakeEnvironment, fakeFiles } from "./testing/fake-environment.ts";
 import { joined, runtime, workflow } from "./testing/manifests.ts";
@@ -27,11 +27,11 @@ test.each(["--list", "--dry-run", "--help"])("krt local run %s works on any syst
 });
 
 test.each(["C:\\data", "c:\\data", "c:/data"])("%s is a local path on Windows", (path) => {
-  expect(parseEnd(path, "win32")).toEqual({ path });
+  expect(parseEndpoint(path, "win32")).toEqual({ path });
 });
 
 test("a session with a name of one letter is not a drive on Linux", () => {
-  expect(parseEnd("c:/data", "linux")).toEqual({ session: "c", path: "/data" });
+  expect(parseEndpoint("c:/data", "linux")).toEqual({ session: "c", path: "/data" });
 });
 
 test("each desktop has a command that opens the browser", () => {

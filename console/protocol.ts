@@ -61,7 +61,7 @@ export type TerminalFrame<T extends ClientMessage | SessionMessage> = Omit<Relay
 };
 
 /** The response to a rejected request: a Status that, for an action, also has the name of the WorkflowAction. */
-export interface Refusal extends ApiStatus {
+export interface ErrorResponse extends ApiStatus {
   readonly action?: string;
 }
 

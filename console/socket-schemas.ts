@@ -40,12 +40,12 @@ export type LogTopic = Infer<typeof LogTopic>;
 const id = Type.Integer({ description: "The ID of the subscription, which the page chooses." });
 
 /** The messages with which the page starts or stops following a topic, by the field that identifies them. */
-export const asks = {
+export const topicRequests = {
   end: Type.Object({ id, end: Marker("Ends the subscription.") }),
   watch: Type.Object({ id, watch: Selection }),
   log: Type.Object({ id, log: LogTopic }),
 };
-export const Ask = Type.Union([asks.end, asks.watch, asks.log]);
+export const Ask = Type.Union([topicRequests.end, topicRequests.watch, topicRequests.log]);
 export type Ask = Infer<typeof Ask>;
 
 export const Changes = Type.Object(

@@ -24,12 +24,12 @@ test("the E2B-compatible API is off by default, and uses dedicated Pods and priv
   using directory = mkdtempDisposableSync(join(tmpdir(), "krt-flags-"));
   const key = join(directory.path, "key");
   writeFileSync(key, Buffer.alloc(32));
-  const on = ["--e2b-port=8445", `--e2b-key-file=${key}`, "--e2b-tls-cert-file=a", "--e2b-tls-key-file=b"];
+  const e2bArgs = ["--e2b-port=8445", `--e2b-key-file=${key}`, "--e2b-tls-cert-file=a", "--e2b-tls-key-file=b"];
   expect(parse().e2b).toBeUndefined();
-  expect(parse(...on, "--e2b-templates=base=python").e2b?.settings).toEqual({
+  expect(parse(...e2bArgs, "--e2b-templates=base=python").e2b?.settings).toEqual({
     isolation: "Pod",
     publicPorts: false,
     templates: new Map([["base", "python"]]),
   });
-  expect(() => parse(...on, "--e2b-templates=base")).toThrow("use TEMPLATE=RUNTIME");
+  expect(() => parse(...e2bArgs, "--e2b-templates=base")).toThrow("use TEMPLATE=RUNTIME");
 });

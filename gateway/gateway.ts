@@ -48,7 +48,7 @@ export interface GatewayOptions extends KubeDeps {
 /** Starts a gateway, and resolves when it is serving. */
 export async function startGateway(options: GatewayOptions): Promise<GatewayServer> {
   const { client, clock, random, authenticate, link, router, sessionsRequireCreate = false } = options;
-  const ending = new AbortController();
+  const shutdown = new AbortController();
   const access = new AccessControl({ transport: client.transport, clock, authenticate });
   const callers = new Callers(options.connectAs, clock);
   const sessions = new SessionRelay(client, link);
@@ -65,15 +65,15 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
         callers,
         clock,
         random,
-        ending: ending.signal,
+        ending: shutdown.signal,
       });
-      addFunctionManagementRoutes(gateway, { callers, clock, random, ending: ending.signal });
+      addFunctionManagementRoutes(gateway, { callers, clock, random, ending: shutdown.signal });
       addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
-      addResourceRoutes(gateway, { callers, clock, ending: ending.signal });
+      addResourceRoutes(gateway, { callers, clock, ending: shutdown.signal });
       const { deliveryMonitor: monitor = new DeliveryMonitor(options), deliveryLimits: limits } = options;
       addWebhookRoute(gateway, { callers, clock, monitor, limits });
       addUploadRoutes(gateway, { callers, clock });
-      addTaskRoutes(gateway, { callers, clock, random, ending: ending.signal });
+      addTaskRoutes(gateway, { callers, clock, random, ending: shutdown.signal });
     },
   });
   return {
@@ -83,7 +83,7 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
     },
     useKeyPair: (pair) => server.useKeyPair(pair),
     async close() {
-      ending.abort();
+      shutdown.abort();
       sessions.close();
       await server.close();
       await callers.close();

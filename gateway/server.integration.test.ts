@@ -51,9 +51,9 @@ async function start(limits: Partial<GatewayLimits> = {}, options: Partial<Serve
   const as = (user?: string) => ({ "content-type": "text/plain", ...(user && { authorization: `Bearer ${user}` }) });
   /** Announces a body and never sends it. */
   const hold = (user: string | undefined, bytes = 2) => {
-    const held = open("POST", "/", { ...as(user), "content-length": bytes });
-    held.flushHeaders();
-    return held;
+    const pendingRequest = open("POST", "/", { ...as(user), "content-length": bytes });
+    pendingRequest.flushHeaders();
+    return pendingRequest;
   };
   const post = (user: string, bytes = 2) => send("POST", "/", as(user), Buffer.alloc(bytes));
   const inProgress = (count: number) => expect.poll(() => gateway.requestsInFlight).toBe(count);
@@ -84,7 +84,8 @@ test("a client without keep-alive can finish sending the body of a rejected requ
 
 test("one user gets half of the slots, and the health check needs none", async () => {
   const { hold, post, send, inProgress } = await start({ requests: 4 });
-  const [first] = [hold("ann"), hold("ann")];
+  const first = hold("ann");
+  hold("ann");
   await inProgress(2);
   expect(await post("ann")).toMatchObject({ statusCode: 429, headers: { "retry-after": "1" } });
   expect((await post("bob")).statusCode).toBe(200);
@@ -115,18 +116,18 @@ test("unfinished bodies leave capacity for others, and callers over the limit ar
 
 test("a caller who leaves during authentication does not leak a slot", async () => {
   const arrived = Promise.withResolvers<void>();
-  const left = Promise.withResolvers<void>();
+  const disconnected = Promise.withResolvers<void>();
   const identify = async ({ socket }: IncomingMessage) => {
-    socket.once("close", () => left.resolve());
+    socket.once("close", () => disconnected.resolve());
     arrived.resolve();
-    await left.promise;
+    await disconnected.promise;
     return { username: "ann" };
   };
   const { hold, post } = await start({ requests: 2 }, { identify });
-  const held = hold("ann");
+  const pendingRequest = hold("ann");
   await arrived.promise;
-  held.destroy();
-  await left.promise;
+  pendingRequest.destroy();
+  await disconnected.promise;
   expect((await post("ann")).statusCode).toBe(200);
 });
 
@@ -134,12 +135,12 @@ test("connections that send nothing are evicted before they lock users out; requ
   const { gateway, open, hold, post, inProgress } = await start({ connections: 5 });
   const upgrade = { authorization: "Bearer ann", connection: "upgrade", upgrade: "echo" };
   const [, upgraded] = await once(open("GET", "/echo", upgrade).end(), "upgrade");
-  const held = hold("ann");
+  const pendingRequest = hold("ann");
   await inProgress(1);
   const silent = Array.from({ length: 10 }, () => connect(gateway.port, "127.0.0.1").on("error", () => {}));
   await expect.poll(() => silent.filter(({ closed }) => closed).length).toBe(8);
   expect((await post("bob")).statusCode).toBe(200);
-  expect(await once(held.end("ab"), "response")).toMatchObject([{ statusCode: 200 }]);
+  expect(await once(pendingRequest.end("ab"), "response")).toMatchObject([{ statusCode: 200 }]);
   upgraded.end("still here");
   expect(String(await once(upgraded, "data"))).toBe("still here");
   for (const socket of silent) socket.destroy();
@@ -178,13 +179,13 @@ test.each([`${page}.evil.test`, "http://app.example.com", "null"])("the origin %
 
 test("during a shutdown, requests on open connections are served, and their connections are not kept", async () => {
   const { gateway, hold, post, inProgress } = await start({}, { lingerMs: 3000 });
-  const held = hold("ann");
+  const pendingRequest = hold("ann");
   await inProgress(1);
   expect((await post("bob")).headers.connection).toBe("keep-alive");
   const closed = gateway.close();
   const closing = { statusCode: 200, headers: { connection: "close" } };
   expect(await post("bob")).toMatchObject(closing);
-  const [response] = await once(held.end("ab"), "response");
+  const [response] = await once(pendingRequest.end("ab"), "response");
   expect(response.resume()).toMatchObject(closing);
   await closed;
 });

@@ -44,8 +44,8 @@ export function wrongFlagHint({ command, error }: Failure): string | undefined {
     return undefined;
   if (command.registeredArguments[0]?.name().startsWith("FILE"))
     return `Pass the file as an argument, without ${flag}.`;
-  const right = fileFlag(command);
-  return right && `Use ${right} instead of ${flag}.`;
+  const correctFlag = fileFlag(command);
+  return correctFlag && `Use ${correctFlag} instead of ${flag}.`;
 }
 
 const isInvalid = (error: unknown): boolean =>

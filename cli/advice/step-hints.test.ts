@@ -7,13 +7,13 @@ import { systemFiles } from "../system/input-files.ts";
 import { aRun, aWorkflowRun } from "../testing/objects.ts";
 import { stepHints } from "./step-hints.ts";
 
-interface Situation {
+interface Scenario {
   readonly workingDir?: string;
   readonly artifact?: string;
   readonly commit?: string;
 }
 
-async function hintOf(output: string, { workingDir = ".", artifact = "other", commit = "" }: Situation = {}) {
+async function hintOf(output: string, { workingDir = ".", artifact = "other", commit = "" }: Scenario = {}) {
   const folder = await folderOf({ "flow/ci.yaml": "", "flow/helpers.py": "", "flow/docker/a": "", "outside.txt": "" });
   const steps = [{ name: "s", phase: "Failed" as const, reason: "ExitNonZero", message: "exit code 1", runName: "s" }];
   const run = aWorkflowRun("ci", { a: { phase: "Failed", steps }, b: { phase: "Failed", steps } }, "Failed");
@@ -31,7 +31,7 @@ async function hintOf(output: string, { workingDir = ".", artifact = "other", co
 const inScript = (line: string, error: string) => `  File "/w/1/source/script", line 1\n    ${line}\n    ^^\n${error}`;
 const missing = (path: string) => `cat: ${path}: No such file or directory`;
 
-test.each<[string, Situation, string]>([
+test.each<[string, Scenario, string]>([
   [inScript("make", "NameError: name 'make' is not defined"), {}, "shell: bash"],
   [inScript("./run.sh", "SyntaxError: invalid syntax"), {}, "shell: bash"],
   ["ModuleNotFoundError: No module named 'helpers'", {}, "flow/helpers.py is on this machine"],
@@ -43,11 +43,11 @@ test.each<[string, Situation, string]>([
     { workingDir: "app", artifact: "x.py" },
     "../x.py",
   ],
-])("%j gets one hint for all steps", async (output, situation, hint) => {
-  expect(await hintOf(output, situation)).toContain(hint);
+])("%j gets one hint for all steps", async (output, scenario, hint) => {
+  expect(await hintOf(output, scenario)).toContain(hint);
 });
 
-test.each<[string, Situation]>([
+test.each<[string, Scenario]>([
   [inScript("print 'a'", "SyntaxError: Missing parentheses"), {}],
   [inScript("cat = dog", "NameError: name 'dog' is not defined"), {}],
   [inScript("ls", "NameError").replace("source/script", "train.py"), {}],
@@ -56,6 +56,6 @@ test.each<[string, Situation]>([
   [missing("../outside.txt"), {}],
   [missing("x"), { artifact: "x" }],
   [missing("y"), { workingDir: "app", artifact: "x" }],
-])("%j gets no hint", async (output, situation) => {
-  expect(await hintOf(output, situation)).toBeUndefined();
+])("%j gets no hint", async (output, scenario) => {
+  expect(await hintOf(output, scenario)).toBeUndefined();
 });

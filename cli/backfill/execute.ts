@@ -15,7 +15,7 @@ import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import { continuationCommand } from "./continuation.ts";
 import { followRun } from "./follow.ts";
-import { waitForTurn } from "./forbid.ts";
+import { waitUntilUnblocked } from "./forbid.ts";
 import { type BackfillFlags, readEntry, selectTimes } from "./prepare.ts";
 
 const descriptions: Record<BackfillItem["state"], (run: string) => string> = {
@@ -111,7 +111,7 @@ async function runAll(
       const context = { ...shared, note: (text: string) => env.out.write(`${item.scheduledTime}  ${text}\n`) };
       const { name } = item.run.metadata;
       if (item.state === "missing") {
-        if (entry.spec.concurrencyPolicy === "Forbid") await waitForTurn(entry, name, previous, context);
+        if (entry.spec.concurrencyPolicy === "Forbid") await waitUntilUnblocked(entry, name, previous, context);
         await context.client.of(workflowRuns).create(item.run, { fieldValidation: "Strict" }).catch(ignoreExisting);
       }
       context.note(`${item.state === "missing" ? "started" : "waiting for"} ${name}`);

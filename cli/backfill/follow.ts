@@ -42,7 +42,7 @@ export async function followRun(name: string, context: BackfillContext): Promise
   function observe(run: WorkflowRun): boolean {
     if (hasEnded(run.status?.phase)) return true;
     latest = run;
-    called.see(run);
+    called.track(run);
     report();
     return false;
   }

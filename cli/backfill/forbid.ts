@@ -21,7 +21,7 @@ interface Blocker {
  *
  * @param previous the run that the backfill has last waited for, which may have delayed a scheduled time
  */
-export async function waitForTurn(
+export async function waitUntilUnblocked(
   entry: Entry,
   name: string,
   previous: WorkflowRun | undefined,

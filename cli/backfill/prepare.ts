@@ -59,7 +59,7 @@ function checkedWorkflow(name: string, cluster: ClusterContext): Promise<Workflo
 export function selectTimes({ spec }: Entry, { from, to }: BackfillFlags, now: number): number[] {
   const times = [...timesBetween(spec, from, to, now).take(maxTimes + 1)];
   if (times.length > 0 && times.length <= maxTimes) return times;
-  const [count, advice] =
-    times.length === 0 ? ["no", "Check --from and --to."] : [`more than ${maxTimes}`, "Split the range."];
+  const count = times.length === 0 ? "no" : `more than ${maxTimes}`;
+  const advice = times.length === 0 ? "Check --from and --to." : "Split the range.";
   throw new CliError(`the schedule "${spec.cron}" has ${count} past times from ${from} to ${to ?? "now"}`, { advice });
 }

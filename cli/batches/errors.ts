@@ -8,7 +8,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { printable } from "#sdk/text.ts";
 import type { Failure } from "#sdk/workflows/failures.ts";
 import { usedBy } from "#sdk/workflows/used-runs.ts";
-import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { count } from "./progress.ts";
 
@@ -48,7 +48,7 @@ export async function readErrorLines(batch: Batch | string, context: ClientConte
 }
 
 /** Returns the name of the Batch of a failed job, if the job has one. */
-export function batchOfFailure({ run, used }: WholeRun, { jobs }: Failure): string | undefined {
+export function batchOfFailure({ run, used }: RunTree, { jobs }: Failure): string | undefined {
   let job = run.status?.jobs?.[jobs[0] ?? ""];
   for (const [at, id] of jobs.slice(1).entries()) job = job && usedBy(job, used, at + 1)?.status?.jobs?.[id];
   return job?.batchName;

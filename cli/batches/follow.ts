@@ -34,7 +34,8 @@ interface PrintedPage {
 
 /** Prints one page in few writes, and keeps the output of each item together. */
 export function printPage(page: Iterable<string>, { json }: PrintOptions, { out, err }: Environment): PrintedPage {
-  let [target, text]: [Output, string] = [out, ""];
+  let target: Output = out;
+  let text = "";
   function print(output: Output, more: string): void {
     if (more === "") return;
     if (output !== target && text !== "") target.write(Buffer.from(text));
@@ -97,8 +98,8 @@ export async function followBatch(
   const { name } = created.metadata;
   const { folder, outputDir = "DIRECTORY" } = options;
   const progress = new Progress(env);
-  const leaving = new AbortController();
-  const { signal } = leaving;
+  const abortController = new AbortController();
+  const { signal } = abortController;
   const errors = new ErrorGrouper();
   let latest = created;
   let isDamaged = false;
@@ -109,8 +110,12 @@ export async function followBatch(
     progress.update(batchInfoOf(batch));
   };
   const end = () => changeBatch(name, { cancel: true }, cluster);
-  const asking = (begins: boolean) => progress.pause(begins);
-  const forget = onInterrupt({ what: `Batch ${name}`, verb: ["Cancel", "Cancelling"], end, asking }, cluster, leaving);
+  const onPrompt = (isOpen: boolean) => progress.pause(isOpen);
+  const unsubscribe = onInterrupt(
+    { subject: `Batch ${name}`, verb: ["Cancel", "Cancelling"], end, onPrompt },
+    cluster,
+    abortController,
+  );
   try {
     if (!options.hasResults) await watchBatch(created, { signal }, cluster, onChange);
     const pages = options.hasResults ? resultPages(created, { ...options, signal }, cluster, onChange) : undefined;
@@ -126,7 +131,7 @@ export async function followBatch(
   } catch (error) {
     if (!signal.aborted) throw error;
   } finally {
-    forget();
+    unsubscribe();
     progress.pause(true);
   }
   const batch = batchInfoOf(latest);

@@ -126,8 +126,8 @@ export function batchArgs(args: readonly string[], flags: PlaceholderFlags): str
     return words.map((parts) => parts.map((part, at) => (isPlaceholder(part, at) ? itemPlaceholder : part)).join(""));
   }
   if (file !== undefined) {
-    const what = hasLiteralBraces ? "a literal {}" : "the placeholders of GNU parallel";
-    throw new CliError(`the arguments of a --file script cannot contain ${what}`, {
+    const feature = hasLiteralBraces ? "a literal {}" : "the placeholders of GNU parallel";
+    throw new CliError(`the arguments of a --file script cannot contain ${feature}`, {
       advice: "Compute the value in the script, from the item or $KRUNTIME_INDEX, or pass it with --env.",
     });
   }

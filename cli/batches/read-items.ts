@@ -71,7 +71,8 @@ function listOf(input: Buffer, flags: ItemFlags, err: Output): ItemList {
 const arrayAdvice = "To use the elements of an array as the items, pipe it through jq -c '.[]' and use --json.";
 
 function checkJson(lines: string): void {
-  for (let [start, number] = [0, 1]; start < lines.length; number++) {
+  let start = 0;
+  for (let number = 1; start < lines.length; number++) {
     const line = lines.slice(start, lines.indexOf("\n", start));
     if (/[^ \t]/.test(line) && !isJson(line)) {
       throw new CliError(`line ${number} is not valid JSON`, {

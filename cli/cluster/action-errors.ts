@@ -23,7 +23,7 @@ const exitCodeOf: Readonly<Record<ActionError["code"], ExitCode>> = {
   InvalidArgument: exitCodes.failed,
   FailedPrecondition: exitCodes.failed,
   PermissionDenied: exitCodes.failed,
-  NotFound: exitCodes.refused,
+  NotFound: exitCodes.rejected,
   DeadlineExceeded: exitCodes.timeout,
   Cancelled: exitCodes.interrupted,
 };
@@ -37,7 +37,7 @@ export async function actionError(
 ): Promise<CliError> {
   const { code, reason, action } = error;
   const which = action === undefined ? "" : ` (WorkflowAction ${action})`;
-  const why = [reason, error.message].filter(Boolean).join(": ");
+  const explanation = [reason, error.message].filter(Boolean).join(": ");
   const advice =
     code === "PermissionDenied" && reason === undefined
       ? "Use --no-wait, or ask for permission to get and watch workflowactions."
@@ -49,7 +49,7 @@ export async function actionError(
             await gateToAdvise(name, error, cluster),
             error,
           );
-  return new CliError(`${verb} of ${name}: ${why}${which}`, {
+  return new CliError(`${verb} of ${name}: ${explanation}${which}`, {
     exitCode: exitCodeOf[code],
     cause: error,
     ...(advice !== undefined && { advice }),

@@ -19,14 +19,14 @@ export async function deleteArtifacts(text: string, cluster: ClusterContext): Pr
     const owner = (await readArtifactOwner(client, object))?.metadata.name ?? caller.name;
     throw new CliError(`${kind} "${name}" is part of WorkflowRun "${owner}"`, {
       advice: `Delete the artifacts of the whole run with: ${env.invokedAs} artifact delete workflowrun/${owner}`,
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
     });
   }
   const completionTime = object.status?.completionTime;
   if (completionTime === undefined) {
     throw new CliError(`cannot delete the artifacts of ${kind} "${name}", because it has not finished`, {
       advice: "Wait for it to finish, or stop it.",
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
     });
   }
   if (isFromArchive(object)) {

@@ -38,21 +38,21 @@ export async function downloadArtifact(
 export async function downloadAll(name: string, flags: DownloadFlags, cluster: ClusterContext): Promise<ExitCode> {
   const { env } = cluster;
   const { runName, entries, requireAvailable } = await readArtifacts(name, cluster);
-  if (entries.length === 0) throw new CliError(`${name} has no artifacts`, { exitCode: exitCodes.refused });
+  if (entries.length === 0) throw new CliError(`${name} has no artifacts`, { exitCode: exitCodes.rejected });
   const directory = (flags.to || runName).replace(/\/+$/, "");
-  const taken = new Set<string>();
+  const usedPaths = new Set<string>();
   return forEachItem(entries, cluster, async (entry) => {
     const artifact = longName(entry);
     requireAvailable(entry, artifact);
     const file = `${artifact}${extensionOf(entry)}`;
-    const problem = pathProblem(file, taken);
+    const problem = pathProblem(file, usedPaths);
     if (problem !== undefined) {
       throw new CliError(`cannot download artifact "${artifact}", because ${problem}`, {
         advice: "Download it separately, and choose a file with --to.",
         exitCode: exitCodes.failed,
       });
     }
-    taken.add(foldedName(file));
+    usedPaths.add(foldedName(file));
     const path = `${directory}/${file}`;
     await env.copies.makeDirectory(path.slice(0, path.lastIndexOf("/") + 1)).catch((error: unknown) => {
       throw downloadError(error, path);
@@ -62,9 +62,9 @@ export async function downloadAll(name: string, flags: DownloadFlags, cluster: C
 }
 
 /** With `--overwrite`, one artifact could otherwise replace another, for example on a file system that ignores case. */
-function pathProblem(file: string, taken: ReadonlySet<string>): string | undefined {
+function pathProblem(file: string, usedPaths: ReadonlySet<string>): string | undefined {
   if (!file.split("/").every((part) => isLocalName(part))) return `${file} is not a valid path on this machine`;
-  return taken.has(foldedName(file)) ? `another artifact has the path ${file}` : undefined;
+  return usedPaths.has(foldedName(file)) ? `another artifact has the path ${file}` : undefined;
 }
 
 async function readArtifacts(name: string, cluster: ClusterContext) {
@@ -97,7 +97,7 @@ async function save(
       overwrite: overwrite === true,
       signal: env.interrupted,
       ...(env.err.isTerminal && {
-        onProgress: (bytes, of) => env.err.write(Buffer.from(`\r${size(bytes)} of ${size(of)}   `)),
+        onProgress: (bytes, total) => env.err.write(Buffer.from(`\r${size(bytes)} of ${size(total)}   `)),
       }),
     });
   } catch (error) {

@@ -10,7 +10,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { closest } from "../closest.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { kindCalled } from "./object-name.ts";
+import { kindByName } from "./object-name.ts";
 
 /** The cluster and namespace in which an error occurred. */
 export interface ErrorContext extends Pick<ClientContext, "client" | "namespace"> {
@@ -27,9 +27,9 @@ export async function clusterError(error: unknown, context: ErrorContext): Promi
   if (error.code === 403) return forbidden(error);
   if (error.code === 404) return notFound(error, context);
   if (error.code === 409 && error.reason === "AlreadyExists") return alreadyExists(error, context);
-  if (error.code === 409) return cliError(error.message, error, exitCodes.refused, undefined);
+  if (error.code === 409) return cliError(error.message, error, exitCodes.rejected, undefined);
   if (error.code === 422 || error.code === 400) return invalid(error);
-  const exitCode = error.code >= 500 || error.code === 429 ? exitCodes.platform : exitCodes.refused;
+  const exitCode = error.code >= 500 || error.code === 429 ? exitCodes.platform : exitCodes.rejected;
   const advice = error.code === 429 ? "The cluster is busy. Try again later." : undefined;
   return cliError(`the cluster returned error ${error.code}: ${error.message}`, error, exitCode, advice);
 }
@@ -44,9 +44,9 @@ function unreachable(error: TransportError, server: string): CliError {
   while (cause instanceof Error && cause.cause !== undefined) cause = cause.cause;
   const code = (cause as { code?: string }).code;
   const inner = cause instanceof AggregateError ? cause.errors[0] : cause;
-  const why = code === "ECONNREFUSED" ? "connection refused" : errorMessage(inner);
+  const reason = code === "ECONNREFUSED" ? "connection refused" : errorMessage(inner);
   return cliError(
-    `cannot connect to the cluster at ${server}: ${why}`,
+    `cannot connect to the cluster at ${server}: ${reason}`,
     error,
     exitCodes.platform,
     "Check that the cluster is running, select another cluster with --context, or start a local cluster with `krt local up`.",
@@ -57,28 +57,28 @@ function expired(error: StatusError, server: string): CliError {
   return cliError(
     `the cluster at ${server} rejected your credentials (401 Unauthorized)`,
     error,
-    exitCodes.refused,
+    exitCodes.rejected,
     "The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.",
   );
 }
 
 /** Matches the API server's message for a denied request. */
-const cannot = /cannot (\S+) resource "([^"]+)" in API group "([^"]*)"(?: in the namespace "([^"]+)")?/;
+const denialPattern = /cannot (\S+) resource "([^"]+)" in API group "([^"]*)"(?: in the namespace "([^"]+)")?/;
 
 function forbidden(error: StatusError): CliError {
   const [home, workspace] = causeIn(error.status.details, "WorkspaceForbidden")?.split("/") ?? [];
   if (workspace !== undefined) {
-    const asks = `kubectl auth can-i use persistentworkspaces.kruntimes.io/${workspace} --subresource=use -n ${home}`;
+    const checkCommand = `kubectl auth can-i use persistentworkspaces.kruntimes.io/${workspace} --subresource=use -n ${home}`;
     return cliError(
       `you do not have permission to use workspace ${workspace} in namespace ${home} (403 Forbidden)`,
       error,
-      exitCodes.refused,
-      `Ask a cluster administrator for permission to use the workspace. To check your access, run \`${asks}\`.`,
+      exitCodes.rejected,
+      `Ask a cluster administrator for permission to use the workspace. To check your access, run \`${checkCommand}\`.`,
     );
   }
-  const [, verb, resource, group, namespace] = cannot.exec(error.message) ?? [];
+  const [, verb, resource, group, namespace] = denialPattern.exec(error.message) ?? [];
   if (verb === undefined || resource === undefined) {
-    return cliError(`permission denied: ${error.message}`, error, exitCodes.refused, undefined);
+    return cliError(`permission denied: ${error.message}`, error, exitCodes.rejected, undefined);
   }
   const where = namespace === undefined ? "across all namespaces" : `in namespace ${namespace}`;
   const [plural = "", subresource] = resource.split("/");
@@ -87,7 +87,7 @@ function forbidden(error: StatusError): CliError {
   return cliError(
     `you do not have permission to ${verb} ${resource} ${where} (403 Forbidden)`,
     error,
-    exitCodes.refused,
+    exitCodes.rejected,
     `Ask a cluster administrator for this permission. To check your access, run \`kubectl auth can-i ${verb} ${target}${namespace === undefined ? " -A" : ` -n ${namespace}`}\`.`,
   );
 }
@@ -98,7 +98,7 @@ async function notFound(error: StatusError, context: ErrorContext): Promise<CliE
     return cliError(
       `the cluster at ${context.server} does not have the kruntimes resource types`,
       error,
-      exitCodes.refused,
+      exitCodes.rejected,
       "Check that kruntimes is installed on the cluster, or select another cluster with --context.",
     );
   }
@@ -106,22 +106,22 @@ async function notFound(error: StatusError, context: ErrorContext): Promise<CliE
   const resource = ownResources.find((one) => typeof one === "object" && one.plural === plural);
   const missing = await namespaceProblem(context);
   if (missing !== undefined) return missing;
-  const what = resource?.kind ?? plural;
+  const kindName = resource?.kind ?? plural;
   return cliError(
-    `${what} "${name}" not found in namespace ${context.namespace}`,
+    `${kindName} "${name}" not found in namespace ${context.namespace}`,
     error,
-    exitCodes.refused,
+    exitCodes.rejected,
     resource === undefined ? undefined : await nameAdvice(resource, name, context),
   );
 }
 
 function alreadyExists(error: StatusError, { namespace }: ErrorContext): CliError {
   const { name = "", kind: plural = "" } = error.status.details ?? {};
-  const what = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
+  const kindName = ownResources.find((one) => typeof one === "object" && one.plural === plural)?.kind ?? plural;
   // A finished Run or a closed session keeps its name until it is deleted.
-  const reuse = what === "Run" ? ` To reuse the name of a finished Run, run \`krt delete run/${name}\`.` : "";
+  const reuse = kindName === "Run" ? ` To reuse the name of a finished Run, run \`krt delete run/${name}\`.` : "";
   const advice = `Choose another name, or omit the name to have one generated.${reuse}`;
-  return cliError(`${what} "${name}" already exists in namespace ${namespace}`, error, exitCodes.refused, advice);
+  return cliError(`${kindName} "${name}" already exists in namespace ${namespace}`, error, exitCodes.rejected, advice);
 }
 
 /** Suggests a similar name, or lists the names that exist. */
@@ -132,23 +132,23 @@ export async function nameAdvice(
 ): Promise<string> {
   const { kind, plural } = resource;
   // As in `kubectl get runs`.
-  const asked = kindCalled(name);
-  if (asked !== undefined)
-    return `To list ${asked.titles}, run \`krt list ${name}\`. To select one of them, specify ${asked.word}/NAME.`;
+  const namedKind = kindByName(name);
+  if (namedKind !== undefined)
+    return `To list ${namedKind.titles}, run \`krt list ${name}\`. To select one of them, specify ${namedKind.word}/NAME.`;
   try {
-    const other = await namesake(resource, name, { client, namespace });
+    const other = await sameNameAdvice(resource, name, { client, namespace });
     if (other !== undefined) return other;
     const { items } = await client.of(resource).list({ namespace, limit: 500 });
     const names = items.map(({ metadata }) => metadata.name);
-    const meant = closest(name, names);
-    if (meant !== undefined) return `Did you mean ${meant}?`;
+    const closestName = closest(name, names);
+    if (closestName !== undefined) return `Did you mean ${closestName}?`;
     if (names.length === 0) {
       const local =
         resource === runtimes ? " On a local cluster, create a Runtime with `krt local up --runtimes bash`." : "";
-      return `The namespace has no ${kindCalled(kind)?.titles ?? plural}. Use -n to select another namespace.${local}`;
+      return `The namespace has no ${kindByName(kind)?.titles ?? plural}. Use -n to select another namespace.${local}`;
     }
-    const shown = names.slice(0, 5).join(", ");
-    return `The namespace has ${shown}${names.length > 5 ? " and others" : ""}. Use -n to select another namespace.`;
+    const nameList = names.slice(0, 5).join(", ");
+    return `The namespace has ${nameList}${names.length > 5 ? " and others" : ""}. Use -n to select another namespace.`;
   } catch {
     return `To list them, run \`kubectl get ${[plural, resource.group].filter(Boolean).join(".")} -n ${namespace}\`.`;
   }
@@ -158,7 +158,7 @@ export async function nameAdvice(
 const guessedKinds = [runs.kind, workflowRuns.kind, workflows.kind];
 
 /** Returns advice if the name belongs to objects of other kinds. Skips the kinds that the user cannot read. */
-async function namesake(
+async function sameNameAdvice(
   { kind }: ResourceType<KubeObject>,
   text: string,
   { client, namespace }: Pick<ErrorContext, "client" | "namespace">,
@@ -191,15 +191,15 @@ async function missingNamespace(name: string, { client }: ErrorContext, cause: E
   let advice = `Create it with \`kubectl create namespace ${name}\`, or select another namespace with -n.`;
   try {
     const { items } = await client.of(namespaces).list({ limit: 500 });
-    const meant = closest(
+    const closestName = closest(
       name,
       items.map(({ metadata }) => metadata.name),
     );
-    if (meant !== undefined) advice = `Did you mean ${meant}?`;
+    if (closestName !== undefined) advice = `Did you mean ${closestName}?`;
   } catch {
     // A user who cannot list namespaces gets the general advice.
   }
-  return cliError(`namespace "${name}" not found`, cause, exitCodes.refused, advice);
+  return cliError(`namespace "${name}" not found`, cause, exitCodes.rejected, advice);
 }
 
 function invalid(error: StatusError): CliError {

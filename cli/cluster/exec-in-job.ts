@@ -31,8 +31,8 @@ export async function execInJob(
     owner,
     job?.split("/")[0],
   );
-  const unavailable = (why: string | undefined, advice: string) =>
-    new CliError(`cannot run a command in job "${id}", because ${why}`, { advice, exitCode: exitCodes.refused });
+  const unavailable = (reason: string | undefined, advice: string) =>
+    new CliError(`cannot run a command in job "${id}", because ${reason}`, { advice, exitCode: exitCodes.rejected });
   if (workflowRunName !== undefined)
     throw unavailable("it calls a Workflow", `Use the name of its child run, ${workflowRunName}.`);
   if (!hasEnded(phase)) throw unavailable("it has not finished", "Wait for the job, or stop the run.");
@@ -40,10 +40,10 @@ export async function execInJob(
 
   const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
   const found = await orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
-  const why = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
-  if (found === undefined || why !== undefined)
+  const reason = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
+  if (found === undefined || reason !== undefined)
     throw unavailable(
-      why,
+      reason,
       "By default, a job's files are kept for up to an hour, unless the job is isolated, ended at a gate after releasing its Pod, or lost its Pod. They are deleted earlier if other work needs the disk space. To keep files longer, store them as artifacts.",
     );
   const stepSpec = await specOfSteps(steps, cluster);

@@ -70,9 +70,9 @@ export function pickArtifact(entries: readonly ListedArtifact[], name: string, h
       advice: `Specify ${found.map(longName).join(" or ")}.`,
     });
   }
-  const there = names.length === 0 ? "It has no artifacts." : `Available artifacts: ${names.join(", ")}.`;
+  const available = names.length === 0 ? "It has no artifacts." : `Available artifacts: ${names.join(", ")}.`;
   throw new CliError(`${holder} has no artifact named "${name}"`, {
-    advice: suggestion(name, [...names, ...entries.map((entry) => entry.name)]) ?? there,
-    exitCode: exitCodes.refused,
+    advice: suggestion(name, [...names, ...entries.map((entry) => entry.name)]) ?? available,
+    exitCode: exitCodes.rejected,
   });
 }

@@ -20,36 +20,36 @@ import { shellAdvice } from "./shell-advice.ts";
 export async function followRun(run: Run, cluster: ClusterContext): Promise<ExitCode> {
   const { env } = cluster;
   const { name } = run.metadata;
-  const leaving = new AbortController();
-  const ending = {
-    what: `Run ${name}`,
+  const abortController = new AbortController();
+  const interruptAction = {
+    subject: `Run ${name}`,
     verb: ["Cancel", "Cancelling"] as const,
     end: () => cancelRun(name, undefined, cluster),
   };
-  const stopAsking = onInterrupt(ending, cluster, leaving);
-  const output = showOutput(name, cluster, leaving.signal);
+  const removeInterruptHandler = onInterrupt(interruptAction, cluster, abortController);
+  const output = showOutput(name, cluster, abortController.signal);
   try {
     let lastReason: string | undefined;
     const onChange = ({ status }: Run) => {
-      const why = status?.phase === "Pending" ? status.reason : undefined;
-      if (why !== undefined && why !== lastReason)
-        env.err.write(`Run ${name} is waiting: ${why}: ${printable(status?.message ?? "")}\n`);
-      lastReason = why;
+      const reason = status?.phase === "Pending" ? status.reason : undefined;
+      if (reason !== undefined && reason !== lastReason)
+        env.err.write(`Run ${name} is waiting: ${reason}: ${printable(status?.message ?? "")}\n`);
+      lastReason = reason;
     };
-    const ended = await waitForRun(name, { onChange, signal: leaving.signal }, cluster);
+    const finishedRun = await waitForRun(name, { onChange, signal: abortController.signal }, cluster);
     await output;
-    if (ended === undefined) {
+    if (finishedRun === undefined) {
       env.err.write(
         `Run ${name} continues in the background. To follow its output, run \`${env.invokedAs} logs -f ${name}\`.\n`,
       );
       return exitCodes.interrupted;
     }
-    if (ended.status?.phase !== "Succeeded") {
-      const known = ended.status?.reason === "ExitNonZero" ? undefined : adviceFor(ended.status?.reason);
-      const advice = shellAdvice(ended) ?? known;
-      printError(env, new CliError(`Run ${name} ${endOf(ended)}`, advice === undefined ? {} : { advice }));
+    if (finishedRun.status?.phase !== "Succeeded") {
+      const known = finishedRun.status?.reason === "ExitNonZero" ? undefined : adviceFor(finishedRun.status?.reason);
+      const advice = shellAdvice(finishedRun) ?? known;
+      printError(env, new CliError(`Run ${name} ${endOf(finishedRun)}`, advice === undefined ? {} : { advice }));
     }
-    return exitCodeOf(ended);
+    return exitCodeOf(finishedRun);
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
     throw new CliError(error.message, {
@@ -57,8 +57,8 @@ export async function followRun(run: Run, cluster: ClusterContext): Promise<Exit
       advice: "Another user or process deleted the Run.",
     });
   } finally {
-    leaving.abort();
-    stopAsking();
+    abortController.abort();
+    removeInterruptHandler();
   }
 }
 

@@ -8,7 +8,7 @@ import { readFamily } from "#sdk/workflows/family.ts";
 import { followSteps } from "#sdk/workflows/follow-steps.ts";
 import { type StepRun, stepRuns } from "#sdk/workflows/step-runs.ts";
 import { renderTree } from "#sdk/workflows/tree.ts";
-import { type WholeRun, watchWorkflowRun } from "#sdk/workflows/watch-run.ts";
+import { type RunTree, watchWorkflowRun } from "#sdk/workflows/watch-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -16,11 +16,11 @@ import type { Display } from "../progress/display.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { recordText } from "../progress/log-line.ts";
 import { PlainDisplay } from "../progress/plain.ts";
-import { lacksOf } from "../progress/waits.ts";
+import { blockingWaits } from "../progress/waits.ts";
 import { differenceLines } from "../summary/differences.ts";
 import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
-import { type Ending, onInterrupt } from "./interrupt.ts";
+import { type InterruptAction, onInterrupt } from "./interrupt.ts";
 import { isMissing, readLog } from "./run-logs.ts";
 import { readFailureLines } from "./workflow-failures.ts";
 import { gateAnnouncer } from "./workflow-gates.ts";
@@ -29,7 +29,7 @@ import { gateAnnouncer } from "./workflow-gates.ts";
 const maxUnfoldedLines = 500;
 
 /** The state of a run before a Retry. */
-export interface EarlierWork extends WholeRun {
+export interface EarlierWork extends RunTree {
   /** The Runs of the steps of all earlier attempts. */
   readonly runNames: ReadonlySet<string>;
 }
@@ -55,68 +55,68 @@ export async function followWorkflowRun(
   const order = await orderOf(run, cluster);
   const known = earlier && { workflowRuns: [earlier.run], used: earlier.used, runs: [], waits: [] };
   const display = out.isTerminal ? new LiveDisplay(out, clock, () => order) : new PlainDisplay(out, clock, known);
-  const leaving = new AbortController();
-  const { signal } = leaving;
+  const abortController = new AbortController();
+  const { signal } = abortController;
   const announceGates = gateAnnouncer((text) => signal.aborted || display.note(text), cluster);
-  const onChange = ({ run, used }: WholeRun) => {
+  const onChange = ({ run, used }: RunTree) => {
     // The tree already shows what the run is waiting for.
-    display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : lacksOf(run) });
+    display.update({ workflowRuns: [run], used, runs: [], waits: out.isTerminal ? [] : blockingWaits(run) });
     announceGates({ run, used });
   };
-  const forget = mayStop
-    ? onInterrupt(stopping(name, display, cluster), cluster, leaving)
-    : leaveAt(env.interrupted, leaving);
-  let whole: WholeRun | undefined;
+  const unsubscribe = mayStop
+    ? onInterrupt(stopAction(name, display, cluster), cluster, abortController)
+    : forwardAbort(env.interrupted, abortController);
+  let runTree: RunTree | undefined;
   try {
     if (output) {
-      const { steps: begun } = stepRuns(run, await readFamily(run, cluster));
+      const { steps: startedSteps } = stepRuns(run, await readFamily(run, cluster));
       const show = async (step: StepRun) => {
         if (!earlier?.runNames.has(step.runName)) await showStep(step, display, cluster, signal);
       };
-      whole = await followSteps(run, { begun, show, onChange, signal }, cluster);
+      runTree = await followSteps(run, { startedSteps, show, onChange, signal }, cluster);
     } else {
-      whole = await watchWorkflowRun(run, { onChange, signal }, cluster);
-      if (whole !== undefined) onChange(whole);
+      runTree = await watchWorkflowRun(run, { onChange, signal }, cluster);
+      if (runTree !== undefined) onChange(runTree);
     }
   } catch (error) {
     if (!(error instanceof DeletedError)) throw error;
     throw new CliError(error.message, { exitCode: exitCodes.failed, advice: "A deleted WorkflowRun has no result." });
   } finally {
-    forget();
-    leaving.abort();
+    unsubscribe();
+    abortController.abort();
     display.end();
   }
-  if (whole === undefined) {
+  if (runTree === undefined) {
     env.err.write(
       `WorkflowRun ${name} continues in the background. To watch it, run \`${env.invokedAs} workflow watch ${name}\`.\n`,
     );
     return exitCodes.interrupted;
   }
-  const { run: ended, used } = whole;
+  const { run: finishedRun, used } = runTree;
   const height = out.isTerminal && { height: out.rows() };
-  const shown = { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) };
-  let lines = renderTree(ended, shown);
-  if (lines.length > maxUnfoldedLines) lines = renderTree(ended, { ...shown, foldMatrices: true });
-  lines.push(...differenceLines([ended], used, out.color));
+  const treeOptions = { now: clock.now(), color: out.color, used, ...height, ...(order && { order }) };
+  let lines = renderTree(finishedRun, treeOptions);
+  if (lines.length > maxUnfoldedLines) lines = renderTree(finishedRun, { ...treeOptions, foldMatrices: true });
+  lines.push(...differenceLines([finishedRun], used, out.color));
   out.write(`${out.isTerminal ? "" : "\n"}${lines.map((line) => `${line}\n`).join("")}`);
-  if (ended.status?.phase === "Succeeded") return exitCodes.succeeded;
-  const failures = env.interrupted.aborted ? [] : await readFailureLines(whole, cluster);
+  if (finishedRun.status?.phase === "Succeeded") return exitCodes.succeeded;
+  const failures = env.interrupted.aborted ? [] : await readFailureLines(runTree, cluster);
   if (failures.length > 0) out.write(`\n${failures.join("\n")}\n`);
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.failed;
 }
 
-const stopping = (name: string, display: Display, cluster: ClusterContext): Ending => ({
-  what: `WorkflowRun ${name}`,
+const stopAction = (name: string, display: Display, cluster: ClusterContext): InterruptAction => ({
+  subject: `WorkflowRun ${name}`,
   verb: ["Stop", "Stopping"],
   end: () => stopWorkflowRun(name, "krt was interrupted while it followed the run", cluster, { wait: false }),
-  asking: (begins) => display.hold(begins),
+  onPrompt: (isOpen) => display.hold(isOpen),
 });
 
-function leaveAt(interrupted: AbortSignal, leaving: AbortController): () => void {
-  const leave = () => leaving.abort();
-  interrupted.addEventListener("abort", leave, { once: true });
-  if (interrupted.aborted) leave();
-  return () => interrupted.removeEventListener("abort", leave);
+function forwardAbort(interrupted: AbortSignal, abortController: AbortController): () => void {
+  const abort = () => abortController.abort();
+  interrupted.addEventListener("abort", abort, { once: true });
+  if (interrupted.aborted) abort();
+  return () => interrupted.removeEventListener("abort", abort);
 }
 
 /** Returns the jobs in dependency order, or undefined if the Workflow cannot be read. */

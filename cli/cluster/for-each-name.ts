@@ -38,8 +38,8 @@ export async function forEachItem<T>(
   for (const item of items) {
     // Losing the reader of the output, as in `krt delete A B | head -1`, does not stop the work.
     if (wasAbortedBy(interrupted, "SIGINT", "SIGTERM", "SIGHUP")) throw interrupted.reason;
-    const ended = await attempt(() => work(item), cluster);
-    if (code === exitCodes.succeeded) code = ended;
+    const itemCode = await attempt(() => work(item), cluster);
+    if (code === exitCodes.succeeded) code = itemCode;
   }
   return code;
 }

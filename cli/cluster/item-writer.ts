@@ -4,7 +4,7 @@ import type { Cancel } from "#system/ports.ts";
 import type { Environment, Output } from "../environment.ts";
 
 /** The buffer is flushed immediately when it reaches this many characters. */
-const enough = 64 * 1024;
+const flushThreshold = 64 * 1024;
 
 /**
  * Writes a Run's output unchanged to the stream that it came from. System messages go to standard error. Lines that arrive together
@@ -52,7 +52,7 @@ export class ItemWriter implements Disposable {
     if (output !== this.#output) this.flush();
     this.#output = output;
     this.#text += text;
-    if (this.#text.length >= enough) this.flush();
+    if (this.#text.length >= flushThreshold) this.flush();
     else this.#cancelFlush ??= this.#env.clock.after(0, () => this.flush());
   }
 }

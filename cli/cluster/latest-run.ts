@@ -40,7 +40,7 @@ export async function findLatestRun(
     const runs = workflow === undefined ? "WorkflowRuns" : `top-level runs of Workflow "${workflow}"`;
     throw new CliError(`found no ${runs} in namespace ${namespace}`, {
       advice: `To list the runs and their Workflows, run \`${env.invokedAs} workflow list -n ${namespace}\`.`,
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
     });
   }
   // A user who expects a run of the deployed Workflow must notice that the results come from someone's draft.

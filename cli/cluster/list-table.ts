@@ -71,16 +71,16 @@ async function readPages(
       accept,
     });
     if (token === undefined) {
-      const all = page.columnDefinitions ?? [];
-      columns = [...all.keys()].filter((at) => wide || all[at]?.priority === 0);
-      headers = columns.map((at) => all[at]?.name.toUpperCase() ?? "");
+      const definitions = page.columnDefinitions ?? [];
+      columns = [...definitions.keys()].filter((at) => wide || definitions[at]?.priority === 0);
+      headers = columns.map((at) => definitions[at]?.name.toUpperCase() ?? "");
     }
     for (const { cells, object } of page.rows) {
-      const shown = columns
+      const visibleCells = columns
         .map((at) => cells[at])
         .map((cell, index) => withTrialMark(String(cell ?? ""), headers[index], object));
       const { creationTimestamp: created = "", namespace: rowNamespace = "" } = object?.metadata ?? {};
-      rows.push({ created, cells: namespace === undefined ? [rowNamespace, ...shown] : shown });
+      rows.push({ created, cells: namespace === undefined ? [rowNamespace, ...visibleCells] : visibleCells });
     }
     token = page.metadata.continue || undefined;
     if (token !== undefined) continue;

@@ -25,7 +25,7 @@ export class LogGoneError extends CliError {
   constructor(run: string, pod: string, namespace: string, cause: Error) {
     super(`found no stored log for Run ${run}, and ${pod} was deleted`, {
       cause,
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
       advice: `To see how the Run ended, use \`krt describe ${run} -n ${namespace}\`. ${storedLogAdvice}`,
     });
     this.pod = pod;
@@ -42,10 +42,10 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Cluste
   const { code, message } = error;
   const { details } = error.status;
   const pod = causeIn(details, "PodLogUnreadable");
-  const why = causeIn(details, "NodeAnswer");
+  const reason = causeIn(details, "NodeAnswer");
   if (pod !== undefined) {
     return cliError(
-      `cannot read the log of Run ${run} from the node of Pod ${pod}: ${why}`,
+      `cannot read the log of Run ${run} from the node of Pod ${pod}: ${reason}`,
       exitCodes.platform,
       `Check the Pod and its node with \`kubectl get pod ${pod} -n ${namespace} -o wide\` and \`kubectl get nodes\`. The log is readable again when the Pod and the node are available.`,
     );
@@ -57,7 +57,7 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Cluste
   if (code === 410) {
     return cliError(
       `part of the log of Run ${run} was deleted from the node before krt could read it`,
-      exitCodes.refused,
+      exitCodes.rejected,
       `To see the remaining log and the number of missing records, run \`krt logs ${run} -n ${namespace}\`.`,
     );
   }
@@ -76,12 +76,12 @@ export function logError(error: unknown, run: string, { namespace }: Pick<Cluste
     );
   }
   if (causeIn(details, "RunDeleted") !== undefined) {
-    return cliError(message, exitCodes.refused, "The log of a deleted Run is not available.");
+    return cliError(message, exitCodes.rejected, "The log of a deleted Run is not available.");
   }
   if (code === 404 && unserved.test(message)) {
     return cliError(
       "the cluster has no log API",
-      exitCodes.refused,
+      exitCodes.rejected,
       `Check that kruntimes is installed with runExtensionAPI.enabled=true (\`kubectl get apiservice ${apiService}\`), or select another cluster with --context.`,
     );
   }

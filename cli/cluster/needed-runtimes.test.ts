@@ -10,11 +10,11 @@ const cases: Record<string, { jobs: unknown; want: string[] }> = {
     jobs: { build: { "runs-on": "bash" }, test: { "runs-on": "node", needs: ["build"] } },
     want: ["build bash", "test node"],
   },
-  "which Runtime an expression names shows only when the job runs": {
+  "a Runtime in an expression is unknown until the job runs": {
     jobs: { build: { "runs-on": "${{ inputs.where }}" } },
     want: [],
   },
-  "a job with a condition may never run, nor what needs it": {
+  "a conditional job and its dependents may never run": {
     jobs: {
       gpu: { "runs-on": "gpu", if: "${{ inputs.gpu }}" },
       after: { "runs-on": "gpu", needs: ["gpu"] },
@@ -28,7 +28,7 @@ const cases: Record<string, { jobs: unknown; want: string[] }> = {
     want: ["call/mid python", "call/again/mid python", "call/again/again/mid python"],
   },
   "a missing Workflow is left for the server to report": { jobs: { call: { uses: "nope" } }, want: [] },
-  "jobs that need each other, jobs that are none, and no jobs": {
+  "cyclic and malformed jobs": {
     jobs: { a: { "runs-on": "x", needs: ["b"] }, b: { "runs-on": "x", needs: ["a"] }, c: 3, d: { "runs-on": 4 } },
     want: [],
   },

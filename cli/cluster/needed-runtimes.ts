@@ -10,7 +10,7 @@ import type { ClusterContext } from "./context.ts";
 import { clusterError } from "./errors.ts";
 
 /** A Runtime that a job requires. */
-export interface Need {
+export interface RuntimeRequirement {
   /** The path to the job, including the jobs that call it: `call/build`. */
   readonly job: string;
   readonly runtime: string;
@@ -28,17 +28,17 @@ export async function neededRuntimes(
   jobs: unknown,
   jobsOf: (workflow: string) => Promise<unknown>,
   path: readonly string[] = [],
-): Promise<Need[]> {
-  const needs: Need[] = [];
+): Promise<RuntimeRequirement[]> {
+  const needs: RuntimeRequirement[] = [];
   for (const [id, job] of certain(entries(jobs))) {
     const runtime = writtenRuntime(job);
     const uses = member(job, "uses");
-    const here = [...path, id];
+    const jobPath = [...path, id];
     const isImage = (member(job, "container") ?? member(job, "github", "container")) !== undefined;
     if (runtime !== undefined && !(isImage && member(job, "isolation") === "Pod"))
-      needs.push({ job: here.join("/"), runtime, ...(isImage && { isImage }) });
-    if (typeof uses === "string" && here.length < maxLevels) {
-      needs.push(...(await neededRuntimes(await jobsOf(uses), jobsOf, here)));
+      needs.push({ job: jobPath.join("/"), runtime, ...(isImage && { isImage }) });
+    if (typeof uses === "string" && jobPath.length < maxLevels) {
+      needs.push(...(await neededRuntimes(await jobsOf(uses), jobsOf, jobPath)));
     }
   }
   return needs;
@@ -66,15 +66,15 @@ function certain(jobs: readonly [string, unknown][]): [string, unknown][] {
 
 /**
  * @param known Runtimes that do not need to be checked
- * @param of the owner of the jobs, if the message needs it: ` of Workflow ci`
+ * @param ownerSuffix the owner of the jobs, if the message needs it: ` of Workflow ci`
  * @param alternative advice to add to the usual advice for a missing Runtime
  * @throws CliError that names the missing Runtimes and the jobs that require them
  */
 export async function requireRuntimes(
-  needs: readonly Need[],
+  needs: readonly RuntimeRequirement[],
   known: ReadonlySet<string>,
   cluster: ClusterContext,
-  of = "",
+  ownerSuffix = "",
   alternative?: string,
 ): Promise<void> {
   const names = [...new Set(needs.map(({ runtime }) => runtime))].filter((name) => !known.has(name));
@@ -84,11 +84,14 @@ export async function requireRuntimes(
     );
     if (error === undefined) return [];
     if (!(error instanceof CliError)) throw error;
-    const own = needs.filter(({ runtime }) => runtime === name);
-    if (own.every(({ isImage }) => isImage) && (await isolatesJobs(cluster))) return [];
-    const jobs = own.map(({ job }) => job);
+    const runtimeNeeds = needs.filter(({ runtime }) => runtime === name);
+    if (runtimeNeeds.every(({ isImage }) => isImage) && (await isolatesJobs(cluster))) return [];
+    const jobs = runtimeNeeds.map(({ job }) => job);
     return [
-      { error, text: `${jobs.length > 1 ? "jobs" : "job"} ${jobs.join(", ")}${of} cannot run: ${error.message}` },
+      {
+        error,
+        text: `${jobs.length > 1 ? "jobs" : "job"} ${jobs.join(", ")}${ownerSuffix} cannot run: ${error.message}`,
+      },
     ];
   });
   const [first, ...more] = (await Promise.all(checks)).flat();

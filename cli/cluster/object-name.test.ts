@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
-import { bareName, kindCalled } from "./object-name.ts";
+import { bareName, kindByName } from "./object-name.ts";
 
 test("a name can have a kind prefix, as in kubectl and -o name", () => {
   for (const text of ["a", "run/a", "runs/a", "rn/a", "Run/a", "run.kruntimes.io/a", "runs.kruntimes.io/a"]) {
@@ -15,9 +15,9 @@ test("a reference to another kind, or without a name, is unchanged", () => {
 });
 
 test("kinds are recognized by their kubectl names", () => {
-  expect(kindCalled("runs")?.title).toBe("Run");
-  expect(kindCalled("wfr")?.title).toBe("WorkflowRun");
-  expect(kindCalled("Workflows")?.title).toBe("Workflow");
-  expect(kindCalled("toString")).toBeUndefined();
-  expect(kindCalled("pods")).toBeUndefined();
+  expect(kindByName("runs")?.title).toBe("Run");
+  expect(kindByName("wfr")?.title).toBe("WorkflowRun");
+  expect(kindByName("Workflows")?.title).toBe("Workflow");
+  expect(kindByName("toString")).toBeUndefined();
+  expect(kindByName("pods")).toBeUndefined();
 });

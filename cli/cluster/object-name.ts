@@ -39,7 +39,7 @@ export const sessionName: KindName = {
 };
 
 /** Returns the kind for a word that kubectl accepts, such as `runs`, `wfr` or `run.kruntimes.io`. */
-export function kindCalled(word: string): KindName | undefined {
+export function kindByName(word: string): KindName | undefined {
   const lower = word.toLowerCase();
   return [...Object.values(kindRecords).map(nameOfKind), sessionName].find(
     ({ spellings, resource: { group, version } }) =>
@@ -50,5 +50,5 @@ export function kindCalled(word: string): KindName | undefined {
 /** Strips the kind from `run/NAME` or `run.kruntimes.io/NAME`. Returns a reference to another kind unchanged. */
 export function bareName({ kind }: Pick<ResourceType<KubeObject>, "kind">, text: string): string {
   const [word = "", name = "", ...more] = text.split("/");
-  return name !== "" && more.length === 0 && kindCalled(word)?.resource.kind === kind ? name : text;
+  return name !== "" && more.length === 0 && kindByName(word)?.resource.kind === kind ? name : text;
 }

@@ -11,13 +11,13 @@ const cases: Record<string, [status: RunStatus, code: number, end: string]> = {
     "ended as Failed: ExitNonZero: exit code 7",
   ],
   "a failure before the program": [{ phase: "Failed", reason: "SourceFailed" }, 125, "ended as Failed: SourceFailed"],
-  "a failure after a program that went well": [
+  "a failure after the program succeeded": [
     { phase: "Failed", reason: "OutputsInvalid", exitCode: 0 },
     125,
     "ended as Failed: OutputsInvalid",
   ],
   "a time limit": [{ phase: "Timeout", reason: "Timeout" }, 124, "ended as Timeout: Timeout"],
-  "a cancelled one": [{ phase: "Cancelled", reason: "Cancelled" }, 130, "ended as Cancelled: Cancelled"],
+  "a cancelled Run": [{ phase: "Cancelled", reason: "Cancelled" }, 130, "ended as Cancelled: Cancelled"],
 };
 
 test.each(Object.entries(cases))("%s", (_, [status, code, end]) => {

@@ -3,7 +3,7 @@ import { summarizeExit } from "#api/logs/exit-message.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import { hasEnded } from "#sdk/runs/runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import type { Explained } from "../explain/state.ts";
+import type { ExplainableObject } from "../explain/state.ts";
 
 /** The exit code for `krt run`: the program's exit code if it has one, and otherwise a code for the outcome. */
 export function exitCodeOf({ status }: Run): ExitCode {
@@ -20,9 +20,9 @@ export function exitCodeOf({ status }: Run): ExitCode {
 }
 
 /** Describes the result, e.g. `ended as Failed: ExitNonZero: exit code 7`. Omits the reason for a success. */
-export function endOf({ status }: Explained): string {
-  const why = [status?.reason, summarizeExit(status?.message ?? "").split("\n")[0]].filter(Boolean).join(": ");
-  return `ended as ${status?.phase}${status?.phase === "Succeeded" || why === "" ? "" : `: ${why}`}`;
+export function endOf({ status }: ExplainableObject): string {
+  const reason = [status?.reason, summarizeExit(status?.message ?? "").split("\n")[0]].filter(Boolean).join(": ");
+  return `ended as ${status?.phase}${status?.phase === "Succeeded" || reason === "" ? "" : `: ${reason}`}`;
 }
 
 /** The reasons for which an attempt fails before its program starts. */

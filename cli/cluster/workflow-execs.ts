@@ -21,8 +21,8 @@ export async function readExecLines(run: WorkflowRun, cluster: ClusterContext): 
   const rows: string[][] = [];
   for (const owner of [run, ...(await readUsedRuns(run, cluster)).values()]) {
     const { name, uid } = owner.metadata;
-    const own = existing.filter(({ metadata }) => metadata.labels?.[labels.exec] === uid);
-    const records = mergeExecs(recordedExecs(owner), own.map(execRecordOf));
+    const execRuns = existing.filter(({ metadata }) => metadata.labels?.[labels.exec] === uid);
+    const records = mergeExecs(recordedExecs(owner), execRuns.map(execRecordOf));
     if (records.length === maxExecRecords)
       notes.push(`Only the latest ${maxExecRecords} commands of ${name} are kept.`);
     for (const record of records) {

@@ -33,7 +33,11 @@ async function summarize(jobCount: number, newest: () => LogItem[]) {
     await once(signal, "abort");
     throw signal.reason;
   }
-  const transport = { request, stream: async (asked: ApiRequest) => stream(asked), close: async () => {} } as Transport;
+  const transport = {
+    request,
+    stream: async (apiRequest: ApiRequest) => stream(apiRequest),
+    close: async () => {},
+  } as Transport;
   const cluster = { client: createClient(transport), namespace: "default", env: { ...env, clock } };
   const jobs = Array.from({ length: jobCount }, (_, index) => [`job${index}`, failedJob(`run${index}`)]);
   const run = aWorkflowRun("ci", Object.fromEntries(jobs), "Failed");

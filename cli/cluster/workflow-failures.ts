@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
-import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import { listOf } from "#workflows/field-error.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
@@ -16,7 +16,7 @@ import { longName } from "./find-artifacts.ts";
 const maxStepsRead = 20;
 
 /** Explains each failure of a run. If a log cannot be read, this function warns and uses the message in the status. */
-export async function readFailureLines({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
+export async function readFailureLines({ run, used }: RunTree, cluster: ClusterContext): Promise<string[]> {
   const failures = failuresOf(run, used);
   const first = failures.slice(0, maxStepsRead);
   const ofItems = first.map((failure) => {
@@ -46,7 +46,7 @@ export async function readFailureLines({ run, used }: WholeRun, cluster: Cluster
 }
 
 /** Offers the files of failed steps. An error here must not hide the failures themselves. */
-async function downloadAdvice({ run, used }: WholeRun, { client, env, namespace }: ClusterContext): Promise<string[]> {
+async function downloadAdvice({ run, used }: RunTree, { client, env, namespace }: ClusterContext): Promise<string[]> {
   const entries = await readFailedStepArtifacts(client, run, used, maxStepsRead).catch(() => []);
   if (entries.length === 0) return [];
   const command = `${env.invokedAs} artifact download ${lookupName(run)} NAME -n ${namespace}`;

@@ -8,7 +8,7 @@ import { printable } from "#sdk/text.ts";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import type { Gate } from "#sdk/workflows/gates.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
-import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import type { ClusterContext } from "./context.ts";
 
 interface WaitingGate extends Gate {
@@ -80,7 +80,7 @@ export async function describeGate(
   const spec = await gateSpec(gate, context).catch(() => undefined);
   const outputs = Object.entries(spec?.outputs ?? {});
   // The default of a choice is often "no", so the command leaves every choice to the approver.
-  const asked = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
+  const promptedOutputs = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
   const target = [run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags, "--node-field-selector", selector];
   const command = (...words: string[]) => `    ${context.env.invokedAs} workflow ${words.map(shellWord).join(" ")}`;
@@ -95,19 +95,19 @@ export async function describeGate(
         : [`  The output ${name} is "${fallback}", unless you set it with --set-output`];
     }),
     "  To approve it, run:",
-    command("resume", ...target, ...asked.flatMap(([name]) => ["--set-output", `${name}=VALUE`])),
+    command("resume", ...target, ...promptedOutputs.flatMap(([name]) => ["--set-output", `${name}=VALUE`])),
     "  To reject it, run:",
     command("stop", ...target),
   ].map((line) => printable(line));
 }
 
 /** Describes every waiting gate of a run and of the Workflows that it calls. */
-export async function readGateLines({ run, used }: WholeRun, cluster: ClusterContext): Promise<string[]> {
+export async function readGateLines({ run, used }: RunTree, cluster: ClusterContext): Promise<string[]> {
   return (await Promise.all(waitingGates(run, used).map((gate) => describeGate(gate, cluster)))).flat();
 }
 
 /** Returns a function that takes each new version of a run, and describes each gate once when the gate starts waiting. */
-export function gateAnnouncer(note: (text: string) => void, cluster: ClusterContext): (whole: WholeRun) => void {
+export function gateAnnouncer(note: (text: string) => void, cluster: ClusterContext): (runTree: RunTree) => void {
   const announced = new Set<string>();
   return ({ run, used }) => {
     for (const gate of waitingGates(run, used)) {

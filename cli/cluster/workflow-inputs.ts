@@ -1,7 +1,7 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { cut, printable, size } from "#sdk/text.ts";
 import { readRunSnapshot } from "#sdk/workflows/run-snapshot.ts";
-import type { WholeRun } from "#sdk/workflows/watch-run.ts";
+import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import { isObject } from "#util/json.ts";
 import { effectiveInputs, givenInputs } from "#workflows/run-inputs.ts";
 import type { ClusterContext } from "./context.ts";
@@ -10,14 +10,16 @@ import type { ClusterContext } from "./context.ts";
 const maxValueLength = 200;
 
 /** Lists the inputs of a run's current attempt. The defaults come only from the snapshot, because the Workflow may have changed. */
-export async function readInputLines({ run }: WholeRun, { client }: ClusterContext): Promise<string[]> {
+export async function readInputLines({ run }: RunTree, { client }: ClusterContext): Promise<string[]> {
   const workflow = (await readRunSnapshot(client, run))?.workflow?.spec;
-  const given = givenInputs(run);
+  const providedInputs = givenInputs(run);
   // The inputs that override the contexts of a GitHub workflow are only of interest if someone has set them.
   const overrides = workflow?.github?.overrides ?? {};
-  const lines = Object.entries(workflow ? effectiveInputs(workflow, run) : given)
-    .filter(([name]) => Object.hasOwn(given, name) || !Object.hasOwn(overrides, name))
-    .map(([name, value]) => `  ${name} = ${valueText(value)}${Object.hasOwn(given, name) ? "" : " (default)"}`);
+  const lines = Object.entries(workflow ? effectiveInputs(workflow, run) : providedInputs)
+    .filter(([name]) => Object.hasOwn(providedInputs, name) || !Object.hasOwn(overrides, name))
+    .map(
+      ([name, value]) => `  ${name} = ${valueText(value)}${Object.hasOwn(providedInputs, name) ? "" : " (default)"}`,
+    );
   return lines.length === 0 ? [] : ["Inputs:", ...lines.map(printable)];
 }
 

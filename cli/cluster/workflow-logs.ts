@@ -58,10 +58,10 @@ export async function showWorkflowLogs(
       advice: suggestion(job, ids) ?? `Available jobs: ${ids.filter((id) => !id.includes(".")).join(", ")}.`,
     });
   }
-  const begun = await readSteps(run, cluster);
+  const startedSteps = await readSteps(run, cluster);
   const isWanted = (step: StepRun) =>
     (job === undefined || `${step.job}.`.startsWith(`${job}.`)) &&
-    (!failed || (!step.earlier && begun.failed.has(step.runName)));
+    (!failed || (!step.earlier && startedSteps.failed.has(step.runName)));
   const batchJobs = Object.entries(run.status?.jobs ?? {}).filter(
     ([id, { batchName, phase }]) =>
       batchName !== undefined &&
@@ -72,13 +72,13 @@ export async function showWorkflowLogs(
     const command = `${cluster.env.invokedAs} batch results ${batchName} -n ${namespace}${failed ? " --failed" : ""}`;
     cluster.env.err.write(`krt: job ${id} is a Batch; to see its output, run \`${command}\`\n`);
   }
-  if (failed && batchJobs.length === 0 && !begun.steps.some(isWanted)) {
+  if (failed && batchJobs.length === 0 && !startedSteps.steps.some(isWanted)) {
     cluster.env.err.write("krt: no failed steps found\n");
   }
   const printer = new Printer({ ...options, follow }, { timestamps, isWanted }, cluster);
-  if (attempt === undefined) reportMissing(run, begun, cluster);
-  const steps = ofAttempt(begun.steps, attempt);
-  if (follow) await showAsTheyBegin(run, steps, attempt, printer, cluster);
+  if (attempt === undefined) reportMissing(run, startedSteps, cluster);
+  const steps = ofAttempt(startedSteps.steps, attempt);
+  if (follow) await followStepLogs(run, steps, attempt, printer, cluster);
   else for (const step of steps) await printer.show(step);
   printer.reportDeleted();
   // The jobs may have failed while their logs were followed.
@@ -106,7 +106,7 @@ async function readSteps(run: WorkflowRun, cluster: ClusterContext): Promise<Ste
 }
 
 /** What is missing when the user does not have permission to list a kind. */
-const unseen: Readonly<Record<string, string>> = {
+const hiddenDescriptions: Readonly<Record<string, string>> = {
   runs: "the output of earlier attempts",
   workflowruns: "the output of called Workflows",
 };
@@ -115,30 +115,40 @@ const unseen: Readonly<Record<string, string>> = {
  * Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. The status of an
  * earlier attempt also does not show whether it had any Runs.
  */
-function reportMissing({ status }: WorkflowRun, { gone, hidden }: Steps, { env, namespace }: ClusterContext): void {
+function reportMissing(
+  { status }: WorkflowRun,
+  { missingAttempts, hidden }: Steps,
+  { env, namespace }: ClusterContext,
+): void {
   for (const plural of hidden) {
     env.err.write(
-      `krt: you do not have permission to list ${plural} in namespace ${namespace}, so ${unseen[plural]} is not shown\n`,
+      `krt: you do not have permission to list ${plural} in namespace ${namespace}, so ${hiddenDescriptions[plural]} is not shown\n`,
     );
   }
-  if (hidden.length > 0 || gone.length === 0) return;
+  if (hidden.length > 0 || missingAttempts.length === 0) return;
   const archived = status?.restoredFrom?.uid;
   env.err.write(
     archived === undefined
-      ? `krt: found no Runs of ${gone.join(", ")}; they were deleted, or no script ran\n`
-      : `krt: to see the output of ${gone.join(", ")}, run \`${env.invokedAs} logs workflowrun/${archived} -n ${namespace}\`\n`,
+      ? `krt: found no Runs of ${missingAttempts.join(", ")}; they were deleted, or no script ran\n`
+      : `krt: to see the output of ${missingAttempts.join(", ")}, run \`${env.invokedAs} logs workflowrun/${archived} -n ${namespace}\`\n`,
   );
 }
 
-async function showAsTheyBegin(
+async function followStepLogs(
   run: WorkflowRun,
-  begun: readonly StepRun[],
+  startedSteps: readonly StepRun[],
   attempt: number | undefined,
   printer: Printer,
   cluster: ClusterContext,
 ): Promise<void> {
   const show = (step: StepRun) => printer.show(step);
-  const options = { begun, show, attempt, onCaughtUp: () => printer.reportDeleted(), signal: cluster.env.interrupted };
+  const options = {
+    startedSteps,
+    show,
+    attempt,
+    onCaughtUp: () => printer.reportDeleted(),
+    signal: cluster.env.interrupted,
+  };
   try {
     await followSteps(run, options, cluster);
   } catch (error) {
@@ -150,7 +160,7 @@ async function showAsTheyBegin(
   }
 }
 
-interface Shows {
+interface PrinterSettings {
   readonly timestamps: boolean;
   isWanted(step: StepRun): boolean;
 }
@@ -159,19 +169,19 @@ interface Shows {
 class Printer {
   code: ExitCode = exitCodes.succeeded;
   readonly #options: RunLogOptions;
-  readonly #shows: Shows;
+  readonly #settings: PrinterSettings;
   readonly #cluster: ClusterContext;
-  readonly #gone: { readonly label: string; readonly pod: string }[] = [];
+  readonly #deletedLogs: { readonly label: string; readonly pod: string }[] = [];
   #shown = 0;
 
-  constructor(options: RunLogOptions, shows: Shows, cluster: ClusterContext) {
+  constructor(options: RunLogOptions, settings: PrinterSettings, cluster: ClusterContext) {
     this.#options = options;
-    this.#shows = shows;
+    this.#settings = settings;
     this.#cluster = cluster;
   }
 
   async show(step: StepRun): Promise<void> {
-    if (!this.#shows.isWanted(step)) return;
+    if (!this.#settings.isWanted(step)) return;
     const { runName, label, earlier } = step;
     const { env } = this.#cluster;
     // An earlier attempt has finished, so there is nothing to follow.
@@ -191,7 +201,7 @@ class Printer {
       if (!(error instanceof CliError)) throw error;
       this.code = exitCodes.failed;
       if (error instanceof LogGoneError && !options.follow) {
-        this.#gone.push({ label, pod: error.pod });
+        this.#deletedLogs.push({ label, pod: error.pod });
         return;
       }
       printError(env, new CliError(`cannot show the output of ${label}: ${error.message}`));
@@ -200,10 +210,10 @@ class Printer {
 
   /** Reports, in one line, the logs that were deleted with their Pods. */
   reportDeleted(): void {
-    const gone = this.#gone.splice(0);
-    if (gone.length === 0) return;
-    const labels = new Set(gone.map(({ label }) => label));
-    const pods = new Set(gone.map(({ pod }) => pod));
+    const deletedLogs = this.#deletedLogs.splice(0);
+    if (deletedLogs.length === 0) return;
+    const labels = new Set(deletedLogs.map(({ label }) => label));
+    const pods = new Set(deletedLogs.map(({ pod }) => pod));
     const message = `found no stored log for ${[...labels].join(", ")}, and ${[...pods].join(", ")} ${pods.size === 1 ? "was" : "were"} deleted`;
     printError(this.#cluster.env, new CliError(message, { advice: storedLogAdvice }));
   }
@@ -212,7 +222,7 @@ class Printer {
     const { out, err } = this.#cluster.env;
     const output = item.stream === "stdout" ? out : err;
     const before = `${label}${separator(item.stream)}`;
-    const time = this.#shows.timestamps ? `${item.time} ` : "";
+    const time = this.#settings.timestamps ? `${item.time} ` : "";
     const text = terminalText(recordText({ ...item, run: "", seq: item.seq ?? 1 }), output.color);
     output.write(Buffer.from(`${output.color ? paint(before, color) : before}${time}${text}\n`));
   }

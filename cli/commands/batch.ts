@@ -66,9 +66,9 @@ function indexes(text: string): string {
 export const addBatch: AddCommand = (parent, env, end) => {
   const batch = parent.command("batch").description("inspect and control Batches, which krt map creates");
   batch.showHelpAfterError(`     See ${env.invokedAs} batch --help.`);
-  const finish = (command: Command, what: string, args: string) =>
+  const finish = (command: Command, exampleTitle: string, args: string) =>
     withExamples(withClusterOptions(command), env, `batch ${command.name()}`, [
-      [what, `batch ${command.name()} ${args}`],
+      [exampleTitle, `batch ${command.name()} ${args}`],
     ]);
 
   addVerbs(kinds.batches, batch, env, end);

@@ -21,7 +21,7 @@ export function withExamples(
   path: string,
   examples: readonly (readonly [what: string, line: string])[],
 ): Command {
-  const text = examples.map(([what, line]) => `  ${what}:\n    ${invokedAs} ${line}`).join("\n\n");
+  const text = examples.map(([title, line]) => `  ${title}:\n    ${invokedAs} ${line}`).join("\n\n");
   return command
     .addHelpText("after", `\nExamples:\n${text}`)
     .showHelpAfterError(`     See ${invokedAs} ${path} --help.`);
@@ -40,8 +40,10 @@ export function rejectUnknownCommands(
   elsewhere: Readonly<Record<string, string>>,
 ): void {
   command.on("command:*", ([word = ""]: string[]) => {
-    const here = command.commands.flatMap((one) => (one.name().startsWith("_") ? [] : [one.name(), ...one.aliases()]));
-    const known = Object.hasOwn(elsewhere, word) ? elsewhere[word] : suggestion(word, here);
+    const subcommandNames = command.commands.flatMap((one) =>
+      one.name().startsWith("_") ? [] : [one.name(), ...one.aliases()],
+    );
+    const known = Object.hasOwn(elsewhere, word) ? elsewhere[word] : suggestion(word, subcommandNames);
     const words = [path, word].filter(Boolean).join(" ");
     const help = [invokedAs, path, "--help"].filter(Boolean).join(" ");
     throw new CliError(`unknown command "${words}"`, { advice: known ?? `See ${help}.` });
@@ -59,18 +61,18 @@ export function duration(text: string): number {
 
 /** Parses an integer within the given bounds. */
 export const wholeNumber =
-  (least: number, most = Number.MAX_SAFE_INTEGER) =>
+  (min: number, max = Number.MAX_SAFE_INTEGER) =>
   (text: string): number => {
     const value = Number(text);
-    if (!/^\d+$/.test(text) || value < least || value > most) {
-      const bounds = most === Number.MAX_SAFE_INTEGER ? `of at least ${least}` : `from ${least} to ${most}`;
+    if (!/^\d+$/.test(text) || value < min || value > max) {
+      const bounds = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
       throw new InvalidArgumentError(`Use a whole number ${bounds}.`);
     }
     return value;
   };
 
 /** Collects an option that may be given several times. */
-export const collected = (value: string, before: readonly string[] = []): string[] => [...before, value];
+export const collectValues = (value: string, before: readonly string[] = []): string[] => [...before, value];
 
 /** Reads `KEY=VALUE`, given several times, into a record. */
 export function pairs(text: string, before: Readonly<Record<string, string>> = {}): Record<string, string> {
@@ -94,8 +96,8 @@ export interface LabelFlags {
   readonly label?: Readonly<Record<string, string>>;
 }
 
-/** @param what the object that the command creates */
-export const labelOption = (what: string): Option =>
-  new Option("--label <key=value>", `set a label on the ${what} (repeatable)`).argParser<
+/** @param title the object that the command creates */
+export const labelOption = (subject: string): Option =>
+  new Option("--label <key=value>", `set a label on the ${subject} (repeatable)`).argParser<
     Record<string, string> | undefined
   >(labelPair);

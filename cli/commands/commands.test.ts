@@ -12,13 +12,15 @@ async function krt(argv: readonly string[], invokedAs = "krt") {
 
 /** Returns every leaf command with the words that invoke it. */
 function leaves(command: Command, words: readonly string[] = []): (readonly string[])[] {
-  const below = command.commands.filter((one) => !one.name().startsWith("_"));
-  return below.length === 0 ? [words] : below.flatMap((one) => leaves(one, [...words, one.name()]));
+  const subcommands = command.commands.filter((one) => !one.name().startsWith("_"));
+  return subcommands.length === 0 ? [words] : subcommands.flatMap((one) => leaves(one, [...words, one.name()]));
 }
 
-const all = leaves(createProgram(fakeEnvironment().env, () => {})).map((words) => [words.join(" "), words] as const);
+const leafCommands = leaves(createProgram(fakeEnvironment().env, () => {})).map(
+  (words) => [words.join(" "), words] as const,
+);
 
-test.each(all)("the help of %s has examples that start with the invoked name", async (line, words) => {
+test.each(leafCommands)("the help of %s has examples that start with the invoked name", async (line, words) => {
   const { code, out } = await krt([...words, "--help"], "kubectl krt");
   expect(code).toBe(0);
   expect(out).toMatch(new RegExp(`^Usage: kubectl krt ${line.replaceAll(" ", "\\S* ")}`));
@@ -44,7 +46,7 @@ test("logs takes its API server and CAs only from the kubeconfig, with no flags 
   ]);
 });
 
-const mistakes: Record<string, { argv: string[]; want: string }> = {
+const usageErrors: Record<string, { argv: string[]; want: string }> = {
   "nothing to run": {
     argv: ["run"],
     want: "krt: no command or script specified\n     Specify a command after --, or a script with --file.\n",
@@ -53,7 +55,7 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["run", "--file", "empty.sh"],
     want: "krt: empty.sh is empty\n     Provide a script with at least one command.\n",
   },
-  "a script that is not there": {
+  "a missing script": {
     argv: ["run", "--file", "no.sh"],
     want: 'krt: file "no.sh" not found\n     Check the path, or use `-` to read standard input.\n',
   },
@@ -61,11 +63,11 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["run", "--env", "A", "--", "x"],
     want: "krt: option '--env <name=value>' argument 'A' is invalid. Use the format KEY=VALUE.\n     See krt run --help.\n",
   },
-  "retries that are no number": {
+  "a retry count that is not a number": {
     argv: ["run", "--retries", "-1", "--", "x"],
     want: "krt: option '--retries <number>' argument '-1' is invalid. Use a whole number of at least 0.\n     See krt run --help.\n",
   },
-  "more of the newest lines than the log service has": {
+  "a tail that exceeds the limit of the log service": {
     argv: ["logs", "x", "--tail", "501"],
     want: "krt: option '--tail <lines>' argument '501' is invalid. Use a whole number from 1 to 500.\n     See krt logs --help.\n",
   },
@@ -89,7 +91,7 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["completion", "fihs"],
     want: 'krt: completion is not supported for the shell "fihs"\n     Did you mean fish?\n',
   },
-  "a Runtime that krt does not bring": {
+  "a Runtime that is not built in": {
     argv: ["local", "up", "--runtimes", "bahs"],
     want: 'krt: unknown built-in Runtime "bahs"\n     Did you mean bash?\n',
   },
@@ -97,23 +99,23 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["run", "--env", "A=1", "--env", "A=2", "--", "x"],
     want: "krt: option '--env <name=value>' argument 'A=2' is invalid. A is set more than once.\n     See krt run --help.\n",
   },
-  "a command of workflows that has another name": {
+  "a workflow command that has another name": {
     argv: ["workflow", "cancel", "ci-x7k2p"],
     want: 'krt: unknown command "workflow cancel"\n     Use `krt workflow stop NAME`, or `krt workflow terminate NAME` to skip cleanup jobs.\n',
   },
-  "a command of workflows by the name that GitHub's has": {
+  "a workflow command from the GitHub CLI": {
     argv: ["workflow", "rerun", "ci-x7k2p"],
     want: 'krt: unknown command "workflow rerun"\n     Use `krt workflow retry NAME`.\n',
   },
-  "the same without workflow before it": {
+  "a GitHub CLI command without the workflow prefix": {
     argv: ["validate", "ci.yaml"],
     want: 'krt: unknown command "validate"\n     Use `krt workflow lint FILE`.\n',
   },
-  "a command of workflows that is misspelt": {
+  "a misspelled workflow command": {
     argv: ["workflow", "resum", "ci-x7k2p"],
     want: 'krt: unknown command "workflow resum"\n     Did you mean resume?\n',
   },
-  "a command of workflows that is like no other": {
+  "an unknown workflow command with no close match": {
     argv: ["workflow", "frobnicate"],
     want: 'krt: unknown command "workflow frobnicate"\n     See krt workflow --help.\n',
   },
@@ -129,17 +131,17 @@ const mistakes: Record<string, { argv: string[]; want: string }> = {
     argv: ["run", "--label", "a=b c", "--", "x"],
     want: `krt: option '--label <key=value>' argument 'a=b c' is invalid. Use at most 63 letters, digits, "-", "_" and "." for the key and the value, starting and ending with a letter or digit.\n     See krt run --help.\n`,
   },
-  "a command of kubectl": {
+  "a kubectl command": {
     argv: ["apply", "-f", "x.yaml"],
     want: 'krt: unknown command "apply"\n     Use `kubectl apply -f FILE`. To run the workflow in a file, use `krt workflow run -f FILE`.\n',
   },
-  "a command that stands below workflow": {
+  "a workflow subcommand at the top level": {
     argv: ["resume", "ci-x7k2p"],
     want: 'krt: unknown command "resume"\n     Use `krt workflow resume NAME`. To cancel a Run, use `krt cancel NAME`.\n',
   },
 };
 
-test.each(Object.entries(mistakes))("%s", async (_, { argv, want }) => {
+test.each(Object.entries(usageErrors))("%s", async (_, { argv, want }) => {
   expect(await krt(argv)).toEqual({ code: 2, out: "", err: want });
 });
 

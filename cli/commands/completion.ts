@@ -6,9 +6,9 @@ import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
 /** Formats completions for kubectl. Offers flags only after a dash, and allows file completion only if nothing matches. */
-function forKubectl(found: readonly string[], unfinished: string): readonly string[] {
-  const fitting = found.filter((word) => word.startsWith(unfinished) && (unfinished !== "" || !word.startsWith("-")));
-  return [...fitting, fitting.length > 0 ? ":4" : ":0"];
+function forKubectl(found: readonly string[], prefix: string): readonly string[] {
+  const matches = found.filter((word) => word.startsWith(prefix) && (prefix !== "" || !word.startsWith("-")));
+  return [...matches, matches.length > 0 ? ":4" : ":0"];
 }
 
 /** `krt completion SHELL`, and the command that the scripts call. */
@@ -42,10 +42,10 @@ export const addCompletion: AddCommand = (parent, env, end) => {
     .action(async (words: string[], { kubectl }: { readonly kubectl?: true }) => {
       const { candidates } = await import("../completion/candidates.ts");
       // For an unfinished `--flag=value`, kubectl expects only the values.
-      const [, flag, unfinished = ""] = /^(--[^=]+=)?(.*)$/s.exec(words.at(-1) ?? "") ?? [];
+      const [, flag, prefix = ""] = /^(--[^=]+=)?(.*)$/s.exec(words.at(-1) ?? "") ?? [];
       const before = kubectl ? [...words.slice(0, -1), ...(flag === undefined ? [] : [flag])] : words;
       const found = await candidates(nextOf(parent, before), env);
-      const lines = kubectl ? forKubectl(found, unfinished) : found;
+      const lines = kubectl ? forKubectl(found, prefix) : found;
       env.out.write(lines.map((line) => `${line}\n`).join(""));
       end(exitCodes.succeeded);
     });

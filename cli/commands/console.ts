@@ -14,7 +14,7 @@ interface Flags extends ClusterFlags {
 }
 
 /** A fixed default port keeps bookmarks working. 5787 spells KRTS on a phone keypad. */
-const usualPort = 5787;
+const defaultPort = 5787;
 
 /** `krt console` */
 export const addConsole: AddCommand = (parent, env, end) => {
@@ -27,7 +27,7 @@ export const addConsole: AddCommand = (parent, env, end) => {
     )
     .option(
       "--port <number>",
-      `port to listen on at 127.0.0.1 (default: ${usualPort}, or a free port if that one is in use)`,
+      `port to listen on at 127.0.0.1 (default: ${defaultPort}, or a free port if that one is in use)`,
       wholeNumber(1, 65_535),
     )
     .option(
@@ -44,7 +44,7 @@ export const addConsole: AddCommand = (parent, env, end) => {
         const options = { client, gateway, server, namespace, address, clock, random };
         // A container publishes a fixed port.
         const mayChangePort = flags.port === undefined && !flags.container;
-        const running = await ownConsole(options, flags.port ?? usualPort, mayChangePort).catch(refused);
+        const running = await ownConsole(options, flags.port ?? defaultPort, mayChangePort).catch(throwListenError);
         env.out.write(`The console for ${server} is available at\n  ${running.link}\nPress Ctrl-C to stop it.\n`);
         if (flags.browser && env.out.isTerminal) env.openInBrowser(running.link);
         await aborted(env.interrupted);
@@ -71,7 +71,7 @@ async function withLocal(flags: Flags, env: Environment): Promise<ClusterFlags> 
   }
 }
 
-function refused(error: unknown): never {
+function throwListenError(error: unknown): never {
   const { code, message } = error as NodeJS.ErrnoException;
   const isTaken = code === "EADDRINUSE" || code === "EACCES";
   if (!isTaken) throw error;

@@ -13,10 +13,10 @@ export const addDoctor: AddCommand = (parent, env, end) => {
       "Checks the kruntimes installation and its Runtimes, and suggests a fix for each problem. Checks the Runtimes in all namespaces unless you specify one with -n. This command changes nothing.",
     )
     .action(async (flags: ClusterFlags) => {
-      const { examine } = await import("../doctor/examine.ts");
+      const { runChecks } = await import("../doctor/examine.ts");
       let isBroken = false;
       await inCluster(flags, env, async (cluster) => {
-        for await (const { check, level, text, advice } of examine({
+        for await (const { check, level, text, advice } of runChecks({
           ...cluster,
           version: env.version,
           only: flags.namespace,

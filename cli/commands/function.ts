@@ -106,8 +106,10 @@ const addRollback: AddCommand = (parent, env, end) => {
         ),
       );
       const previous = latestRevision(current)?.previousNumber;
-      const was = previous === undefined ? "" : ` (was revision ${previous})`;
-      env.out.write(`Function ${name} was rolled back, and now serves revision ${current.status?.revision}${was}.\n`);
+      const previousNote = previous === undefined ? "" : ` (was revision ${previous})`;
+      env.out.write(
+        `Function ${name} was rolled back, and now serves revision ${current.status?.revision}${previousNote}.\n`,
+      );
       end(exitCodes.succeeded);
     });
   withExamples(withRolloutOptions(command), env, "function rollback", [
@@ -135,7 +137,7 @@ async function remove(name: string, cluster: ClusterContext, uid?: string): Prom
     const run = await orNothing(client.of(runs).get({ name, namespace }));
     if (run !== undefined && !isFunction(run)) {
       const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;
-      throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.refused });
+      throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.rejected });
     }
   }
   await deleteFunction(name, cluster, env.interrupted);

@@ -13,7 +13,8 @@ let users: string;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "mcp-config-"));
-  [clusters, users] = [join(directory, "clusters"), join(directory, "users")];
+  clusters = join(directory, "clusters");
+  users = join(directory, "users");
   await writeFile(
     clusters,
     `current-context: dev

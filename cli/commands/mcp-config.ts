@@ -19,9 +19,9 @@ export const addMcpConfig: AddCommand = (mcp, env, end) => {
       "Prints the JSON configuration that an MCP client needs to start this installation of krt. The configuration includes absolute paths, the context and the " +
         "namespace, so it does not depend on the client's working directory or environment. It contains no credentials.",
     )
-    .action(async (own: Flags) => {
+    .action(async (commandFlags: Flags) => {
       // Flags that come before the word "config" are parsed by "mcp".
-      const flags = { ...mcp.opts<Flags>(), ...own };
+      const flags = { ...mcp.opts<Flags>(), ...commandFlags };
       checkSandboxFlags(flags);
       if (flags.http !== undefined) {
         throw new CliError("--http does not apply to mcp config", {

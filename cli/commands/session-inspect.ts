@@ -45,9 +45,9 @@ export function addSessionInspection(
   const signal = subcommand("signal", "Sends a signal to a running command and the rest of its process group.")
     .argument("<ID>", "ID of the command, as shown by `session ps`")
     .argument("[SIGNAL]", "name of the signal, such as SIGINT or INT", "SIGTERM")
-    .action(async (name: string, id: string, given: string, flags: ClusterFlags) => {
+    .action(async (name: string, id: string, signalArgument: string, flags: ClusterFlags) => {
       // The session checks the name, and its error lists the valid names.
-      const full = given.toUpperCase().replace(/^(SIG)?/, "SIG") as SignalName;
+      const full = signalArgument.toUpperCase().replace(/^(SIG)?/, "SIG") as SignalName;
       await inSession(name, flags, (session) => session.signal(id, full));
       end(exitCodes.succeeded);
     });
@@ -61,8 +61,8 @@ export function addSessionInspection(
     .action(async (name: string, path: string, flags: ClusterFlags & { readonly dereference?: true }) => {
       const file = await inSession(name, flags, (session) => session.stat(path, { followLinks: flags.dereference }));
       const mode = file.mode.toString(8).padStart(4, "0");
-      const shown = file.target === undefined ? file.name : `${file.name} -> ${file.target}`;
-      const row = [file.kind, file.sizeBytes, mode, `${file.uid}:${file.gid}`, file.modifiedAt, shown];
+      const displayName = file.target === undefined ? file.name : `${file.name} -> ${file.target}`;
+      const row = [file.kind, file.sizeBytes, mode, `${file.uid}:${file.gid}`, file.modifiedAt, displayName];
       printTable(["KIND", "BYTES", "MODE", "OWNER", "MODIFIED", "NAME"], [row]);
       end(exitCodes.succeeded);
     });

@@ -31,9 +31,9 @@ export const addSessionTimeout: AddCommand = (group, env, end) => {
       .description(description)
       .argument("<NAME>", "name of the session")
       .argument("<DURATION>", argument, duration)
-      .action(async (given: string, ms: number, flags: ClusterFlags) => {
+      .action(async (nameArgument: string, ms: number, flags: ClusterFlags) => {
         const { name, timeoutSeconds, expirationTime } = await inCluster(flags, env, (cluster) =>
-          sessionTimeout(bareName(runs, given), cluster)[method](ms / 1000),
+          sessionTimeout(bareName(runs, nameArgument), cluster)[method](ms / 1000),
         );
         const when =
           expirationTime === undefined ? `${timeoutSeconds} seconds after it starts` : `at ${expirationTime}`;

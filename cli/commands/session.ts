@@ -104,8 +104,8 @@ export const addSession: AddCommand = (parent, env, end) => {
       duration,
     )
     .passThroughOptions()
-    .action(async (name: string, given: string[], _: unknown, self: Command) => {
-      const command = commandIn(given, self);
+    .action(async (name: string, commandArgs: string[], _: unknown, self: Command) => {
+      const command = commandIn(commandArgs, self);
       const flags = self.opts<ExecFlags>();
       checkExecFlags(flags, command);
       const options = {
@@ -160,11 +160,11 @@ export const addSession: AddCommand = (parent, env, end) => {
     .argument("<FROM>", "source: a local path, or NAME:PATH in a session")
     .argument("<TO>", "destination: a local path, or NAME:PATH in a session")
     .action(async (from: string, to: string, flags: ClusterFlags) => {
-      const ends = parseCopy(from, to);
-      await inSession(ends.name, flags, async (session) => {
+      const endpoints = parseCopy(from, to);
+      await inSession(endpoints.name, flags, async (session) => {
         // Disconnecting fails the transfer, which then removes its partial file.
         void aborted(env.interrupted).then(() => session.disconnect());
-        await copy(env.copies, session, ends, (line) => env.err.write(line)).catch((error: unknown) => {
+        await copy(env.copies, session, endpoints, (line) => env.err.write(line)).catch((error: unknown) => {
           throw env.interrupted.reason ?? error;
         });
       });
@@ -251,7 +251,7 @@ export const addSession: AddCommand = (parent, env, end) => {
           const { spec, status } = await client.of(runs).get(ref);
           if (spec.mode?.session === undefined) {
             const advice = `To stop it, run \`${env.invokedAs} cancel ${ref.name}\`.`;
-            throw new CliError(`Run "${ref.name}" is not a session`, { advice, exitCode: exitCodes.refused });
+            throw new CliError(`Run "${ref.name}" is not a session`, { advice, exitCode: exitCodes.rejected });
           }
           if (!isTerminal(status?.phase)) await client.of(runs).patch(ref, { spec: { termination: { mode } } });
         }

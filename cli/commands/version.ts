@@ -18,8 +18,8 @@ export const addVersion: AddCommand = (parent, env, end) => {
       env.out.write(`krt ${env.version}\n`);
       if (!flags.client) {
         await inCluster(flags, env, async ({ client, server }) => {
-          const answer = await client.transport.request<{ gitVersion?: string }>({ method: "GET", path: "/version" });
-          env.out.write(`Kubernetes ${answer.gitVersion ?? "(unknown version)"} at ${server}\n`);
+          const response = await client.transport.request<{ gitVersion?: string }>({ method: "GET", path: "/version" });
+          env.out.write(`Kubernetes ${response.gitVersion ?? "(unknown version)"} at ${server}\n`);
         });
       }
       end(exitCodes.succeeded);

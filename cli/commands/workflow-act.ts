@@ -224,10 +224,10 @@ async function chosen(
   { selector: labelSelector, all }: Flags,
   { client, namespace }: ClusterContext,
 ): Promise<readonly string[]> {
-  const ways = [names.length > 0, labelSelector !== undefined, all === true].filter(Boolean).length;
-  if (ways !== 1) {
+  const selectionCount = [names.length > 0, labelSelector !== undefined, all === true].filter(Boolean).length;
+  if (selectionCount !== 1) {
     throw new CliError(
-      ways === 0
+      selectionCount === 0
         ? `no WorkflowRuns specified to ${action.toLowerCase()}`
         : "names, --selector and --all cannot be combined",
       {
@@ -257,12 +257,14 @@ async function act(
   const { client, namespace, env } = cluster;
   const { clock, random, interrupted: signal } = env;
   const uploads = flags.upload && (await (await import("../inputs/uploads.ts")).readUploads(flags.upload, env));
-  const given = action === "Skip" ? skipParameters(flags) : parametersOf(action, flags);
+  const flagParameters = action === "Skip" ? skipParameters(flags) : parametersOf(action, flags);
   const after: WorkflowRun[] = [];
   const followed = new Map<string, ReopenedRun>();
   const code = await forEachName(workflowRuns, names, cluster, async (name) => {
     try {
-      const parameters = uploads ? { retry: await retryWithUploads(given?.retry, uploads, name, cluster) } : given;
+      const parameters = uploads
+        ? { retry: await retryWithUploads(flagParameters?.retry, uploads, name, cluster) }
+        : flagParameters;
       if (flags.dryRun) {
         const { dryRunRetry } = await import("../cluster/retry-dry-run.ts");
         env.out.write(`${printable(await dryRunRetry(name, parameters ?? {}, cluster))}\n`);
@@ -311,8 +313,8 @@ function resultLine({
   spec: WorkflowActionSpec;
   status?: { message?: string };
 }): string {
-  const what = status?.message ?? `${spec.action} requested for WorkflowRun ${spec.workflowRef.name}`;
-  return `${printable(what)} (WorkflowAction ${metadata.name})`;
+  const summary = status?.message ?? `${spec.action} requested for WorkflowRun ${spec.workflowRef.name}`;
+  return `${printable(summary)} (WorkflowAction ${metadata.name})`;
 }
 
 const skipParameters = ({ job = "", setOutput: outputParameters, message }: Flags): Partial<WorkflowActionSpec> => ({

@@ -98,9 +98,11 @@ function timeOf(flag: string, text: string | undefined, now: number): string | u
 const nameLine = ({ metadata }: WorkflowRun): string => `workflowrun/${metadata.uid}\n`;
 
 const deleteArchived = (names: readonly string[], cluster: ClusterContext): Promise<ExitCode> =>
-  forEachItem(new Set(names.map((text) => bareName(workflowRuns, text))), cluster, async (given) => {
+  forEachItem(new Set(names.map((text) => bareName(workflowRuns, text))), cluster, async (nameArgument) => {
     // If the latest run is not archived yet, its name could belong to an older run in the archive.
-    const name = isLatestAlias(given) ? (await findLatestRun(given, cluster)).run.metadata.uid : given;
+    const name = isLatestAlias(nameArgument)
+      ? (await findLatestRun(nameArgument, cluster)).run.metadata.uid
+      : nameArgument;
     await cluster.client.of(archivedWorkflowRuns).delete({ name, namespace: cluster.namespace }).catch(explainMissing);
     cluster.env.out.write(`WorkflowRun ${name} deleted from the archive\n`);
     return undefined;
@@ -110,5 +112,5 @@ const deleteArchived = (names: readonly string[], cluster: ClusterContext): Prom
 function explainMissing(error: unknown): never {
   if (!(error instanceof StatusError && error.code === 404) || error.status.details?.name) throw error;
   const advice = "To enable the archive, set the chart value archive.secretName.";
-  throw new CliError("this cluster has no archive", { advice, exitCode: exitCodes.refused });
+  throw new CliError("this cluster has no archive", { advice, exitCode: exitCodes.rejected });
 }

@@ -3,7 +3,7 @@ import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
 import type { FileDialect } from "../manifests/read.ts";
-import { type AddCommand, collected, withExamples } from "./command.ts";
+import { type AddCommand, collectValues, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags {
   readonly filename?: readonly string[];
@@ -18,9 +18,9 @@ export const addWorkflowDeploy: AddCommand = (parent, env, end) => {
       "Creates or updates the Workflows and the other definitions in files, and uploads their source folders. Schedules and webhooks then use the new version. Suspended schedules stay suspended, and no run is started.",
     )
     .argument("[PATH...]", "same as --filename")
-    .option("-f, --filename <path>", "file or directory to deploy, or - for standard input (repeatable)", collected)
-    .action(async (given: string[], flags: Flags) => {
-      const paths = [...given, ...(flags.filename ?? [])];
+    .option("-f, --filename <path>", "file or directory to deploy, or - for standard input (repeatable)", collectValues)
+    .action(async (pathArguments: string[], flags: Flags) => {
+      const paths = [...pathArguments, ...(flags.filename ?? [])];
       if (paths.length === 0) throw new CliError("no file specified", { advice: "Add -f FILE." });
       end(await inCluster(flags, env, (cluster) => deployFiles(paths, flags, cluster)));
     });

@@ -47,7 +47,7 @@ async function run(paths: readonly string[], flags: Flags, env: Environment): Pr
   }
   const documents = manifests.map(({ file, resource, object }) => {
     const { namespace: objectNamespace, ...metadata } = object.metadata;
-    const own = {
+    const importedMetadata = {
       apiVersion: apiVersionOf(resource),
       kind: resource.kind,
       ...object,
@@ -58,7 +58,7 @@ async function run(paths: readonly string[], flags: Flags, env: Environment): Pr
       (note) => `# ${note.replace(/[\p{Cc}\u2028\u2029]+/gu, " ")}\n`,
     );
     // Manifests are read as YAML 1.1, in which `yes` and `on` are booleans unless they are quoted.
-    return `${comments.join("")}${stringify(own, { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false })}`;
+    return `${comments.join("")}${stringify(importedMetadata, { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false })}`;
   });
   env.out.write(documents.join("---\n"));
   return exitCodes.succeeded;

@@ -13,7 +13,7 @@ import { entries, member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 import { shellWord } from "../output/shell-word.ts";
-import { type AddCommand, collected, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
+import { type AddCommand, collectValues, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
   readonly parallelism?: number;
@@ -35,11 +35,11 @@ export const addWorkflowRun: AddCommand = (parent, env, end) => {
       "Starts a Workflow. Specify the name of a Workflow in the cluster, or pass files with -f. With -f, krt creates the WorkflowRuns that the files define. If the files define no WorkflowRuns, krt starts every top-level Workflow in the files. It also stores the Workflows, unless the run is a trial. Files run as a trial if they have a source, or differ from a Workflow that was deployed or applied.",
     )
     .argument("[NAME]", "name of a Workflow")
-    .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collected)
+    .option("-f, --filename <path>", "file or directory to run, or - for standard input (repeatable)", collectValues)
     .option("--trial", "run without storing any Workflow, and without affecting its last result")
     .option("--set <name=value>", "set an input of the Workflow (repeatable)", pairs)
     .option("--upload <name=path>", "pass a local file or folder as an artifact input (repeatable)", pairs)
-    .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
+    .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collectValues)
     .option("--name <name>", "name of the WorkflowRun (default: a generated name)")
     .addOption(labelOption("WorkflowRun"))
     .addOption(parallelismOption())
@@ -210,27 +210,29 @@ function withLabels(plan: Plan, { label }: Flags): Plan {
 /** Rejects a WorkflowRun whose jobs require Runtimes that are in neither the files nor the cluster. */
 async function requireRuntimesOf(
   object: KubeObject,
-  of: string,
+  ownerSuffix: string,
   manifests: readonly Manifest[],
   cluster: ClusterContext,
 ): Promise<void> {
   const { namespace = cluster.namespace } = object.metadata;
   const inNamespace = { ...cluster, namespace };
-  const held = manifests.filter((manifest) => manifest.object.metadata.namespace === namespace);
-  const inFiles = ({ kind }: { kind: string }) => held.filter(({ resource }) => resource.kind === kind);
+  const namespaceManifests = manifests.filter((manifest) => manifest.object.metadata.namespace === namespace);
+  const inFiles = ({ kind }: { kind: string }) => namespaceManifests.filter(({ resource }) => resource.kind === kind);
   const find = async (name: string): Promise<unknown> => {
-    const own = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
-    return own === undefined ? jobsOf(name, inNamespace) : jobsWithSource(own.object.spec);
+    const localWorkflow = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
+    return localWorkflow === undefined ? jobsOf(name, inNamespace) : jobsWithSource(localWorkflow.object.spec);
   };
   const name = member(object, "spec", "workflowRef", "name");
-  const all = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");
+  const allJobs = typeof name === "string" ? await find(name) : member(object, "spec", "jobs");
   const workflow = inFiles(workflows).find((manifest) => manifest.object.metadata.name === name);
   const selected = member(workflow?.object, "spec", "github", "onlyJobs");
-  const jobs = Array.isArray(selected) ? Object.fromEntries(entries(all).filter(([id]) => selected.includes(id))) : all;
+  const jobs = Array.isArray(selected)
+    ? Object.fromEntries(entries(allJobs).filter(([id]) => selected.includes(id)))
+    : allJobs;
   const known = new Set(inFiles(runtimes).map((manifest) => manifest.object.metadata.name));
   const isGithub = member(workflow?.object, "spec", "github") !== undefined;
   const alternative = isGithub ? "To run a GitHub job on another Runtime, add --platform LABEL=RUNTIME." : undefined;
-  await requireRuntimes(await neededRuntimes(jobs, find), known, inNamespace, of, alternative);
+  await requireRuntimes(await neededRuntimes(jobs, find), known, inNamespace, ownerSuffix, alternative);
 }
 
 /** Follows the runs one at a time. A run that has already finished is shown immediately. */

@@ -23,10 +23,10 @@ export const addWorkflowUsage: AddCommand = (parent, env, end) => {
       "Shows the CPU time and peak memory of the finished steps of a WorkflowRun, and of the Workflows that it calls. Batch jobs do not record their usage.",
     )
     .argument("<NAME>", "name of a WorkflowRun")
-    .action(async (given: string, flags: ClusterFlags) => {
+    .action(async (nameArgument: string, flags: ClusterFlags) => {
       end(
         await inCluster(flags, env, (cluster) =>
-          forEachName(workflowRuns, [given], cluster, async (name) => {
+          forEachName(workflowRuns, [nameArgument], cluster, async (name) => {
             const { client, namespace } = cluster;
             const run = await client.of(workflowRuns).get({ name, namespace });
             const owners = [run, ...(await readUsedRuns(run, cluster)).values()];
@@ -70,8 +70,8 @@ function omissions(owners: readonly WorkflowRun[], steps: readonly Run[]): strin
     .flatMap(([key, job]) => {
       const [id] = key.split(".");
       if (job.batchName !== undefined) return `job ${id} is not shown, because a Batch does not record its usage`;
-      const all = job.steps?.flatMap((step) => [step, ...(step.steps ?? [])]) ?? [];
-      const isIncomplete = [job.workflowRunName, ...all.map(({ runName }) => runName)].some(isMissing);
+      const allSteps = job.steps?.flatMap((step) => [step, ...(step.steps ?? [])]) ?? [];
+      const isIncomplete = [job.workflowRunName, ...allSteps.map(({ runName }) => runName)].some(isMissing);
       return isIncomplete ? `some steps of job ${id} are not shown, because their Runs were not found` : [];
     });
   return [...new Set(notes)];

@@ -38,7 +38,7 @@ async function restore(name: string, newName: string, cluster: ClusterContext): 
   if (await orNothing(client.of(persistentWorkspaces).get({ namespace, name: newName })))
     throw new CliError(`workspace ${newName} already exists`, {
       advice: "A restore creates a new workspace, so choose an unused name.",
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
     });
   const source = await waitForSave(await client.of(persistentWorkspaces).get({ namespace, name }), cluster);
   const archive = savedArchive(source);

@@ -49,8 +49,8 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
   const fieldSelector = kind === kinds.sessions ? "status.phase=Ready" : undefined;
   const flags =
     kind === "pod" ? { kubeconfig: kubeconfigOf(stateDirectory(cluster.stateDir, env.variables)) } : cluster;
-  const late = new AbortController();
-  const cancel = env.clock.after(timeoutMs, () => late.abort());
+  const timeoutAbort = new AbortController();
+  const cancel = env.clock.after(timeoutMs, () => timeoutAbort.abort());
   try {
     return await inCluster(flags, env, async ({ client, namespace }) => {
       const lists = await Promise.all(
@@ -60,7 +60,7 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
             path: pathOf(resource, { namespace }),
             query: { limit: String(maxNames), fieldSelector },
             accept,
-            signal: late.signal,
+            signal: timeoutAbort.signal,
           }),
         ),
       );

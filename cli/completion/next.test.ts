@@ -78,14 +78,14 @@ test.each(["-n team", "-nteam", "-n=team", "--namespace=team"])(
 
 test("each argument of each command is of a known kind", () => {
   const unknown: string[] = [];
-  const look = (command: Command, path: readonly string[]) => {
-    for (const one of command.commands.filter((each) => !each.name().startsWith("_"))) {
-      const words = [...path, one.name()];
+  const visit = (command: Command, path: readonly string[]) => {
+    for (const subcommand of command.commands.filter((each) => !each.name().startsWith("_"))) {
+      const words = [...path, subcommand.name()];
       const known = argumentKinds[words.join(" ")] ?? [];
-      if (one.registeredArguments.length !== known.length) unknown.push(words.join(" "));
-      look(one, words);
+      if (subcommand.registeredArguments.length !== known.length) unknown.push(words.join(" "));
+      visit(subcommand, words);
     }
   };
-  look(program, []);
+  visit(program, []);
   expect(unknown).toEqual([]);
 });

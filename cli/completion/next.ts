@@ -169,11 +169,11 @@ export function nextOf(program: Command, before: readonly string[]): Next {
           .visibleCommands(command)
           .filter((one) => one.parent === command)
           .map((one) => one.name());
-  const more = command.options.flatMap(({ long, variadic, hidden }) =>
+  const flagNames = command.options.flatMap(({ long, variadic, hidden }) =>
     long == null || hidden || (seen.has(long) && !variadic) ? [] : [long],
   );
   return {
-    words: [...names, ...more],
+    words: [...names, ...flagNames],
     kind: (isName && subjectOf(path, args, seen)) || kind,
     taken: args,
     cluster: clusterOf(flags),
@@ -203,8 +203,13 @@ function afterFlag(flag: string, subject: CliKind, cluster: Next["cluster"]): Ne
 }
 
 function clusterOf(flags: ReadonlyMap<string, string>): Next["cluster"] {
-  const given = { namespace: "--namespace", context: "--context", kubeconfig: "--kubeconfig", stateDir: "--state-dir" };
+  const flagNames = {
+    namespace: "--namespace",
+    context: "--context",
+    kubeconfig: "--kubeconfig",
+    stateDir: "--state-dir",
+  };
   return Object.fromEntries(
-    Object.entries(given).flatMap(([key, flag]) => (flags.has(flag) ? [[key, flags.get(flag) ?? ""]] : [])),
+    Object.entries(flagNames).flatMap(([key, flag]) => (flags.has(flag) ? [[key, flags.get(flag) ?? ""]] : [])),
   );
 }

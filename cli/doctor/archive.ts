@@ -10,7 +10,7 @@ import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { broken, type Check, type Finding, orFine, warning } from "./finding.ts";
+import { type Check, type Finding, failure, orOk, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 
 /** The archiver can wait for half of this time for a run's children. */
@@ -24,7 +24,7 @@ const lostArchive: Check = async (context) => {
   if (controller === undefined) return [];
   const ref = archiveLease({ namespace: controller.metadata.namespace ?? "" });
   const { mismatch } = identityRecordOf(await orNothing(context.client.of(leases).get(ref)));
-  return mismatch ? [broken(mismatch, "Set the Helm value archive.secretName again.")] : [];
+  return mismatch ? [failure(mismatch, "Set the Helm value archive.secretName again.")] : [];
 };
 
 /** Reports nothing if the archive is disabled. */
@@ -37,14 +37,14 @@ export const archive: Check = async (context) => {
   } catch (error) {
     if (isNotFound(error)) return lostArchive(context);
     if (!(error instanceof StatusError) || error.code < 500) throw error;
-    return [broken(error.message, advice)];
+    return [failure(error.message, advice)];
   }
   const findings: Finding[] = [];
   // A database that is full or read-only still responds to reads.
   const overdue = (await listAll(client.of(workflowRuns), { namespace: only })).items.find(
     (run) => hasArchiveFinalizer(run) && clock.now() - (parseTime(run.status?.completionTime) ?? Infinity) > maxWaitMs,
   );
-  if (overdue) findings.push(broken(`WorkflowRun ${keyOf(overdue)} has finished but is still not archived`, advice));
+  if (overdue) findings.push(failure(`WorkflowRun ${keyOf(overdue)} has finished but is still not archived`, advice));
   const outdated = (await listAll(client.of(pods), { namespace: only, labelSelector: labels.runtime })).items.find(
     (pod) => pod.status?.phase === "Running" && sweepsWithoutArchive(pod),
   );
@@ -52,5 +52,5 @@ export const archive: Check = async (context) => {
     const text = `Pod ${keyOf(outdated)} started before the archive was enabled, so finished runs stay in its namespace`;
     findings.push(warning(text, "Wait until the Pod has drained, or delete it."));
   }
-  return orFine(findings, "finished runs are being archived");
+  return orOk(findings, "finished runs are being archived");
 };

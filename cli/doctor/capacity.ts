@@ -6,7 +6,7 @@ import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import { pathOf, type ResourceType } from "#kube/resource.ts";
-import { broken, type Check, type Finding, fine, warning } from "./finding.ts";
+import { type Check, type Finding, failure, ok, warning } from "./finding.ts";
 
 const manyObjects = 50_000;
 const highUsagePercent = 80;
@@ -21,7 +21,7 @@ export const objects: Check = async ({ client, only }) => {
   const text = `${total} Runs, WorkflowRuns and Batches are stored`;
   const advice =
     "They use etcd's storage and the controller's memory. Delete old runs, or limit them with the Helm values retention.maxAge and retention.maxObjects.";
-  return [total > manyObjects ? warning(text, advice) : fine(text)];
+  return [total > manyObjects ? warning(text, advice) : ok(text)];
 };
 
 /** The store logs the usage of its volume every minute, because the kubelet does not measure every type of volume. */
@@ -50,8 +50,8 @@ function usageFinding(store: string, log: string): Finding {
   const text = `${store} uses ${space}% of its volume's space and ${files}% of its inodes`;
   const advice =
     "Expand the volume, or delete old runs from the cluster and the archive. The next sweep frees their space.";
-  if (Math.max(space, files) <= highUsagePercent) return fine(text);
-  return Math.max(space, files) < 100 ? warning(text, advice) : broken(text, advice);
+  if (Math.max(space, files) <= highUsagePercent) return ok(text);
+  return Math.max(space, files) < 100 ? warning(text, advice) : failure(text, advice);
 }
 
 /** A file system without a limit reports a total of 0. */

@@ -1,5 +1,5 @@
 import { conditionOf } from "#kube/builtin.ts";
-import { type Check, fine, warning } from "./finding.ts";
+import { type Check, ok, warning } from "./finding.ts";
 import { allRuntimes } from "./work.ts";
 
 const advice = "Use nodes that have Linux 5.19 or later with Landlock enabled, or set isolation: Pod on the Runs.";
@@ -10,6 +10,6 @@ export const confinement: Check = async (context) =>
     const condition = conditionOf(status?.conditions, "Confined");
     if (condition === undefined) return [];
     const text = `${namespace}/${name}: ${condition.message}`;
-    if (condition.status !== "False") return fine(text);
+    if (condition.status !== "False") return ok(text);
     return warning(text, condition.reason === "LandlockUnavailable" ? advice : "Wait for the rollout to finish.");
   });

@@ -5,7 +5,7 @@ import { createClient } from "#kube/client.ts";
 import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
-import { examine } from "./examine.ts";
+import { runChecks } from "./examine.ts";
 
 const clock = new VirtualClock();
 const lease = (aheadMs: number) => ({
@@ -22,7 +22,7 @@ const service = (status: string) => ({
 });
 
 /** The responses of a healthy cluster, keyed by path suffix. */
-const sound: Record<string, object | undefined> = {
+const healthyCluster: Record<string, object | undefined> = {
   "/apis": { groups: [{ name: "apiregistration.k8s.io" }] },
   "/version": { gitVersion: "v1.34.4", minor: "34" },
   "/kruntimes.io/v1alpha1": { resources: Object.keys(kinds).map((kind) => ({ kind })) },
@@ -35,19 +35,21 @@ const sound: Record<string, object | undefined> = {
   "/leases": lease(-9000),
 };
 
-async function findings(change: typeof sound): Promise<string[]> {
+async function findings(change: typeof healthyCluster): Promise<string[]> {
   const request = async ({ path }: ApiRequest) => {
-    const [, answer] = Object.entries({ ...sound, ...change }).find(([end]) => path.endsWith(end)) ?? [];
-    if (answer === undefined) throw new StatusError({ code: 404, reason: "NotFound", message: path } as never);
-    return answer;
+    const [, response] = Object.entries({ ...healthyCluster, ...change }).find(([end]) => path.endsWith(end)) ?? [];
+    if (response === undefined) throw new StatusError({ code: 404, reason: "NotFound", message: path } as never);
+    return response;
   };
   const client = createClient({ request } as Transport);
-  const patient = { client, clock, random: seededRandom(1), namespace: "default", only: undefined, version: "1.0.0" };
-  const all = await Array.fromAsync(examine(patient));
-  return all.flatMap(({ check, level, text, advice }) => (advice === undefined ? [] : [`${level} ${check}: ${text}`]));
+  const context = { client, clock, random: seededRandom(1), namespace: "default", only: undefined, version: "1.0.0" };
+  const results = await Array.fromAsync(runChecks(context));
+  return results.flatMap(({ check, level, text, advice }) =>
+    advice === undefined ? [] : [`${level} ${check}: ${text}`],
+  );
 }
 
-test.each<[typeof sound, string[]]>([
+test.each<[typeof healthyCluster, string[]]>([
   [{}, []],
   [
     { "/kruntimes-archive": { metadata: { annotations: { "archive.kruntimes.io/mismatch": "lost" } } } },
@@ -168,7 +170,7 @@ const gateway = (annotations: object) =>
     status: {},
   });
 
-test.each<[string, typeof sound, typeof sound]>([
+test.each<[string, typeof healthyCluster, typeof healthyCluster]>([
   [
     "blocks AKS upgrades",
     { "/nodes": listOf(node("aks-1", { "kubernetes.azure.com/cluster": "c" })) },
@@ -231,21 +233,21 @@ const poolNode = (name: string, taint?: string, pool = "system") => ({
   metadata: { name, labels: { pool } },
   spec: { taints: taint === undefined ? [] : [{ key: taint, effect: "NoSchedule" }] },
 });
-const together = [replicaOn("n1"), replicaOn("n1")];
+const colocated = [replicaOn("n1"), replicaOn("n1")];
 
 test.each<[string, object[], object[], boolean]>([
-  ["share a node beside a free node", together, [poolNode("n2")], true],
-  ["share a node beside a node whose taint they tolerate", together, [poolNode("n2", "dedicated")], true],
+  ["share a node beside a free node", colocated, [poolNode("n2")], true],
+  ["share a node beside a node whose taint they tolerate", colocated, [poolNode("n2", "dedicated")], true],
   [
     "share a node, apart from a deleted one",
-    [...together, replicaOn("n2", { deletionTimestamp: "" })],
+    [...colocated, replicaOn("n2", { deletionTimestamp: "" })],
     [poolNode("n2")],
     true,
   ],
   ["are on two nodes", [replicaOn("n1"), replicaOn("n2")], [poolNode("n2")], false],
-  ["share the only node", together, [], false],
-  ["share the only worker node", together, [poolNode("n2", "node-role.kubernetes.io/control-plane")], false],
-  ["share the only node that they select", together, [poolNode("n2", undefined, "gpu")], false],
+  ["share the only node", colocated, [], false],
+  ["share the only worker node", colocated, [poolNode("n2", "node-role.kubernetes.io/control-plane")], false],
+  ["share the only node that they select", colocated, [poolNode("n2", undefined, "gpu")], false],
 ])("replicas that %s", async (_, pods, otherNodes, isReported) => {
   const webhook = {
     metadata: { name: "kruntimes-webhook", namespace: "kruntimes", labels: webhookLabels },

@@ -13,7 +13,7 @@ import { spread } from "./spread.ts";
 import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
 
 /** Yields all findings, with causes before their effects. If the cluster rejects one check, the other checks still run. */
-export async function* examine(context: CheckContext): AsyncGenerator<Finding & { readonly check: string }> {
+export async function* runChecks(context: CheckContext): AsyncGenerator<Finding & { readonly check: string }> {
   const { groups } = await read<{ groups: { name: string }[] }>(context, "/apis");
   // A local cluster is a single process, with no aggregation layer and none of the Helm chart's components.
   const isInstalled = groups.some(({ name }) => name === "apiregistration.k8s.io");
@@ -47,9 +47,9 @@ export async function* examine(context: CheckContext): AsyncGenerator<Finding & 
     Runtimes: pools,
     confinement,
   };
-  for (const [check, look] of Object.entries(checks)) {
+  for (const [check, runCheck] of Object.entries(checks)) {
     try {
-      for (const finding of await look(context)) yield { check, ...finding };
+      for (const finding of await runCheck(context)) yield { check, ...finding };
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       yield {

@@ -8,12 +8,12 @@ export interface Finding {
   readonly advice?: string;
 }
 
-export const fine = (text: string): Finding => ({ level: "ok", text });
+export const ok = (text: string): Finding => ({ level: "ok", text });
 export const warning = (text: string, advice: string): Finding => ({ level: "warning", text, advice });
-export const broken = (text: string, advice: string): Finding => ({ level: "BROKEN", text, advice });
+export const failure = (text: string, advice: string): Finding => ({ level: "BROKEN", text, advice });
 
 /** Returns the findings, or a single ok finding if there are none. */
-export const orFine = (findings: readonly Finding[], text: string) => (findings.length > 0 ? findings : [fine(text)]);
+export const orOk = (findings: readonly Finding[], text: string) => (findings.length > 0 ? findings : [ok(text)]);
 
 export interface CheckContext extends ClientContext {
   /** The version of krt. */

@@ -6,15 +6,15 @@ import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { type Pod, pods, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { broken, type Check, type Finding, list, read, warning } from "./finding.ts";
+import { type Check, type Finding, failure, list, read, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 import { allRuntimes } from "./work.ts";
 
 export const istio: Check = async ({ client, only }) => {
   const select = async (namespace: string | undefined, labelSelector: string) =>
     (await listAll(client.of(pods), { namespace, labelSelector })).items;
-  const all = [...(await select(undefined, `${labels.partOf}=kruntimes`)), ...(await select(only, labels.runtime))];
-  const namespaces = new Set(all.filter(isIntercepted).map(({ metadata }) => metadata.namespace));
+  const allPods = [...(await select(undefined, `${labels.partOf}=kruntimes`)), ...(await select(only, labels.runtime))];
+  const namespaces = new Set(allPods.filter(isIntercepted).map(({ metadata }) => metadata.namespace));
   return [...namespaces].map((namespace) =>
     warning(
       `Istio's sidecars intercept calls to the kruntimes Pods in namespace ${namespace}, so strict mutual TLS blocks those calls`,
@@ -65,18 +65,20 @@ export const autoscalers: Check = async (context) => {
     if (kind === "Function" && needsPods) {
       const advice = "Use an Object or External metric with the target type AverageValue.";
       findings.push(
-        broken(`${autoscaler} has a metric that requires Pods, but the replicas of Function ${name} are Runs`, advice),
+        failure(`${autoscaler} has a metric that requires Pods, but the replicas of Function ${name} are Runs`, advice),
       );
     }
     if (kind !== "Runtime") continue;
     const path = `/apis/${apiVersion}/namespaces/${metadata.namespace}/runtimes/${encodeURIComponent(name)}`;
     const runtime = await orNothing(read<{ metadata: { managedFields?: FieldOwner[] } }>(context, path));
-    const rival = runtime?.metadata.managedFields?.find(
+    const competingManager = runtime?.metadata.managedFields?.find(
       ({ operation, fieldsV1 }) => operation === "Apply" && fieldsV1?.["f:spec"]?.["f:replicas"] !== undefined,
     );
-    if (rival === undefined) continue;
+    if (competingManager === undefined) continue;
     const advice = "Remove replicas from the manifest. In the kruntimes-runtimes chart, set it to null.";
-    findings.push(warning(`${autoscaler} and ${rival.manager} both set the replicas of Runtime ${name}`, advice));
+    findings.push(
+      warning(`${autoscaler} and ${competingManager.manager} both set the replicas of Runtime ${name}`, advice),
+    );
   }
   return findings;
 };

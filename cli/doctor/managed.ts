@@ -3,7 +3,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { conditionOf, type PodSpec } from "#kube/builtin.ts";
 import { StatusError } from "#kube/transport.ts";
-import { broken, type Check, type CheckContext, type Finding, list, read, warning } from "./finding.ts";
+import { type Check, type CheckContext, type Finding, failure, list, read, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 import { allRuntimes } from "./work.ts";
 
@@ -15,7 +15,7 @@ interface Binding {
 const apiGroup = "rbac.authorization.k8s.io";
 const rbac = `/apis/${apiGroup}/v1`;
 const ofChart = `${labels.partOf}=kruntimes`;
-const everyone = "system:authenticated";
+const authenticatedGroup = "system:authenticated";
 
 const isOn = async (context: CheckContext, platform: "gke" | "eks") =>
   (await read<{ gitVersion: string }>(context, "/version")).gitVersion.includes(`-${platform}`);
@@ -28,20 +28,23 @@ async function bindings(context: CheckContext, selector?: string): Promise<Bindi
 /** This check also works before the installation, which the restriction would fail. */
 export const clientSubjects: Check = async (context) => {
   const isBound = (await bindings(context, ofChart)).some(({ subjects }) =>
-    subjects?.some(({ name }) => name === everyone),
+    subjects?.some(({ name }) => name === authenticatedGroup),
   );
   if (!isBound && (await deployments(context)).length > 0) return [];
   const advice = "Set the Helm value rbac.clientSubjects to the groups that use kruntimes.";
   // On GKE, the binding deserves a warning even if the cluster accepts it.
   if (await isOn(context, "gke"))
     return [
-      warning(`the chart binds ${everyone}, which on GKE includes every Google account and can be forbidden`, advice),
+      warning(
+        `the chart binds ${authenticatedGroup}, which on GKE includes every Google account and can be forbidden`,
+        advice,
+      ),
     ];
   // Every authenticated user already has this role.
   const body = {
     metadata: { generateName: "kruntimes-doctor-" },
     roleRef: { apiGroup, kind: "ClusterRole", name: "system:basic-user" },
-    subjects: [{ apiGroup, kind: "Group", name: everyone }],
+    subjects: [{ apiGroup, kind: "Group", name: authenticatedGroup }],
   };
   try {
     await context.client.transport.request({
@@ -53,7 +56,9 @@ export const clientSubjects: Check = async (context) => {
     return [];
   } catch (error) {
     if (!(error instanceof StatusError && /denied (the )?request/.test(error.message))) throw error;
-    return [(isBound ? warning : broken)(`the cluster rejects bindings to ${everyone}: ${error.message}`, advice)];
+    return [
+      (isBound ? warning : failure)(`the cluster rejects bindings to ${authenticatedGroup}: ${error.message}`, advice),
+    ];
   }
 };
 
@@ -75,9 +80,9 @@ export const eksAccess: Check = async (context) => {
 export const nodeRestrictions: Check = async (context) => {
   const nodes = (await list(context, "/api/v1/nodes")).map(({ metadata }) => metadata);
   const architectures = new Set(nodes.flatMap((node) => node.labels?.["kubernetes.io/arch"] ?? []));
-  const all = await allRuntimes(context);
+  const runtimeList = await allRuntimes(context);
   const warnAbout = (isAffected: (runtime: Runtime) => boolean, text: string, advice: string): Finding[] =>
-    all
+    runtimeList
       .filter(isAffected)
       .map(({ metadata }) => warning(`Runtime ${metadata.namespace}/${metadata.name} ${text}`, advice));
   const isAks = nodes.some((node) => node.labels?.["kubernetes.azure.com/cluster"] !== undefined);

@@ -5,7 +5,7 @@ import type { Condition, ObjectMeta } from "#api/meta.ts";
 import { conditionOf, leases, type PodTemplateSpec, secrets } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { parseTime } from "#util/time.ts";
-import { broken, type Check, type CheckContext, type Finding, fine, list, orFine, read, warning } from "./finding.ts";
+import { type Check, type CheckContext, type Finding, failure, list, ok, orOk, read, warning } from "./finding.ts";
 import { adviceFor } from "./known-errors.ts";
 
 interface Deployment {
@@ -19,24 +19,24 @@ export const deployments = (context: CheckContext): Promise<(Deployment & { meta
 export const versions: Check = async (context) => {
   const { gitVersion, minor } = await read<{ gitVersion: string; minor: string }>(context, "/version");
   if (Number.parseInt(minor, 10) < 32)
-    return [broken(`Kubernetes ${gitVersion} is too old`, "Upgrade the cluster to Kubernetes 1.32 or newer.")];
+    return [failure(`Kubernetes ${gitVersion} is too old`, "Upgrade the cluster to Kubernetes 1.32 or newer.")];
   const installed = new Set(
     (await deployments(context)).flatMap(({ metadata }) => metadata.labels?.["app.kubernetes.io/version"] ?? []),
   );
   const text = `Kubernetes ${gitVersion}, kruntimes ${[...installed].join(" and ") || "none"}, krt ${context.version}`;
   return [
     [...installed].every((one) => one === context.version)
-      ? fine(text)
+      ? ok(text)
       : warning(text, "Use the version of krt that matches the kruntimes installation."),
   ];
 };
 
 export const components: Check = async (context) => {
-  const all = await deployments(context);
-  const names = all.map(({ metadata }) => metadata.labels?.[labels.component] ?? metadata.name);
+  const installed = await deployments(context);
+  const names = installed.map(({ metadata }) => metadata.labels?.[labels.component] ?? metadata.name);
   const missing = ["scheduler", "controller", "webhook"].filter((name) => !names.includes(name));
   const findings = missing.map((name) =>
-    broken(`the ${name} is not installed`, "Install kruntimes: scripts/install.sh REGISTRY --namespace NAME."),
+    failure(`the ${name} is not installed`, "Install kruntimes: scripts/install.sh REGISTRY --namespace NAME."),
   );
   for (const [
     index,
@@ -45,16 +45,16 @@ export const components: Check = async (context) => {
       spec,
       status: { readyReplicas = 0 },
     },
-  ] of all.entries()) {
+  ] of installed.entries()) {
     const text = `${readyReplicas} of ${spec.replicas} replicas of the ${names[index]} are ready`;
     const advice =
       spec.replicas === 0
         ? `kubectl -n ${namespace} scale deployment ${name} --replicas=2`
         : `kubectl -n ${namespace} describe pods ${name}-`;
     if (readyReplicas < Math.max(1, spec.replicas))
-      findings.push((readyReplicas === 0 ? broken : warning)(text, advice));
+      findings.push((readyReplicas === 0 ? failure : warning)(text, advice));
   }
-  return orFine(findings, `${names.join(", ")} are ready`);
+  return orOk(findings, `${names.join(", ")} are ready`);
 };
 
 export const apiServices: Check = (context) =>
@@ -70,8 +70,8 @@ export const apiServices: Check = (context) =>
           "Upgrade the Helm release with runExtensionAPI.enabled=true.",
         );
       const { status, reason, message } = conditionOf(found.status.conditions, "Available") ?? {};
-      if (status === "True") return fine(`${name} is available`);
-      return broken(
+      if (status === "True") return ok(`${name} is available`);
+      return failure(
         `${name}: ${reason}: ${message}`,
         adviceFor(message) ??
           "Check that run-extension-api is ready and that the API server can reach its Pods on port 8443. Namespaces cannot be deleted until this is fixed.",
@@ -95,10 +95,10 @@ export const certificates: Check = async (context) => {
       ...certificateFindings(`Secret ${namespace}/${name}`, Buffer.from(pem ?? "", "base64"), context.clock.now()),
     );
   }
-  return orFine(findings, `no certificate expires within ${warningDays} days`);
+  return orOk(findings, `no certificate expires within ${warningDays} days`);
 };
 
-export function certificateFindings(what: string, pem: Buffer, now: number): Finding[] {
+export function certificateFindings(subject: string, pem: Buffer, now: number): Finding[] {
   const advice = "Renew the certificate. If the Helm chart generated it, delete the Secret and run helm upgrade.";
   try {
     const end = new X509Certificate(pem).validToDate;
@@ -106,11 +106,11 @@ export function certificateFindings(what: string, pem: Buffer, now: number): Fin
     if (days > warningDays) return [];
     return [
       days > 0
-        ? warning(`${what} expires at ${end.toISOString()}`, advice)
-        : broken(`${what} expired at ${end.toISOString()}`, advice),
+        ? warning(`${subject} expires at ${end.toISOString()}`, advice)
+        : failure(`${subject} expired at ${end.toISOString()}`, advice),
     ];
   } catch {
-    return [broken(`${what} does not contain a certificate`, advice)];
+    return [failure(`${subject} does not contain a certificate`, advice)];
   }
 }
 
@@ -120,16 +120,16 @@ export const clocks: Check = async ({ client, clock }) => {
   const findings = items.flatMap(({ metadata: { name }, spec }) => {
     const ahead = Math.round(((parseTime(spec?.renewTime ?? undefined) ?? clock.now()) - clock.now()) / 1000);
     if (ahead <= 5 && ahead >= -20) return [];
-    const how =
+    const skewDescription =
       ahead > 0
         ? `${ahead} s ahead of this machine's clock`
         : `${-ahead} s behind this machine's clock, or the node is down`;
     return [
       warning(
-        `the clock of node ${name} is ${how}`,
+        `the clock of node ${name} is ${skewDescription}`,
         "Timeouts and logs depend on the node clocks. Check NTP on the node and on this machine.",
       ),
     ];
   });
-  return orFine(findings, "the node clocks match this machine's clock");
+  return orOk(findings, "the node clocks match this machine's clock");
 };

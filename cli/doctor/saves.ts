@@ -3,7 +3,7 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { pendingRestore, pendingSave, retriedError } from "#api/workspaces/save.ts";
 import { listAll } from "#kube/client.ts";
-import { broken, type Check, type Finding, warning } from "./finding.ts";
+import { type Check, type Finding, failure, warning } from "./finding.ts";
 
 /** Finds the saves and restores that are failing, while their files can still be rescued. */
 export const saves: Check = async ({ client, only }) => {
@@ -16,14 +16,14 @@ function findingOf(workspace: PersistentWorkspace): Finding | undefined {
   const files = `the files of ${ownerOf(workspace)}`;
   const saveError = retriedError(workspace, pendingSave(status));
   if (saveError !== undefined)
-    return broken(
+    return failure(
       `${files} cannot be saved: ${saveError}`,
       `Fix the error before Pod ${status?.boundPod} ends. The save is retried until then.`,
     );
   if (status?.phase !== "Bound") return undefined;
   const restoreError = retriedError(workspace, pendingRestore(workspace));
   if (restoreError !== undefined)
-    return broken(
+    return failure(
       `${files} cannot be restored: ${restoreError}`,
       `Fix the error. The restore is retried for an hour. If you change the Runtime, also delete Pod ${status.boundPod}.`,
     );

@@ -2,7 +2,7 @@
 import { labels } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { sessionsGroup } from "#api/sessions/api.ts";
-import { type Check, fine, list, orFine, warning } from "./finding.ts";
+import { type Check, list, ok, orOk, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 
 interface Rule {
@@ -27,7 +27,7 @@ export const sessionRoles: Check = async (context) => {
   const requiresCreate = servers.every(({ spec }) =>
     spec.template.spec.containers.some(({ args }) => args?.includes("--sessions-require-create=true")),
   );
-  if (requiresCreate) return [fine("connecting to a session requires the verb create")];
+  if (requiresCreate) return [ok("connecting to a session requires the verb create")];
 
   const rbac = "/apis/rbac.authorization.k8s.io/v1";
   const scope = context.only === undefined ? "" : `/namespaces/${context.only}`;
@@ -43,7 +43,7 @@ export const sessionRoles: Check = async (context) => {
         "Upgrade the Helm release with sessions.requireCreate=true, or replace the wildcard in the role.",
       ),
     );
-  return orFine(findings, "no read-only role has a wildcard rule that allows connecting to sessions");
+  return orOk(findings, "no read-only role has a wildcard rule that allows connecting to sessions");
 };
 
 /** Whether the role can connect only because of a wildcard, and could not if `create` were required. */

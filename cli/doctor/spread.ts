@@ -1,7 +1,7 @@
 /** Checks that the loss of one node leaves a replica of each component. */
 import { labels } from "#api/labels.ts";
 import { conditionOf, type Node, type Pod } from "#kube/builtin.ts";
-import { type Check, type Finding, fine, list, orFine, warning } from "./finding.ts";
+import { type Check, type Finding, list, ok, orOk, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 
 export const spread: Check = async (context) => {
@@ -17,8 +17,8 @@ export const spread: Check = async (context) => {
     );
     const [first] = replicas;
     const node = first?.spec.nodeName;
-    const isTogether = replicas.length > 1 && replicas.every((pod) => pod.spec.nodeName === node);
-    if (first === undefined || !isTogether) continue;
+    const isColocated = replicas.length > 1 && replicas.every((pod) => pod.spec.nodeName === node);
+    if (first === undefined || !isColocated) continue;
     if (!nodes.some((other) => other.metadata.name !== node && accepts(other, first))) continue;
     const component = metadata.labels?.[labels.component] ?? metadata.name;
     findings.push(
@@ -29,8 +29,8 @@ export const spread: Check = async (context) => {
     );
   }
   return nodes.length > 1
-    ? orFine(findings, "the replicas of each component are spread across the available nodes")
-    : [fine("the cluster has one node")];
+    ? orOk(findings, "the replicas of each component are spread across the available nodes")
+    : [ok("the cluster has one node")];
 };
 
 const hasLabels = ({ metadata }: Pod | Node, wanted: Readonly<Record<string, string>> = {}): boolean =>

@@ -7,7 +7,7 @@ import { conditionOf, type PodSpec, pods, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { isForbidden, StatusError } from "#kube/transport.ts";
-import { broken, type Check, type CheckContext, type Finding, fine, orFine, read, warning } from "./finding.ts";
+import { type Check, type CheckContext, type Finding, failure, ok, orOk, read, warning } from "./finding.ts";
 import { adviceFor } from "./known-errors.ts";
 
 export const kinds: Check = async (context) => {
@@ -15,8 +15,8 @@ export const kinds: Check = async (context) => {
   const missing = Object.keys(known).filter((kind) => !served?.resources.some((one) => one.kind === kind));
   return [
     missing.length === 0
-      ? fine("all resource types are installed")
-      : broken(
+      ? ok("all resource types are installed")
+      : failure(
           `the cluster is missing these resource types: ${missing.join(", ")}`,
           "Install or upgrade the Helm chart with crds.install=true.",
         ),
@@ -34,13 +34,11 @@ export const webhook: Check = async ({ client, namespace }) => {
     "Check that the webhook is ready, that it has a valid certificate, and that the API server can reach its Pods on port 9443.";
   try {
     await client.of(runs).create({ metadata: { generateName: "doctor-", namespace }, spec }, { dryRun: "All" });
-    return [broken("the webhook did not reject an invalid Run", advice)];
+    return [failure("the webhook did not reject an invalid Run", advice)];
   } catch (error) {
     if (!(error instanceof StatusError) || (error.code !== 422 && error.code < 500)) throw error;
     return [
-      error.code === 422
-        ? fine("the webhook is responding")
-        : broken(error.message, adviceFor(error.message) ?? advice),
+      error.code === 422 ? ok("the webhook is responding") : failure(error.message, adviceFor(error.message) ?? advice),
     ];
   }
 };
@@ -49,8 +47,8 @@ export const allRuntimes = async ({ client, only }: CheckContext): Promise<reado
   (await listAll(client.of(runtimes), { namespace: only })).items;
 
 export const pools: Check = async (context) => {
-  const all = await allRuntimes(context);
-  if (all.length === 0)
+  const runtimeList = await allRuntimes(context);
+  if (runtimeList.length === 0)
     return [
       warning(
         "no Runtimes found",
@@ -58,16 +56,17 @@ export const pools: Check = async (context) => {
       ),
     ];
   const findings: Finding[] = [];
-  for (const runtime of all) findings.push(...(await poolFindings(context, runtime)));
-  return orFine(findings, `${all.length} available`);
+  for (const runtime of runtimeList) findings.push(...(await poolFindings(context, runtime)));
+  return orOk(findings, `${runtimeList.length} available`);
 };
 
 async function poolFindings(context: CheckContext, { metadata: { namespace, name }, status }: Runtime) {
-  const [available, degraded] = ["Available", "Degraded"].map((type) => conditionOf(status?.conditions, type));
+  const available = conditionOf(status?.conditions, "Available");
+  const degraded = conditionOf(status?.conditions, "Degraded");
   const advice = `krt explain -n ${namespace} runtime ${name}`;
   if (degraded?.status === "True") {
     const cause = degraded.reason === "PodsFailing" ? await sandboxError(context, namespace, name) : undefined;
-    const report = degraded.reason === "DisruptionBudgetRejected" ? warning : broken;
+    const report = degraded.reason === "DisruptionBudgetRejected" ? warning : failure;
     const rollout = conditionOf(status?.conditions, "Progressing");
     const text = rollout?.status === "True" ? `${degraded.message} (${rollout.message})` : degraded.message;
     return [report(`${namespace}/${name}: ${text}`, cause ?? adviceFor(degraded.message) ?? advice)];
@@ -107,7 +106,7 @@ export const runtimeClasses: Check = async (context) => {
     const path = `/apis/node.k8s.io/v1/runtimeclasses/${encodeURIComponent(String(runtimeClassName))}`;
     if ((await orNothing(read(context, path))) !== undefined) continue;
     findings.push(
-      broken(
+      failure(
         `RuntimeClass ${runtimeClassName} of Runtime ${metadata.namespace}/${metadata.name} does not exist`,
         "Create the RuntimeClass, or correct runtimeClassName in the Runtime's Pod template.",
       ),
@@ -119,7 +118,7 @@ export const runtimeClasses: Check = async (context) => {
 export const storage: Check = async (context) => {
   const findings: Finding[] = [];
   for (const runtime of await allRuntimes(context)) findings.push(...(await storeFindings(context, runtime)));
-  return orFine(findings, "all PersistentVolumeClaims and Secrets for artifact stores exist");
+  return orOk(findings, "all PersistentVolumeClaims and Secrets for artifact stores exist");
 };
 
 async function storeFindings(
@@ -127,14 +126,14 @@ async function storeFindings(
   { metadata: { namespace, name }, spec, status }: Runtime,
 ): Promise<Finding[]> {
   const { filesystem, s3 } = spec.artifactStore ?? {};
-  const of = `of Runtime ${namespace}/${name}`;
+  const ownerSuffix = `of Runtime ${namespace}/${name}`;
   if (s3?.credentialsSecretName !== undefined) {
     const { data } =
       (await orNothing(context.client.of(secrets).get({ namespace, name: s3.credentialsSecretName }))) ?? {};
     if (data?.AWS_ACCESS_KEY_ID && data.AWS_SECRET_ACCESS_KEY) return [];
     return [
-      broken(
-        `Secret ${s3.credentialsSecretName} ${of} is missing or lacks a key`,
+      failure(
+        `Secret ${s3.credentialsSecretName} ${ownerSuffix} is missing or lacks a key`,
         "Create it with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.",
       ),
     ];
@@ -146,8 +145,8 @@ async function storeFindings(
   );
   if (found === undefined)
     return [
-      broken(
-        `PersistentVolumeClaim ${claim} ${of} does not exist`,
+      failure(
+        `PersistentVolumeClaim ${claim} ${ownerSuffix} does not exist`,
         "Create the claim. If the cluster has more than one node, use the access mode ReadWriteMany.",
       ),
     ];
@@ -155,5 +154,10 @@ async function storeFindings(
   // A ready Pod has mounted the claim, whatever its phase. A local cluster never binds claims.
   return phase === "Bound" || (status?.readyReplicas ?? 0) > 0
     ? []
-    : [warning(`PersistentVolumeClaim ${claim} ${of} is ${phase}`, `kubectl -n ${namespace} describe pvc ${claim}`)];
+    : [
+        warning(
+          `PersistentVolumeClaim ${claim} ${ownerSuffix} is ${phase}`,
+          `kubectl -n ${namespace} describe pvc ${claim}`,
+        ),
+      ];
 }

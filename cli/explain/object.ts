@@ -11,15 +11,15 @@ import { readUsedRuns } from "#sdk/workflows/used-runs-watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
-import { type Explained, statechartLines, statusLines } from "./state.ts";
+import { type ExplainableObject, statechartLines, statusLines } from "./state.ts";
 
 /** The maximum number of pending Runs to explain for a workflow, a Function or a Batch. More would repeat the same information. */
 const maxRuns = 3;
 
 /** Describes an object, then the objects that it is waiting for down to the Runtime, and then its statechart. */
 export async function objectLines(
-  resource: Pick<ResourceType<Explained>, "kind">,
-  object: Explained,
+  resource: Pick<ResourceType<ExplainableObject>, "kind">,
+  object: ExplainableObject,
   context: ClusterContext,
 ): Promise<string[]> {
   const { clock, env } = context;
@@ -54,30 +54,33 @@ async function workflowParagraphs(run: WorkflowRun, cluster: ClusterContext): Pr
 }
 
 /** Returns a paragraph for each object that this one is waiting for. Skips objects that are missing or cannot be read. */
-async function causes(kind: string, object: Explained, context: ClientContext): Promise<string[]> {
+async function causes(kind: string, object: ExplainableObject, context: ClientContext): Promise<string[]> {
   const { client, namespace, clock } = context;
-  const explainAll = async (of: string, found: Promise<readonly Explained[]>) => {
-    const all = await found.catch((error: unknown) =>
+  const explainAll = async (kindName: string, found: Promise<readonly ExplainableObject[]>) => {
+    const objects = await found.catch((error: unknown) =>
       isNotFound(error) || isForbidden(error) ? [] : Promise.reject(error),
     );
     return (
       await Promise.all(
-        all.map(async (one) => [statusLines(of, one, clock.now()).join("\n"), ...(await causes(of, one, context))]),
+        objects.map(async (one) => [
+          statusLines(kindName, one, clock.now()).join("\n"),
+          ...(await causes(kindName, one, context)),
+        ]),
       )
     ).flat();
   };
-  const { name: own, uid } = object.metadata;
+  const { name: objectName, uid } = object.metadata;
   const labelSelector = {
     [workflowRuns.kind]: `${labels.workflowRunUID}=${uid}`,
-    [functions.kind]: replicaSelector(own),
-    [batches.kind]: `${labels.batch}=${own}`,
+    [functions.kind]: replicaSelector(objectName),
+    [batches.kind]: `${labels.batch}=${objectName}`,
   }[kind];
   if (labelSelector !== undefined) {
     const selection = { namespace, labelSelector, fieldSelector: "status.phase=Pending", limit: maxRuns };
     return explainAll(
       runs.kind,
       client
-        .of(runs as ResourceType<Explained>)
+        .of(runs as ResourceType<ExplainableObject>)
         .list(selection)
         .then(({ items }) => items),
     );
@@ -85,10 +88,11 @@ async function causes(kind: string, object: Explained, context: ClientContext): 
   if ((kind !== runs.kind && kind !== persistentWorkspaces.kind) || (object.status?.phase ?? "Pending") !== "Pending")
     return [];
   const { runtime, workspace } = (object as Run).spec;
-  const [resource, name] = workspace === undefined ? [runtimes, runtime] : [persistentWorkspaces, workspace.name];
+  const resource = workspace === undefined ? runtimes : persistentWorkspaces;
+  const name = workspace === undefined ? runtime : workspace.name;
   return explainAll(
     resource.kind,
-    Promise.all([client.of(resource as ResourceType<Explained>).get({ namespace, name })]),
+    Promise.all([client.of(resource as ResourceType<ExplainableObject>).get({ namespace, name })]),
   );
 }
 

@@ -12,7 +12,7 @@ import { parseTime } from "#util/time.ts";
 import { historyLines, pathLine } from "./history.ts";
 
 /** The status fields that the kruntimes kinds have in common. */
-export interface Explained extends KubeObject {
+export interface ExplainableObject extends KubeObject {
   readonly status?: {
     readonly observedGeneration?: number;
     readonly phase?: string;
@@ -41,8 +41,8 @@ const poolChanges = new Map([
   ["RolloutInProgress", "replacing its Pods"],
 ]);
 
-function runtimeState(all: readonly Condition[], [first, ...others]: readonly Condition[]): string {
-  if (first === undefined) return all.length > 0 ? "available" : "not healthy";
+function runtimeState(conditions: readonly Condition[], [first, ...others]: readonly Condition[]): string {
+  if (first === undefined) return conditions.length > 0 ? "available" : "not healthy";
   return (others.length === 0 ? poolChanges.get(first.reason) : undefined) ?? "not healthy";
 }
 
@@ -54,7 +54,7 @@ function phaselessState(kind: string, conditions: readonly Condition[]): string 
 }
 
 /** Returns the command that the user most likely needs for a WorkflowRun that has ended, if there is one. */
-function commandFor({ metadata, status }: Explained, krt: string): string[] | undefined {
+function commandFor({ metadata, status }: ExplainableObject, krt: string): string[] | undefined {
   const { name, namespace, ownerReferences } = metadata;
   if (status?.reason === "JobFailed") {
     const command = `${krt} logs workflowrun/${name} -n ${namespace} --failed`;
@@ -99,7 +99,7 @@ const indented = (message = ""): string => message.trimEnd().replaceAll(/\n(?=.)
  * @param now milliseconds since the epoch
  * @param krt the name of this program in suggested commands
  */
-export function statusLines(kind: string, object: Explained, now: number, krt = "krt"): string[] {
+export function statusLines(kind: string, object: ExplainableObject, now: number, krt = "krt"): string[] {
   const { metadata, status = {} } = object;
   const ago = (time: string | undefined) =>
     `${formatDuration(1000 * Math.max(0, Math.round((now - (parseTime(time) ?? now)) / 1000)))} ago`;
@@ -113,8 +113,10 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
     "deletion requested": metadata.deletionTimestamp,
   });
   const notable = conditions.filter(
-    (one) =>
-      one.reason !== reason && !neutral.test(one.type) && (one.status === "True") === abnormalWhenTrue.test(one.type),
+    (condition) =>
+      condition.reason !== reason &&
+      !neutral.test(condition.type) &&
+      (condition.status === "True") === abnormalWhenTrue.test(condition.type),
   );
   // New Pods need time to become ready. If they fail, the Degraded condition reports it.
   const isGrowing = notable.some((one) => one.reason === "ScalingUp");
@@ -123,7 +125,8 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
   const abnormalConditions = notable
     .filter((one) => (!isGrowing || one.type !== "Available") && !rollout?.isRepeatedBy(one))
     .filter(
-      (one, at, all) => at === all.findIndex((other) => other.reason === one.reason && other.message === one.message),
+      (one, at, conditions) =>
+        at === conditions.findIndex((other) => other.reason === one.reason && other.message === one.message),
     );
   const state =
     rollout?.state ??
@@ -132,13 +135,13 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
   const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
   const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object);
   return [
-    `${kind} ${metadata.name} is ${state} (${times.flatMap(([what, time]) => (time ? [`${what} ${ago(time)}`] : [])).join(", ")})`,
+    `${kind} ${metadata.name} is ${state} (${times.flatMap(([label, time]) => (time ? [`${label} ${ago(time)}`] : [])).join(", ")})`,
     ...(reason === undefined
       ? []
       : [`  ${reason}${since ? `, first seen ${ago(since)}` : ""}: ${indented(message)}`, ...advice]),
-    ...abnormalConditions.flatMap((one) => [
-      `  ${one.reason}, first seen ${ago(one.lastTransitionTime)}: ${indented(one.message)}`,
-      ...adviceOn(one.reason, object),
+    ...abnormalConditions.flatMap((condition) => [
+      `  ${condition.reason}, first seen ${ago(condition.lastTransitionTime)}: ${indented(condition.message)}`,
+      ...adviceOn(condition.reason, object),
     ]),
     ...(metadata.deletionTimestamp && metadata.finalizers
       ? [`  Deletion is waiting for these finalizers: ${metadata.finalizers.join(", ")}`]
@@ -147,21 +150,21 @@ export function statusLines(kind: string, object: Explained, now: number, krt = 
 }
 
 /** Describes the history of the object and its possible next transitions. Empty if the kind has no statechart. */
-export function statechartLines(kind: string, object: Explained): string[] {
-  const chart = lifecycles.find(({ persistence }) => persistence?.kind === kind && persistence.path === "");
+export function statechartLines(kind: string, object: ExplainableObject): string[] {
+  const statechart = lifecycles.find(({ persistence }) => persistence?.kind === kind && persistence.path === "");
   const timeline = timelineOf(kind, object);
-  if (chart?.persistence === undefined || timeline === undefined) return [];
-  const model = describe(chart.machine);
-  const state = String(chart.persistence.restore(object.status).value);
-  const moves = outgoingTransitions(model, state);
+  if (statechart?.persistence === undefined || timeline === undefined) return [];
+  const model = describe(statechart.machine);
+  const state = String(statechart.persistence.restore(object.status).value);
+  const transitions = outgoingTransitions(model, state);
   return [
     ...historyLines(timeline),
     "",
     `Statechart ${model.name}: ${pathLine(timeline)}`,
     `  ${model.states.find(({ name }) => name === state)?.description}`,
     `  Diagram: docs/statecharts/${model.name}.md`,
-    moves.length === 0 ? "This is a final state." : "Possible next transitions:",
-    ...moves.map(
+    transitions.length === 0 ? "This is a final state." : "Possible next transitions:",
+    ...transitions.map(
       ({ event, to, writers, description }) => `  ${event} -> ${to}, by the ${writers.join(" or ")}: ${description}`,
     ),
   ];

@@ -1,7 +1,7 @@
 import { functions, runs } from "#api/resources.ts";
 import { causeIn } from "#api/status/causes.ts";
 import { StatusError } from "#kube/transport.ts";
-import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
+import { IncompleteResponseError } from "#sdk/functions/answer-body.ts";
 import { type CallTarget, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { printable } from "#sdk/text.ts";
@@ -60,10 +60,10 @@ export const addCall: AddCommand = (parent, env, end) => {
 
 function httpOf(flags: CallFlags, hasInput: boolean): CallTarget["http"] {
   if (flags.path === undefined && flags.method === undefined) return undefined;
-  const { path = "/", method: given = hasInput ? "POST" : "GET" } = flags;
-  const method = methods.find((one) => one === given.toUpperCase());
+  const { path = "/", method: methodFlag = hasInput ? "POST" : "GET" } = flags;
+  const method = methods.find((one) => one === methodFlag.toUpperCase());
   if (method === undefined)
-    throw new CliError(`--method ${given} is not supported`, { advice: `Use one of ${methods.join(", ")}.` });
+    throw new CliError(`--method ${methodFlag} is not supported`, { advice: `Use one of ${methods.join(", ")}.` });
   if (method === "GET" && hasInput)
     throw new CliError("a GET request cannot have input", { advice: "Put the input in the query of --path." });
   if (!path.startsWith("/")) throw new CliError(`--path ${path} must start with a slash`, { advice: `Use /${path}.` });
@@ -81,8 +81,8 @@ async function inputOf(
   try {
     return file === "-" ? await files.readInput() : await files.read(file);
   } catch (error) {
-    const why = errorMessage(error);
-    throw new CliError(`cannot read ${file}: ${why}`, { cause: error });
+    const reason = errorMessage(error);
+    throw new CliError(`cannot read ${file}: ${reason}`, { cause: error });
   }
 }
 
@@ -97,23 +97,24 @@ async function call(
   const { preferApiServer } = await import("#sdk/functions/call-routes.ts");
   const route = preferApiServer({ transport: client.transport, gateway, clock });
   try {
-    const answer = await callFunction(route, { namespace, name, http }, body, {
+    const response = await callFunction(route, { namespace, name, http }, body, {
       contentType,
       signal: env.interrupted,
     });
     let last: number | undefined;
-    for await (const chunk of answer.body) {
+    for await (const chunk of response.body) {
       env.out.write(chunk);
       last = chunk.at(-1);
     }
     if (env.out.isTerminal && last !== undefined && last !== 0x0a) env.out.write("\n");
-    if (answer.code >= 300) {
-      const isUnrouted = http === undefined && (answer.code === 404 || answer.code === 405);
+    if (response.code >= 300) {
+      const isUnrouted = http === undefined && (response.code === 404 || response.code === 405);
       const advice = isUnrouted ? " To choose a route of a web application, set --path." : "";
-      const redirect = answer.code < 400 && answer.location ? ` It redirects to ${printable(answer.location)}` : "";
-      env.err.write(`Function ${name} responded with HTTP status ${answer.code}.${advice}${redirect}\n`);
+      const redirect =
+        response.code < 400 && response.location ? ` It redirects to ${printable(response.location)}` : "";
+      env.err.write(`Function ${name} responded with HTTP status ${response.code}.${advice}${redirect}\n`);
     }
-    return answer.code < 400 ? exitCodes.succeeded : exitCodes.failed;
+    return response.code < 400 ? exitCodes.succeeded : exitCodes.failed;
   } catch (error) {
     throw callError(name, error, env.invokedAs);
   }
@@ -124,9 +125,9 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
   if (error instanceof NoGatewayError) {
     const advice =
       "Upgrade kruntimes and set the Helm value runExtensionAPI.enabled=true, or set gateway.enabled=true.";
-    return new CliError(error.message, { advice, exitCode: exitCodes.refused, cause: error });
+    return new CliError(error.message, { advice, exitCode: exitCodes.rejected, cause: error });
   }
-  if (error instanceof IncompleteAnswerError) {
+  if (error instanceof IncompleteResponseError) {
     const advice = `The handler failed or the connection was lost. Check the logs with \`${invokedAs} logs ${name}\`.`;
     return new CliError(error.message, { advice, exitCode: exitCodes.failed, cause: error });
   }
@@ -134,7 +135,7 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
   if (error.code === 404 && error.status.details?.kind === runs.plural) {
     if (error.message.endsWith("is not a function")) {
       const advice = `To list the functions, run \`${invokedAs} function list\`.`;
-      return new CliError(error.message, { advice, exitCode: exitCodes.refused, cause: error });
+      return new CliError(error.message, { advice, exitCode: exitCodes.rejected, cause: error });
     }
     // Calls are addressed to runs/NAME, but the user asked for a function.
     return new StatusError({ ...error.status, details: { ...error.status.details, kind: functions.plural } });
@@ -143,7 +144,7 @@ function callError(name: string, error: unknown, invokedAs: string): unknown {
     const advice = `To start a replica, run \`${invokedAs} function scale ${name} --replicas 1\`.`;
     return new CliError(`function ${name} is scaled to 0 replicas`, {
       advice,
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
       cause: error,
     });
   }

@@ -56,8 +56,8 @@ export async function followRollout<T>(
   work: (options: RolloutOptions) => Promise<T>,
 ): Promise<T> {
   const { env, clock } = cluster;
-  const late = new AbortController();
-  const cancelTimeout = timeout === undefined ? undefined : clock.after(timeout, () => late.abort());
+  const timeoutAbort = new AbortController();
+  const cancelTimeout = timeout === undefined ? undefined : clock.after(timeout, () => timeoutAbort.abort());
   let waitingFor: string | undefined;
   let cancelReport: (() => void) | undefined;
   const onChange = ({ metadata, status }: FunctionResource) => {
@@ -69,12 +69,12 @@ export async function followRollout<T>(
       cancelReport = clock.after(quietMs, () => env.err.write(`Waiting for function ${name}: ${printable(next)}\n`));
   };
   try {
-    return await work({ signal: AbortSignal.any([env.interrupted, late.signal]), onChange });
+    return await work({ signal: AbortSignal.any([env.interrupted, timeoutAbort.signal]), onChange });
   } catch (error) {
     cancelReport?.();
     if (error instanceof FunctionNotReadyError) throw await notReady(name, error, cluster);
     if (error instanceof DeletedError) throw new CliError(error.message, { exitCode: exitCodes.failed, cause: error });
-    if (!late.signal.aborted) throw error;
+    if (!timeoutAbort.signal.aborted) throw error;
     throw new CliError(`function ${name} was not ready within ${formatDuration(timeout ?? 0)}`, {
       details: waitingFor ? [waitingFor] : [],
       advice:

@@ -21,10 +21,14 @@ export interface Discovered {
 /**
  * Returns the workflows of the current repository that the event triggers.
  *
- * @param all return the workflows for all events instead
+ * @param includeAll return the workflows for all events instead
  * @throws CliError if there are none
  */
-export async function discoverWorkflows(options: GithubOptions, all: boolean, files: InputFiles): Promise<Discovered> {
+export async function discoverWorkflows(
+  options: GithubOptions,
+  includeAll: boolean,
+  files: InputFiles,
+): Promise<Discovered> {
   const repository = await files.repositoryOf("ci.yml");
   const directory = `${repository.directory}/${folder}`;
   const names = ((await files.list(directory).catch(() => undefined)) ?? []).filter((name) => /\.ya?ml$/.test(name));
@@ -36,7 +40,10 @@ export async function discoverWorkflows(options: GithubOptions, all: boolean, fi
   const { event = "push", jobs } = options;
   const payload = options.payload ?? defaultPayload(event, repository, { types: [] });
   const changed = await files.changedFiles(repository.directory, event === "push" ? "upstream" : "default-branch");
-  const [triggered, withJob, invalid, filtered]: [string[], string[], string[], string[]] = [[], [], [], []];
+  const triggered: string[] = [];
+  const withJob: string[] = [];
+  const invalid: string[] = [];
+  const filtered: string[] = [];
   for (const name of names.toSorted()) {
     const path = relative(".", `${directory}/${name}`);
     const text = (await readPath(path, files))[0]?.[1];
@@ -44,16 +51,16 @@ export async function discoverWorkflows(options: GithubOptions, all: boolean, fi
     if (workflow === undefined) {
       // If the run might include an invalid file, the reader reports its errors. A file that cannot be decoded might contain anything.
       const mentions = (word: string) => text?.includes(word) ?? true;
-      const isWanted = jobs?.some(mentions) ?? (!all && mentions(event));
+      const isWanted = jobs?.some(mentions) ?? (!includeAll && mentions(event));
       if (isWanted && (text === undefined || isGithubFile(name, text))) triggered.push(path);
       else invalid.push(`Skipping ${path}: it is not a valid workflow. To see why, use krt workflow lint.`);
       continue;
     }
     if (jobs !== undefined && !jobs.some((id) => Object.hasOwn(workflow.jobs, id))) continue;
     withJob.push(path);
-    if (!all && !Object.hasOwn(workflow.on, event)) continue;
+    if (!includeAll && !Object.hasOwn(workflow.on, event)) continue;
     const github = githubContext(workflow.on, `${folder}/${name}`, repository, { event, payload });
-    const reason = all ? undefined : whyFiltered(workflow.on[event], github, changed);
+    const reason = includeAll ? undefined : whyFiltered(workflow.on[event], github, changed);
     if (reason === undefined) triggered.push(path);
     else filtered.push(`Skipping ${path}: ${reason}`);
   }

@@ -20,10 +20,12 @@ export function whyFiltered(trigger: unknown, github: Map_, changed: readonly st
   if (types.length > 0 && typeof action === "string" && !types.includes(action))
     return `its filters exclude the activity type ${action}`;
   const isTag = github.ref_type === "tag";
-  const [own, other] = isTag ? ["tags", "branches"] : ["branches", "tags"];
+  const refFilter = isTag ? "tags" : "branches";
+  const oppositeFilter = isTag ? "branches" : "tags";
   const base = member(github, "event", "merge_group", "base_ref");
   const name = String(github.base_ref || base || github.ref_name).replace(/^refs\/heads\//, "");
-  if (has(own) ? !passes(own, name) : has(other)) return `its filters exclude the ${isTag ? "tag" : "branch"} ${name}`;
+  if (has(refFilter) ? !passes(refFilter, name) : has(oppositeFilter))
+    return `its filters exclude the ${isTag ? "tag" : "branch"} ${name}`;
   // GitHub does not apply path filters to tags.
   if (isTag || changed.length === 0 || changed.some((path) => passes("paths", path))) return undefined;
   return "its filters exclude all changed files";
@@ -51,7 +53,9 @@ export function matchesFilter(pattern: string, name: string): boolean {
       consumed.push(canContinue && accepts(atom, name.charAt(index)));
     }
     const canEnd = (index: number) => atom !== "**/" || name[index - 1] === "/";
-    reached = reached.map((was, index) => (was && isOptional) || (consumed[index] === true && canEnd(index)));
+    reached = reached.map(
+      (wasReached, index) => (wasReached && isOptional) || (consumed[index] === true && canEnd(index)),
+    );
   }
   return reached[name.length] === true;
 }

@@ -1,6 +1,6 @@
 /** The flags for GitHub workflows. Their names follow act, the tool that most people use to run such workflows locally. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { collected, pairs, wholeNumber } from "../commands/command.ts";
+import { collectValues, pairs, wholeNumber } from "../commands/command.ts";
 
 export interface GithubFlags {
   readonly job?: readonly string[];
@@ -19,14 +19,18 @@ export interface GithubFlags {
 type Parser = (text: string, before: never) => unknown;
 
 const options: Record<keyof GithubFlags, readonly [flags: string, description: string, parse?: Parser]> = {
-  job: ["-j, --job <id>", "only run this job and the jobs that it needs (repeatable)", collected],
+  job: ["-j, --job <id>", "only run this job and the jobs that it needs (repeatable)", collectValues],
   matrix: ["--matrix <key:value>", "only run the matrix instances that have this value (repeatable)", matrixValues],
   event: ["--event <name>", "event that triggers the workflow (default: push, or else the first trigger in the file)"],
   eventFile: ["-e, --event-file <file>", "JSON file with the payload of the event"],
-  env: ["--env <name[=value]>", "set an environment variable for all steps (repeatable)", collected],
-  envFile: ["--env-file <file>", "read environment variables from a file of NAME=value lines (repeatable)", collected],
-  var: ["--var <name[=value]>", "set vars.NAME (repeatable)", collected],
-  varFile: ["--var-file <file>", "read vars from a file of NAME=value lines (repeatable)", collected],
+  env: ["--env <name[=value]>", "set an environment variable for all steps (repeatable)", collectValues],
+  envFile: [
+    "--env-file <file>",
+    "read environment variables from a file of NAME=value lines (repeatable)",
+    collectValues,
+  ],
+  var: ["--var <name[=value]>", "set vars.NAME (repeatable)", collectValues],
+  varFile: ["--var-file <file>", "read vars from a file of NAME=value lines (repeatable)", collectValues],
   platform: ["-P, --platform <label=runtime>", "run the jobs that have this label on this Runtime (repeatable)", pairs],
   isolated: ["--isolated", "run each job in a dedicated Pod, with its container and services"],
   allowToolSubstitution: [

@@ -57,7 +57,7 @@ export async function readGithubOptions(flags: GithubFlags, sources: Sources): P
 /** A flag overrides the files, and a later file overrides an earlier one. */
 async function readVariables(
   flag: string,
-  given: readonly string[] = [],
+  assignments: readonly string[] = [],
   paths: readonly string[] = [],
   { files, variables }: Sources,
 ): Promise<Map<string, string>> {
@@ -65,7 +65,7 @@ async function readVariables(
   for (const path of paths) {
     for (const [name, value] of parseEnvFile(path, await readScript(path, files))) values.set(name, value);
   }
-  for (const text of given) {
+  for (const text of assignments) {
     const [, name, value = variables[text]] = /^([A-Za-z_]\w*)(?:=(.*))?$/s.exec(text) ?? [];
     if (name === undefined || typeof value !== "string") {
       const problem = name === undefined ? "a name can contain only letters, digits and _" : `${name} is not set`;

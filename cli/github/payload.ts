@@ -33,7 +33,7 @@ export function currentRef({ branch, tag, sha = "" }: Repository): string {
 }
 
 /** The most common activity type of each event that has activity types. */
-const usualActions: readonly (readonly [events: RegExp, action: string])[] = [
+const defaultActions: readonly (readonly [events: RegExp, action: string])[] = [
   [/^(pull_request|pull_request_target|issues)$/, "opened"],
   [/^pull_request_review$/, "submitted"],
   [/^(release|registry_package)$/, "published"],
@@ -43,8 +43,8 @@ const usualActions: readonly (readonly [events: RegExp, action: string])[] = [
   [/_comment$|^(discussion|label|milestone|branch_protection_rule)$/, "created"],
 ];
 
-export const usualAction = (event: string): string | undefined =>
-  usualActions.find(([events]) => events.test(event))?.[1];
+export const defaultAction = (event: string): string | undefined =>
+  defaultActions.find(([events]) => events.test(event))?.[1];
 
 /** What the workflow's trigger specifies about the event. */
 export interface TriggerFacts {
@@ -63,8 +63,8 @@ export function defaultPayload(event: string, repository: Repository, { types, c
     default_branch: repository.defaultBranch ?? "main",
     fork: false,
   };
-  const usual = usualAction(event);
-  const action = types.length === 0 || types.includes(usual ?? "") ? usual : types[0];
+  const fallbackAction = defaultAction(event);
+  const action = types.length === 0 || types.includes(fallbackAction ?? "") ? fallbackAction : types[0];
   return {
     ...(action !== undefined && { action }),
     ...(event === "schedule" ? { schedule: cron ?? "" } : detailsOf(event, repository, repo, action)),

@@ -17,7 +17,7 @@ import { inputsOfRun } from "#workflows/run-inputs.ts";
 import { listed, type Map_ } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
-/** `may run` means that the answer depends on the outputs or results of other jobs. */
+/** `may run` means that the outcome depends on the outputs or results of other jobs. */
 export type Outcome = "runs" | "may run" | "is skipped" | "is left out" | "fails";
 
 /** The prediction for a job or a matrix instance. */
@@ -55,15 +55,15 @@ function predictRun(scope: Scope): Prediction[] {
   const { plan } = compiled;
   const inputs = inputsOfRun(plan.inputs, run);
   const values = plan.github && githubValues(run, inputs.ok ? inputs.values : {}, plan, plan.github);
-  const all: Prediction[] = [];
+  const predictions: Prediction[] = [];
   for (const job of plan.order.flatMap((id) => plan.jobs.get(id) ?? [])) {
-    const written = spec.jobs[job.id] ?? {};
-    const needs = job.needs.map((id) => ({ id, outcome: outcomeOf(all.filter((each) => each.job === id)) }));
-    all.push(
-      ...(values ? predictGithub(job, written, needs, { ...scope, values }) : [predictNative(job, written, needs)]),
+    const jobSpec = spec.jobs[job.id] ?? {};
+    const needs = job.needs.map((id) => ({ id, outcome: outcomeOf(predictions.filter((each) => each.job === id)) }));
+    predictions.push(
+      ...(values ? predictGithub(job, jobSpec, needs, { ...scope, values }) : [predictNative(job, jobSpec, needs)]),
     );
   }
-  return all;
+  return predictions;
 }
 
 type Needs = readonly { readonly id: string; readonly outcome: Outcome }[];
@@ -83,14 +83,14 @@ const isKnown = (trees: ReturnType<typeof expressionsIn>, { unknown }: Scope): b
     (tree) => isKnownEarly(tree) && usageOf(tree).paths.every(([context = ""]) => !unknown.includes(context)),
   );
 
-function predictGithub(job: JobPlan, written: JobSpec, needs: Needs, scope: GithubScope): Prediction[] {
+function predictGithub(job: JobPlan, jobSpec: JobSpec, needs: Needs, scope: GithubScope): Prediction[] {
   const { id, strategy, github: form = {} } = job;
   const { values } = scope;
   const only = (outcome: Outcome, reason: string): Prediction[] => [{ job: id, outcome, reason }];
   if (scope.run.spec.caller === undefined && values.githubRun.plan.onlyJobs?.includes(id) === false)
     return only("is left out", "--job does not select this job");
   try {
-    const condition = String(written.if ?? "");
+    const condition = String(jobSpec.if ?? "");
     const tree = parseSource(conditionSource(condition));
     const missing = needs.find(({ outcome }) => outcome !== "runs" && outcome !== "may run");
     if (missing && job.if?.asksStatus !== true)
@@ -98,11 +98,11 @@ function predictGithub(job: JobPlan, written: JobSpec, needs: Needs, scope: Gith
     const isDecided = isKnown([tree], scope) && (!asksStatus(tree) || needs.every(({ outcome }) => outcome === "runs"));
     if (isDecided && !evaluateIf(condition, { contexts: { ...values } })) return only("is skipped", "`if` is false");
     const outcome = isDecided && needs.every((need) => need.outcome !== "may run") ? "runs" : "may run";
-    if (strategy === undefined) return [predictInstance(job, written, outcome, undefined, scope)];
+    if (strategy === undefined) return [predictInstance(job, jobSpec, outcome, undefined, scope)];
     if (!isKnown(expressionsIn(form.strategy), scope)) return [{ job: id, outcome: "may run", matrix: "unknown" }];
     const matrix = instancesOf(id, strategy.matrix, { ...values });
     if (!matrix.ok) return only("fails", `matrix: ${matrix.message}`);
-    return matrix.instances.map((instance) => predictInstance(job, written, outcome, instance.values, scope));
+    return matrix.instances.map((instance) => predictInstance(job, jobSpec, outcome, instance.values, scope));
   } catch (error) {
     return only("fails", errorMessage(error));
   }

@@ -43,12 +43,12 @@ export class Sources {
   }
 
   async #readAction(uses: string): Promise<ActionDefinition | string> {
-    const usual = await this.read(uses, "action.yml");
-    if ("text" in usual) return definitionIn(usual.text);
+    const actionYml = await this.read(uses, "action.yml");
+    if ("text" in actionYml) return definitionIn(actionYml.text);
     const other = await this.read(uses, "action.yaml");
     if ("text" in other) return definitionIn(other.text);
     const hasDockerfile = "text" in (await this.read(uses, "Dockerfile"));
-    return hasDockerfile ? { using: "docker", hasPre: false, hasPost: false, steps: [] } : usual.error;
+    return hasDockerfile ? { using: "docker", hasPre: false, hasPost: false, steps: [] } : actionYml.error;
   }
 
   /**

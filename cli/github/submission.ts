@@ -48,10 +48,10 @@ export function withWorkflowsInRuns(
     const used = githubWorkflowsOf(spec, inNamespace);
     if (spec.github === undefined || used.length === 0) return execution;
     const specs = Object.fromEntries(used.map(({ object }) => [object.metadata.name, object.spec]));
-    const whole = { ...spec, github: { ...spec.github, workflows: { ...spec.github.workflows, ...specs } } };
+    const mergedSpec = { ...spec, github: { ...spec.github, workflows: { ...spec.github.workflows, ...specs } } };
     // Workflows can be larger than a run. The run can then only use the stored Workflows, if this submission updates them.
-    if (jsonBytes(whole) > maxSpecBytes && used.every(replacesStored)) return execution;
-    return { ...execution, object: { ...execution.object, spec: whole } };
+    if (jsonBytes(mergedSpec) > maxSpecBytes && used.every(replacesStored)) return execution;
+    return { ...execution, object: { ...execution.object, spec: mergedSpec } };
   });
   return { definitions, executions: runs };
 }
@@ -93,12 +93,12 @@ function storedSpec({ object, defaultContext }: Manifest): WorkflowSpec {
 function runSpec(spec: WorkflowRunSpec, workflow: Manifest): WorkflowRunSpec {
   const { inputs = {} } = workflow.object.spec as WorkflowSpec;
   const stored = storedSpec(workflow).inputs;
-  const own = Object.entries(inputs).flatMap(([name, { default: value }]) =>
+  const defaults = Object.entries(inputs).flatMap(([name, { default: value }]) =>
     value === stored?.[name]?.default ? [] : [[name, value]],
   );
   return {
     ...spec,
     github: { context: contextOf(workflow) },
-    inputs: { ...Object.fromEntries(own), ...spec.inputs },
+    inputs: { ...Object.fromEntries(defaults), ...spec.inputs },
   };
 }

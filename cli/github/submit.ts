@@ -31,13 +31,13 @@ export async function submitGithub(plan: Plan, options: SubmitOptions): Promise<
   }
 }
 
-async function prepare(given: Plan, client: Client): Promise<Plan> {
-  let plan = withEventsInRuns(given);
+async function prepare(originalPlan: Plan, client: Client): Promise<Plan> {
+  let plan = withEventsInRuns(originalPlan);
   const trials = new Set<string>();
-  for (const manifest of given.definitions.filter(isGithub)) {
-    const { namespace, name: written } = manifest.object.metadata;
+  for (const manifest of originalPlan.definitions.filter(isGithub)) {
+    const { namespace, name: declaredName } = manifest.object.metadata;
     const { name, stored } = await chooseName(manifest, client);
-    if (name !== written) plan = withRenamedWorkflow(plan, namespace, written, name);
+    if (name !== declaredName) plan = withRenamedWorkflow(plan, namespace, declaredName, name);
     if (manifest.whyTrial?.(refOf(stored)) !== undefined) trials.add(manifest.file);
   }
   const { definitions, executions } = withWorkflowsInRuns(plan, ({ file }) => !trials.has(file));
@@ -46,7 +46,7 @@ async function prepare(given: Plan, client: Client): Promise<Plan> {
 
 /** The first repository gets the name of the file. Any other repository gets a suffix, and keeps it. */
 async function chooseName(manifest: Manifest, client: Client): Promise<{ name: string; stored: Workflow | undefined }> {
-  const { namespace, name: written } = manifest.object.metadata;
+  const { namespace, name: declaredName } = manifest.object.metadata;
   const repository = repositoryOf(manifest);
   // A user who may only create Workflows cannot replace one either.
   const orMissing = (error: unknown) => (isNotFound(error) || isForbidden(error) ? undefined : Promise.reject(error));
@@ -55,8 +55,8 @@ async function chooseName(manifest: Manifest, client: Client): Promise<{ name: s
     stored: await client.of(workflows).get({ name, namespace }).catch(orMissing),
   });
   const [plain, suffixed] = await Promise.all([
-    read(written),
-    read(`${written.slice(0, 54)}-${hash8([repository, written])}`),
+    read(declaredName),
+    read(`${declaredName.slice(0, 54)}-${hash8([repository, declaredName])}`),
   ]);
   const isTaken = plain.stored !== undefined && importedFrom(plain.stored.spec) !== repository;
   return isTaken || suffixed.stored !== undefined ? suffixed : plain;

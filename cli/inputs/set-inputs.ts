@@ -10,7 +10,7 @@ import type { Execution, Plan, Uploads } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
 
 /** The `NAME=VALUE` pairs from the command line. */
-export type Given = Readonly<Record<string, string>>;
+export type RawInputs = Readonly<Record<string, string>>;
 
 /**
  * Converts the given strings to the input types that the Workflow declares, such as numbers and booleans.
@@ -21,7 +21,7 @@ export type Given = Readonly<Record<string, string>>;
  */
 export function typedInputs(
   { metadata, spec }: Pick<Workflow, "metadata" | "spec">,
-  given: Given,
+  rawInputs: RawInputs,
   before: Readonly<Record<string, unknown>> = {},
   uploaded: readonly string[] = [],
 ): Record<string, unknown> {
@@ -35,10 +35,10 @@ export function typedInputs(
     }
     inputs.set(name, { ...input, required: false });
   }
-  const wanted = { ...before, ...given };
+  const wanted = { ...before, ...rawInputs };
   const result = inputValues(inputs, wanted, used, "inputs");
   if (!result.ok) {
-    const unknown = Object.keys(given).find((name) => !inputs.has(name));
+    const unknown = Object.keys(rawInputs).find((name) => !inputs.has(name));
     const [missing] =
       [...inputs].find(
         ([name, input]) => input.required && input.default === undefined && !Object.hasOwn(wanted, name),
@@ -53,7 +53,7 @@ export function typedInputs(
   }
   const typed = (name: string): [string, unknown] => [name, result.values[name] satisfies InputValue | undefined];
   // Defaults are left to the cluster, which has the Workflow that is run.
-  return { ...before, ...Object.fromEntries(Object.keys(given).map(typed)) };
+  return { ...before, ...Object.fromEntries(Object.keys(rawInputs).map(typed)) };
 }
 
 const addFlag = (name: string, isArtifact: boolean) =>
@@ -64,15 +64,15 @@ const addFlag = (name: string, isArtifact: boolean) =>
  *
  * @throws CliError if no WorkflowRun refers to a Workflow in the files, or if an input is invalid
  */
-export function withInputs(plan: Plan, given: Given, uploads?: Uploads): Plan {
-  if (Object.keys(given).length === 0 && uploads === undefined) return plan;
+export function withInputs(plan: Plan, rawInputs: RawInputs, uploads?: Uploads): Plan {
+  if (Object.keys(rawInputs).length === 0 && uploads === undefined) return plan;
   let set = 0;
   const executions = plan.executions.map((execution): Execution => {
     const workflow = execution.kind === "WorkflowRun" ? workflowOf(plan, execution) : undefined;
     if (execution.kind !== "WorkflowRun" || workflow === undefined) return execution;
     set++;
     const { object } = execution;
-    const inputs = typedInputs(workflow, given, object.spec.inputs ?? {}, uploads?.names);
+    const inputs = typedInputs(workflow, rawInputs, object.spec.inputs ?? {}, uploads?.names);
     return { ...execution, ...(uploads && { uploads }), object: { ...object, spec: { ...object.spec, inputs } } };
   });
   if (set > 0) return { ...plan, executions };

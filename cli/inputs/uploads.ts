@@ -40,7 +40,7 @@ export async function readUploads(
       const runtime = (await readerOf(name, spec.workflowRef?.name, scope)) ?? (await anyStoreOwner(name, scope));
       const ref = await uploadArtifact(file, uploadThroughApi(scope, runtime), { signal }).catch((cause: unknown) => {
         if (!(cause instanceof StatusError) || cause.code !== 409) throw cause;
-        throw new CliError(`--upload ${name}: ${cause.message}`, { cause, exitCode: exitCodes.refused });
+        throw new CliError(`--upload ${name}: ${cause.message}`, { cause, exitCode: exitCodes.rejected });
       });
       const done = `Uploaded ${paths[name]} (${size(ref.sizeBytes)}) as input ${name}`;
       err.write(`${[done, describeLeftOut(file)].filter(Boolean).join("; ")}\n`);
@@ -81,8 +81,8 @@ async function readerOf(
       ...(job.steps ?? []).flatMap(({ artifacts = [] }) => artifacts.map(({ from }) => from)),
     ];
     const [passed] = entries(job.with).find(([, value]) => member(value, "from") === `inputs.${input}`) ?? [];
-    const own = sources.includes(`inputs.${input}`) ? writtenRuntime(job) : undefined;
-    if (own && (await orNothing(client.of(runtimes).get({ name: own, namespace })))) return own;
+    const jobRuntime = sources.includes(`inputs.${input}`) ? writtenRuntime(job) : undefined;
+    if (jobRuntime && (await orNothing(client.of(runtimes).get({ name: jobRuntime, namespace })))) return jobRuntime;
     const called = passed && (await readerOf(passed, job.uses, scope, level + 1));
     if (called) return called;
   }

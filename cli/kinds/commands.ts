@@ -8,8 +8,8 @@ import { kinds } from "./kinds.ts";
 import type { CliKind, RunVerb, VerbFlags } from "./types.ts";
 
 interface Verb {
-  /** @param what the plural of a kind, or "objects" */
-  summary(what: string, kind: CliKind | undefined): string;
+  /** @param subject the plural of a kind, or "objects" */
+  summary(subject: string, kind: CliKind | undefined): string;
   /** The help and the examples of the top-level command. */
   readonly details: string;
   readonly examples: Parameters<typeof withExamples>[3];
@@ -43,7 +43,7 @@ function withOutput(command: Command): Command {
 
 export const verbs = {
   list: {
-    summary: (what) => `list ${what}`,
+    summary: (subject) => `list ${subject}`,
     details: "Without a kind, lists Runs.",
     examples: [
       ["List failed Runs in all namespaces", "list -A --phase Failed,Timeout"],
@@ -59,7 +59,7 @@ export const verbs = {
     load: async () => (await import("./list.ts")).list,
   },
   get: {
-    summary: (what) => `show ${what} as a table or as data`,
+    summary: (subject) => `show ${subject} as a table or as data`,
     details: "If you specify only a kind, lists its objects, as kubectl does.",
     examples: [
       ["Show a Batch as YAML", "get batch/resize -o yaml"],
@@ -69,7 +69,7 @@ export const verbs = {
     load: async () => (await import("./get.ts")).get,
   },
   describe: {
-    summary: (what) => `show details of ${what}`,
+    summary: (subject) => `show details of ${subject}`,
     details: "The details include the settings, the status and its reason, suggested next steps, and Events.",
     examples: [
       ["Find out why a Run has not started", "describe hello"],
@@ -106,8 +106,8 @@ export const verbs = {
     load: async () => (await import("./logs.ts")).logs,
   },
   wait: {
-    summary: (what, kind) =>
-      `wait for ${what} to ${kind === undefined ? "finish or become ready" : "isFinished" in kind.goal ? "finish" : "become ready"}`,
+    summary: (subject, kind) =>
+      `wait for ${subject} to ${kind === undefined ? "finish or become ready" : "isFinished" in kind.goal ? "finish" : "become ready"}`,
     details: "Fails if any object does not succeed or is deleted.",
     examples: [
       ["Wait up to five minutes for two Runs", "wait build test --timeout 5m"],
@@ -122,7 +122,7 @@ export const verbs = {
     load: async () => (await import("./wait.ts")).wait,
   },
   delete: {
-    summary: (what) => `delete ${what}`,
+    summary: (subject) => `delete ${subject}`,
     details: "Work that is still running is stopped.",
     examples: [
       ["Delete a Run and a WorkflowRun", "delete hello workflowrun/ci-x7k2p"],
@@ -190,8 +190,8 @@ export const addVerb =
 export function addVerbs(kind: CliKind, ...context: Parameters<AddCommand>): Record<"list" | "get", Command> {
   const [group] = context;
   // `krt run` is a separate command.
-  const taken = ["run", group.name(), ...group.aliases()];
-  if (group.name() === kind.command) group.aliases(kind.spellings.filter((word) => !taken.includes(word)));
+  const reservedWords = ["run", group.name(), ...group.aliases()];
+  if (group.name() === kind.command) group.aliases(kind.spellings.filter((word) => !reservedWords.includes(word)));
   const list = declareVerb("list", kind, ...context);
   const get = declareVerb("get", kind, ...context);
   for (const name of ["describe", "logs", "wait", "delete", "explain"] as const) declareVerb(name, kind, ...context);

@@ -45,7 +45,7 @@ async function deleteObject(target: Target, cluster: ClusterContext): Promise<vo
     if (!isFromArchive((await read(target, cluster)).object)) throw error;
     throw new CliError(`WorkflowRun ${name} is only in the archive`, {
       advice: `To delete the archived copy, run \`${env.invokedAs} workflow delete-archived ${name}\`.`,
-      exitCode: exitCodes.refused,
+      exitCode: exitCodes.rejected,
     });
   }
 }

@@ -4,7 +4,7 @@ import { suggestion } from "../closest.ts";
 import { inCluster } from "../cluster/context.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import type { Explained } from "../explain/state.ts";
+import type { ExplainableObject } from "../explain/state.ts";
 import { requireKind } from "./kinds.ts";
 import { forEachTarget, parseTargets, read } from "./targets.ts";
 import type { RunVerb } from "./types.ts";
@@ -21,7 +21,7 @@ export const explain: RunVerb = async ({ words, flags, parent }, env) => {
   return inCluster(flags, env, (cluster) =>
     forEachTarget(targets, cluster, async (target) => {
       const { kind, object } = await read(target, cluster);
-      return void print(await objectLines(kind.resource, object as Explained, cluster));
+      return void print(await objectLines(kind.resource, object as ExplainableObject, cluster));
     }),
   );
 };

@@ -14,8 +14,8 @@ const cases: Record<string, [filters: FilterFlags, want: string | undefined]> = 
   nothing: [{}, undefined],
   "a Runtime": [{ runtime: "bash" }, "spec.runtime=bash"],
   "a phase": [{ phase: "Failed" }, "status.phase=Failed"],
-  "a phase in other letters": [{ phase: "failed" }, "status.phase=Failed"],
-  "several phases are none of the others": [{ phase: "Failed, timeout" }, others("Failed", "Timeout")],
+  "a phase in a different case": [{ phase: "failed" }, "status.phase=Failed"],
+  "several phases exclude all other phases": [{ phase: "Failed, timeout" }, others("Failed", "Timeout")],
   both: [{ phase: "Running", runtime: "bash" }, "spec.runtime=bash,status.phase=Running"],
 };
 

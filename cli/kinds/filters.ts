@@ -31,8 +31,8 @@ export const filterPath = ({ record }: CliKind, flag: (typeof fieldFlags)[number
  */
 export const selectionsOf = (kind: CliKind, flags: FilterFlags): Promise<Selection[]> =>
   Promise.all(
-    [kind, ...(kind.fallback && flags.phase === undefined ? [kind.fallback] : [])].map((one) =>
-      selectionOf(one, flags),
+    [kind, ...(kind.fallback && flags.phase === undefined ? [kind.fallback] : [])].map((candidate) =>
+      selectionOf(candidate, flags),
     ),
   );
 
@@ -46,8 +46,8 @@ async function selectionOf(kind: CliKind, flags: FilterFlags): Promise<Selection
     if (path === undefined) {
       throw new CliError(`--${flag} does not apply to ${kind.titles}`, { advice: "Select them with --selector." });
     }
-    const all = flag === "phase" ? await phasesOf(kind) : [];
-    const wanted = flag === "phase" ? parsePhases(text, all) : [text];
+    const phases = flag === "phase" ? await phasesOf(kind) : [];
+    const wanted = flag === "phase" ? parsePhases(text, phases) : [text];
     const field = path.slice(1);
     const read = compilePath(path);
     const missing = flag === "phase" ? "Pending" : undefined;
@@ -55,7 +55,7 @@ async function selectionOf(kind: CliKind, flags: FilterFlags): Promise<Selection
       tests.push((object) => wanted.some((value) => value === (read(object)[0] ?? missing)));
     } else if (wanted.length === 1) terms.push(`${field}=${wanted[0]}`);
     // Field selectors have no "in" operator, so selecting several phases excludes the others.
-    else terms.push(...all.filter((phase) => !wanted.includes(phase)).map((phase) => `${field}!=${phase}`));
+    else terms.push(...phases.filter((phase) => !wanted.includes(phase)).map((phase) => `${field}!=${phase}`));
   }
   const labels = [flags.selector, ...Object.entries(flags.label ?? {}).map((pair) => pair.join("="))].filter(Boolean);
   return { kind, tests, labelSelector: labels.join(",") || undefined, fieldSelector: terms.join(",") || undefined };

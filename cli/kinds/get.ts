@@ -21,18 +21,18 @@ export const get: RunVerb = (request, env) => {
   if (words.length === 0 && !isFiltered(flags) && !flags.allNamespaces && !flags.watch)
     throw nothingSpecified(request.parent ?? kinds.runs);
   return inCluster(flags, env, async (cluster) => {
-    const given = await splitKind(request, cluster, true);
-    if (given.names.length === 0) {
-      const kind = asInKubectl(given.kind ?? kinds.runs);
+    const parsed = await splitKind(request, cluster, true);
+    if (parsed.names.length === 0) {
+      const kind = asInKubectl(parsed.kind ?? kinds.runs);
       return showList(kind, await selectionsOf(kind, flags), format, flags, cluster);
     }
     if (flags.allNamespaces) {
       throw new CliError("names cannot be combined with --all-namespaces", { advice: "Select a namespace with -n." });
     }
     // In `krt get wfr/a b`, both names are WorkflowRuns.
-    const targets = parseTargets(given, findKind(/^(.*)\//.exec(words[0] ?? "")?.[1] ?? ""));
+    const targets = parseTargets(parsed, findKind(/^(.*)\//.exec(words[0] ?? "")?.[1] ?? ""));
     const found: Found[] = [];
-    const shown = new Map<string, CliKind>();
+    const kindsByName = new Map<string, CliKind>();
     const code = await forEachTarget(targets, cluster, async (target) => {
       const { kind, object } = await read(target, cluster);
       if (flags.watch && isFromArchive(object)) {
@@ -42,8 +42,8 @@ export const get: RunVerb = (request, env) => {
       if (kind.show && flags.output === undefined && !flags.watch)
         return void (await kind.show(object, flags, cluster));
       const key = `${kind.word} ${kind.resource.kind}`;
-      const plain = shown.get(key) ?? asInKubectl(kind);
-      shown.set(key, plain);
+      const plain = kindsByName.get(key) ?? asInKubectl(kind);
+      kindsByName.set(key, plain);
       found.push({ kind: plain, object });
       return undefined;
     });
@@ -57,7 +57,7 @@ export const get: RunVerb = (request, env) => {
       return (await import("./watch.ts")).watch(selections, format, { ...flags, all: true }, cluster);
     }
     const options = { format, list: targets.length > 1 };
-    writeAs(format.as, env.out, await showFound([...shown.values()], found, options, flags, cluster));
+    writeAs(format.as, env.out, await showFound([...kindsByName.values()], found, options, flags, cluster));
     return code;
   });
 };

@@ -9,7 +9,7 @@ import { functions, workflowRuns } from "#api/resources.ts";
 import { runPhases } from "#api/runs/phases.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { suggestion } from "../closest.ts";
-import { kindCalled, nameOfKind, sessionName } from "../cluster/object-name.ts";
+import { kindByName, nameOfKind, sessionName } from "../cluster/object-name.ts";
 import { CliError } from "../errors.ts";
 import type { CliKind } from "./types.ts";
 
@@ -91,7 +91,7 @@ export const kinds: Readonly<Record<keyof typeof kindRecords | "sessions", CliKi
 export const runOrFunction: CliKind = { ...runs, fallback: kinds.functions };
 
 export function findKind(text: string): CliKind | undefined {
-  const word = kindCalled(text)?.word;
+  const word = kindByName(text)?.word;
   return Object.values(kinds).find((kind) => kind.word === word);
 }
 

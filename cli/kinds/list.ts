@@ -49,10 +49,10 @@ export async function showList(
     const rows = table.rows.map((cells) => cells.map(printable));
     if (rows.length > 0) text = `${fittedTableLines(table.headers, rows, width).join("\n")}\n`;
   } else {
-    const current = selections.map((one) =>
-      hidesEnded(one.kind, flags)
-        ? { ...one, fieldSelector: [one.fieldSelector, unfinishedRuns].filter(Boolean).join(",") }
-        : one,
+    const current = selections.map((selection) =>
+      hidesEnded(selection.kind, flags)
+        ? { ...selection, fieldSelector: [selection.fieldSelector, unfinishedRuns].filter(Boolean).join(",") }
+        : selection,
     );
     const found = await readSelections(current, namespace, cluster);
     if (format.as === "table")

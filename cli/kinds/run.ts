@@ -68,7 +68,7 @@ async function explainNotStarted(
     .get({ name, namespace })
     .catch(() => undefined);
   // When following, a Run that is about to start needs no explanation.
-  const why = run === undefined || (follow && run.status?.reason === undefined) ? undefined : whyNotStarted(run);
-  if (why !== undefined) env.err.write(`krt: Run ${name} ${why}\n`);
-  return why !== undefined;
+  const reason = run === undefined || (follow && run.status?.reason === undefined) ? undefined : whyNotStarted(run);
+  if (reason !== undefined) env.err.write(`krt: Run ${name} ${reason}\n`);
+  return reason !== undefined;
 }

@@ -60,21 +60,23 @@ export async function splitKind(
  *
  * @param bare the kind of a name without a prefix, if the command line does not specify one
  */
-export function parseTargets({ kind: stated, names }: Names, bare = runOrFunction): Target[] {
+export function parseTargets({ kind: explicitKind, names }: Names, bare = runOrFunction): Target[] {
   const targets = names.map((text): Target => {
     if (text.includes(",") && text.split(",").every((word) => findKind(word)))
       throw new CliError(`"${text}" lists several kinds`, { advice: "Run the command once for each kind." });
-    if (!text.includes("/")) return { kind: stated ?? (isLatestAlias(text) ? kinds.workflowruns : bare), name: text };
+    if (!text.includes("/"))
+      return { kind: explicitKind ?? (isLatestAlias(text) ? kinds.workflowruns : bare), name: text };
     const [word = "", name = "", ...more] = text.split("/");
     if (name === "" || more.length > 0)
       throw new CliError(`"${text}" is not a valid name`, { advice: "Use NAME or KIND/NAME." });
     const kind = requireKind(word);
-    if (stated === undefined) return { kind, name, hasPrefix: true };
+    if (explicitKind === undefined) return { kind, name, hasPrefix: true };
     // `-o name` prints sessions, and the functions that are a single Run, as Runs.
-    const subset = kind === kinds.runs ? [stated, stated.fallback].find((one) => one?.includes) : undefined;
-    const accepted = subset ?? (kind.word === stated.word ? stated : kind.command === stated.command && kind);
+    const subset = kind === kinds.runs ? [explicitKind, explicitKind.fallback].find((one) => one?.includes) : undefined;
+    const accepted =
+      subset ?? (kind.word === explicitKind.word ? explicitKind : kind.command === explicitKind.command && kind);
     if (accepted) return { kind: accepted, name, hasPrefix: true };
-    throw new CliError(`"${text}" is not one of the ${stated.titles}`, {
+    throw new CliError(`"${text}" is not one of the ${explicitKind.titles}`, {
       advice: `To refer to objects of other kinds, put the verb first, as in \`krt get ${text}\`.`,
     });
   });
@@ -85,9 +87,9 @@ export function parseTargets({ kind: stated, names }: Names, bare = runOrFunctio
 export async function targetsOf(request: VerbRequest, cluster: ClusterContext): Promise<Target[]> {
   const { flags } = request;
   const { client, namespace } = cluster;
-  const given = await splitKind(request, cluster);
-  if (given.names.length > 0) return parseTargets(given);
-  const { kind = kinds.runs } = given;
+  const parsed = await splitKind(request, cluster);
+  if (parsed.names.length > 0) return parseTargets(parsed);
+  const { kind = kinds.runs } = parsed;
   // An empty selector, as from an unset shell variable, would select every object.
   const { selector, ...others } = flags;
   if (!selector?.trim() && !isFiltered(others)) throw nothingSpecified(kind);
@@ -104,7 +106,7 @@ export const nothingSpecified = ({ titles }: CliKind): CliError =>
 /** Reads an object. Finished WorkflowRuns and their children can come from the archive. */
 export async function read({ kind, name }: Target, cluster: ClusterContext): Promise<Found> {
   const { client, namespace, env } = cluster;
-  const exitCode = exitCodes.refused;
+  const exitCode = exitCodes.rejected;
   const object = await client
     .of(kind.resource)
     .get({ name, namespace })

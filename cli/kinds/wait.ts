@@ -11,7 +11,7 @@ import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { endOf } from "../cluster/run-end.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
-import type { Explained } from "../explain/state.ts";
+import type { ExplainableObject } from "../explain/state.ts";
 import { forEachTarget, read, type Target, targetsOf } from "./targets.ts";
 import type { CliKind, RunVerb } from "./types.ts";
 
@@ -19,9 +19,9 @@ export const wait: RunVerb = (request, env) =>
   inCluster(request.flags, env, async (cluster) => {
     const { timeout } = request.flags;
     const targets = await targetsOf(request, cluster);
-    const late = new AbortController();
-    const cancel = timeout === undefined ? () => {} : env.clock.after(timeout, () => late.abort());
-    const signal = AbortSignal.any([late.signal, env.interrupted]);
+    const timeoutAbort = new AbortController();
+    const cancel = timeout === undefined ? () => {} : env.clock.after(timeout, () => timeoutAbort.abort());
+    const signal = AbortSignal.any([timeoutAbort.signal, env.interrupted]);
     return forEachTarget(targets, cluster, async (target) => {
       const { kind, name } = target;
       const object = await waitFor(target, signal, cluster).catch((error: unknown) => {
@@ -40,18 +40,22 @@ export const wait: RunVerb = (request, env) =>
     }).finally(cancel);
   });
 
-async function waitFor(target: Target, signal: AbortSignal, cluster: ClusterContext): Promise<Explained | undefined> {
+async function waitFor(
+  target: Target,
+  signal: AbortSignal,
+  cluster: ClusterContext,
+): Promise<ExplainableObject | undefined> {
   const { kind, name } = target;
   if (kind.includes) await read(target, cluster);
-  if (kind.wait) return (await (await kind.wait()).wait(name, signal, cluster)) as Explained;
+  if (kind.wait) return (await (await kind.wait()).wait(name, signal, cluster)) as ExplainableObject;
   // The outcome of a large run does not depend on its jobs, which would need more requests and another permission.
   const client = withArchiveNotice(createSummaryClient(cluster.client.transport), cluster.env);
-  const until = (object: Explained) => outcomeOf(kind, object) !== undefined;
-  return waitUntil<Explained>(kind.resource, name, { until, signal }, { ...cluster, client });
+  const until = (object: ExplainableObject) => outcomeOf(kind, object) !== undefined;
+  return waitUntil<ExplainableObject>(kind.resource, name, { until, signal }, { ...cluster, client });
 }
 
 /** Returns whether the object has reached its goal or has failed, or undefined while it is in progress. */
-function outcomeOf({ goal }: CliKind, object: Explained): boolean | undefined {
+function outcomeOf({ goal }: CliKind, object: ExplainableObject): boolean | undefined {
   const { metadata, status } = object;
   if ("isFinished" in goal) return goal.isFinished(object) ? status?.phase === "Succeeded" : undefined;
   if (goal.condition === undefined) return true;
@@ -62,7 +66,7 @@ function outcomeOf({ goal }: CliKind, object: Explained): boolean | undefined {
 }
 
 /** @throws CliError if the object has failed */
-function report({ kind, name }: Target, object: Explained, { env }: ClusterContext): void {
+function report({ kind, name }: Target, object: ExplainableObject, { env }: ClusterContext): void {
   const finishes = "isFinished" in kind.goal;
   const subject = `${kind.title} ${name}`;
   if (outcomeOf(kind, object)) return void env.out.write(`${subject} ${finishes ? endOf(object) : "is ready"}\n`);

@@ -27,23 +27,26 @@ export async function watch(
   // A table does not need the jobs of a large run.
   const client = format.as === "table" ? createSummaryClient(cluster.client.transport) : cluster.client;
   const print = printer(format, flags, cluster);
-  const ending = new AbortController();
-  const signal = AbortSignal.any([env.interrupted, ending.signal]);
+  const abortController = new AbortController();
+  const signal = AbortSignal.any([env.interrupted, abortController.signal]);
   let readable = selections.length;
   async function follow({ kind, tests, ...selectors }: Selection): Promise<void> {
     const isWanted = (object: KubeObject) => tests.every((test) => test(object));
     const changes = watchSelection(kind.resource, { ...selectors, namespace }, signal, { ...cluster, client });
     for await (const { type, objects } of changes) {
       const hides = type === "listed" && hidesEnded(kind, flags);
-      const shown = objects.filter((one) => isWanted(one) && !(hides && isTerminal((one as Run).status?.phase)));
-      shown.sort((a, b) => byAge(a.metadata.creationTimestamp, b.metadata.creationTimestamp));
-      const what = isFiltered(flags) ? "was deleted, or no longer matches" : "was deleted";
-      if (type === "removed") for (const one of shown) env.err.write(`${kind.title} ${one.metadata.name} ${what}\n`);
-      else if (shown.length > 0) await print(kind, shown);
+      const visibleObjects = objects.filter(
+        (one) => isWanted(one) && !(hides && isTerminal((one as Run).status?.phase)),
+      );
+      visibleObjects.sort((a, b) => byAge(a.metadata.creationTimestamp, b.metadata.creationTimestamp));
+      const removalNote = isFiltered(flags) ? "was deleted, or no longer matches" : "was deleted";
+      if (type === "removed")
+        for (const object of visibleObjects) env.err.write(`${kind.title} ${object.metadata.name} ${removalNote}\n`);
+      else if (visibleObjects.length > 0) await print(kind, visibleObjects);
     }
   }
   const tolerate = (error: unknown) => (isInvisible(error) && --readable > 0 ? undefined : Promise.reject(error));
-  await Promise.all(selections.map((one) => follow(one).catch(tolerate))).finally(() => ending.abort());
+  await Promise.all(selections.map((one) => follow(one).catch(tolerate))).finally(() => abortController.abort());
   return exitCodes.interrupted;
 }
 

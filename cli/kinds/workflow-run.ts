@@ -29,12 +29,12 @@ export const logs = (
 export const describe = async (run: WorkflowRun, cluster: ClusterContext): Promise<string[]> => [
   ...describeObject(kindRecords.workflowruns, run, cluster.clock.now()),
   ...section("Jobs", await treeLines(run, {}, cluster)),
-  ...section("Moves", moveLines(run)),
+  ...section("Moves", jobMoveLines(run)),
   ...section("Actions", actionLines(run)),
   ...section("Exec commands", await readExecLines(run, cluster)),
 ];
 
-function moveLines({ status }: WorkflowRun): string[] {
+function jobMoveLines({ status }: WorkflowRun): string[] {
   const rows = Object.entries(status?.jobs ?? {}).flatMap(([id, { moves = [], cannotMove }]) => [
     ...moves.map(({ reason, saveTime, restoreTime = "", previousImage }) => [
       id,

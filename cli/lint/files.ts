@@ -5,7 +5,7 @@ import { type Finding, lint } from "./lint.ts";
 import { ordered } from "./report.ts";
 import { validationServer } from "./server.ts";
 
-export interface Linted {
+export interface LintResult {
   /** Sorted by file and position. */
   readonly findings: readonly Finding[];
   /** The number of files that were checked. */
@@ -23,7 +23,7 @@ export async function lintFiles(
   namespace: string | undefined,
   env: Pick<Environment, "files" | "clock" | "random">,
   dialect?: FileDialect,
-): Promise<Linted> {
+): Promise<LintResult> {
   const { manifests, problems, warnings, emptyFiles, ...read } = await parseFiles(
     paths,
     namespace,

@@ -29,7 +29,7 @@ ${indented(job, 6)}
 }
 
 /** Syntax that users bring from GitHub Actions, with fragments of the expected messages. */
-const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages: RegExp]> = {
+const githubIdioms: Record<string, [snippets: Parameters<typeof lintWith>[0], messages: RegExp]> = {
   on: [{ spec: "on: [push]" }, /^spec\.on\.push: .*create a WorkflowRun/],
   permissions: [{ spec: "permissions: {contents: read}" }, /^spec\.permissions: not supported\. .*set its identity/],
   "permissions of a job": [{ job: "permissions: write-all" }, /build\.permissions: not supported/],
@@ -66,7 +66,7 @@ const habits: Record<string, [snippets: Parameters<typeof lintWith>[0], messages
   ],
 };
 
-test.each(Object.entries(habits))("%s", async (_, [snippets, messages]) => {
+test.each(Object.entries(githubIdioms))("%s", async (_, [snippets, messages]) => {
   const found = await lintWith(snippets);
   expect(found.messages).toEqual([expect.stringMatching(messages)]);
   expect(found.code).toBe(2);

@@ -29,7 +29,7 @@ const cases: Record<string, { text: string; want: string }> = {
           ^
 `,
   },
-  "an expression in a block of text": {
+  "an expression in a block scalar": {
     text: joined(
       runtime,
       workflow.replace(
@@ -42,7 +42,7 @@ const cases: Record<string, { text: string; want: string }> = {
                          ^
 `,
   },
-  "an expression in quotes with doubled ones": {
+  "an expression in a string with doubled quotes": {
     text: joined(runtime, workflow.replace("run: make", "run: 'echo ''a'' ${{ nope }}'")),
     want: `ci.yaml:15:45: Workflow ci: spec.jobs.build.steps[0].run: unknown name "nope". Available names: needs, jobs, inputs, run, job, env and steps. If you meant a string, put it in single quotes.
             - {name: make, run: 'echo ''a'' \${{ nope }}'}
@@ -69,7 +69,7 @@ const cases: Record<string, { text: string; want: string }> = {
               ^
 `,
   },
-  "a place in a script that only the Runtime explains": {
+  "a script position whose meaning depends on the Runtime": {
     text: joined(
       runtime.replace("spec:", "spec:\n  server: {interpreter: python}"),
       workflow
@@ -89,7 +89,7 @@ const cases: Record<string, { text: string; want: string }> = {
           ^
 `,
   },
-  "a WorkflowAction in small letters, with the parameters of another one": {
+  "a lowercase WorkflowAction with the parameters of another action": {
     text: `${header}\nkind: WorkflowAction\nmetadata: {generateName: stop-}\nspec: {workflowRef: {name: ci-1}, action: resume, stop: {}}\n`,
     want: `ci.yaml:4:35: WorkflowAction stop-*: spec.action: action must begin with a capital letter: Suspend, Resume, Stop, Terminate, Retry or Skip
     spec: {workflowRef: {name: ci-1}, action: resume, stop: {}}
@@ -99,7 +99,7 @@ ci.yaml:4:51: WorkflowAction stop-*: spec.stop: stop is only valid when action i
                                                       ^
 `,
   },
-  "a file that is no YAML": {
+  "a file that is not valid YAML": {
     text: `${header}\nkind: [`,
     want: `ci.yaml:2:8: flow sequence in block collection must be sufficiently indented and end with a ]
 `,

@@ -35,27 +35,31 @@ export interface Finding extends Problem {
  */
 export async function lint(manifests: readonly Manifest[], server: ValidationServer): Promise<Finding[]> {
   const errors: Problem[] = [];
-  const sound: Manifest[] = [];
+  const validManifests: Manifest[] = [];
   for (const manifest of manifests.toSorted((a, b) => rankOf(a.resource) - rankOf(b.resource))) {
     const admitted = await admit(manifest, server.client);
     if (Array.isArray(admitted)) errors.push(...admitted);
-    else sound.push(admitted);
+    else validManifests.push(admitted);
   }
-  for (const manifest of sound) errors.push(...together(manifest, sound));
-  const doubts = sound.flatMap((manifest) => doubtful(manifest, sound).map((doubt) => fieldProblem(manifest, doubt)));
+  for (const manifest of validManifests) errors.push(...crossManifestProblems(manifest, validManifests));
+  const likelyMistakes = validManifests.flatMap((manifest) =>
+    findLikelyMistakes(manifest, validManifests).map((mistake) => fieldProblem(manifest, mistake)),
+  );
   // A workflow can use a template that comes later in the files, so admission is asked again when all objects exist.
-  for (const manifest of sound) {
-    const problems = await admissionProblems(manifest, sound, server);
-    doubts.push(...problems.filter((problem) => !errors.some((error) => isSamePosition(error, problem))));
+  for (const manifest of validManifests) {
+    const problems = await admissionProblems(manifest, validManifests, server);
+    likelyMistakes.push(...problems.filter((problem) => !errors.some((error) => isSamePosition(error, problem))));
   }
   // A rejected object is still defined, so references to it are not reported as missing.
   const warnings = missingReferences(withBuiltInRuntimes(manifests)).filter(
     (missing) => !errors.some((error) => error.file === missing.file && error.line === missing.line),
   );
-  const firstMentions = [...Map.groupBy(warnings, ({ message }) => message).values()].flatMap((all) => all.slice(0, 1));
+  const firstMentions = [...Map.groupBy(warnings, ({ message }) => message).values()].flatMap((manifests) =>
+    manifests.slice(0, 1),
+  );
   return [
     ...errors.map((problem) => ({ ...problem, severity: "error" as const })),
-    ...[...firstMentions, ...doubts].map((problem) => ({ ...problem, severity: "warning" as const })),
+    ...[...firstMentions, ...likelyMistakes].map((problem) => ({ ...problem, severity: "warning" as const })),
   ];
 }
 
@@ -67,7 +71,7 @@ async function admit(manifest: Manifest, client: Client): Promise<Manifest | Pro
     await client
       .of(namespaces)
       .create({ metadata: { name: namespace } })
-      .catch(ifThere);
+      .catch(ignoreAlreadyExists);
   try {
     const stored = await client.of(resource).create(asUploaded(manifest), { fieldValidation: "Strict" });
     return { ...manifest, object: { ...object, ...stored, metadata: object.metadata } };
@@ -85,15 +89,15 @@ function asUploaded({ resource, object }: Manifest): Manifest["object"] {
   return workflow;
 }
 
-function ifThere(error: unknown): undefined {
+function ignoreAlreadyExists(error: unknown): undefined {
   if (!isAlreadyExists(error)) throw error;
   return undefined;
 }
 
 /** Checks a workflow that is valid in isolation against the Actions, Workflows and Runtimes in the files. */
-function together(manifest: Manifest, all: readonly Manifest[]): Problem[] {
+function crossManifestProblems(manifest: Manifest, manifests: readonly Manifest[]): Problem[] {
   const { resource, object } = manifest;
-  const where = whereIn(all, object.metadata.namespace);
+  const where = whereIn(manifests, object.metadata.namespace);
   const errors = (): readonly FieldError[] => {
     if (resource.kind === workflows.kind) return workflowErrors((object as unknown as Workflow).spec, where);
     const { jobs } = resource.kind === workflowRuns.kind ? (object as unknown as WorkflowRun).spec : {};
@@ -103,10 +107,10 @@ function together(manifest: Manifest, all: readonly Manifest[]): Problem[] {
 }
 
 /** Finds constructs that are valid, but may not do what the author intended. Admission does not check for them. */
-function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
+function findLikelyMistakes(manifest: Manifest, manifests: readonly Manifest[]): FieldError[] {
   const { resource, object } = manifest;
   if (resource.kind !== workflows.kind && resource.kind !== workflowRuns.kind) return [];
-  const where = whereIn(all, object.metadata.namespace);
+  const where = whereIn(manifests, object.metadata.namespace);
   const { jobs } = (object as unknown as WorkflowRun).spec;
   if (jobs === undefined) return [];
   const spec = resource.kind === workflows.kind ? (object as unknown as Workflow).spec : { jobs };
@@ -119,18 +123,21 @@ function doubtful(manifest: Manifest, all: readonly Manifest[]): FieldError[] {
   return [...likely, ...unquoted, ...programs];
 }
 
-function whereIn(all: readonly Manifest[], namespace: string | undefined): Where {
+function whereIn(manifests: readonly Manifest[], namespace: string | undefined): Where {
   // The server has accepted these objects, so they match their types.
-  const of = <T>(kind: string) =>
-    all
+  const objectsOfKind = <T>(kind: string) =>
+    manifests
       .filter(({ resource, object }) => resource.kind === kind && object.metadata.namespace === namespace)
       .map(({ object }) => object as unknown as T);
   const languages = new Map(
-    of<Runtime>(runtimes.kind).map(({ metadata, spec }) => [metadata.name, runtimeLanguage(spec)]),
+    objectsOfKind<Runtime>(runtimes.kind).map(({ metadata, spec }) => [metadata.name, runtimeLanguage(spec)]),
   );
   return {
     path: "spec",
     languageOf: (name) => languages.get(name),
-    templates: templatesOf({ workflows: of<Workflow>(workflows.kind), actions: of<Action>(actions.kind) }),
+    templates: templatesOf({
+      workflows: objectsOfKind<Workflow>(workflows.kind),
+      actions: objectsOfKind<Action>(actions.kind),
+    }),
   };
 }

@@ -50,8 +50,8 @@ export async function unreadFileHints(flags: SecretFlags & GithubFlags, files: I
     [".vars", "--var-file", flags.varFile],
   ] as const;
   const hints: string[] = [];
-  for (const [file, flag, given] of candidates) {
-    if (given === undefined && (await exists(file, files)))
+  for (const [file, flag, flagValue] of candidates) {
+    if (flagValue === undefined && (await exists(file, files)))
       hints.push(`Note: krt does not read ${file} automatically. To use it, add ${flag} ${file}.`);
   }
   return hints;

@@ -7,16 +7,16 @@ import { artifactClaim, isBuiltInRuntime, runtimeOf } from "./runtimes.ts";
 
 /** Adds the built-in Runtimes that the manifests use but do not define. */
 export function withBuiltInRuntimes(manifests: readonly Manifest[]): Manifest[] {
-  const all = [...manifests];
+  const result = [...manifests];
   for (const manifest of manifests) {
     const { namespace = "default" } = manifest.object.metadata;
     const objectsOf = (kind: string) =>
-      all.flatMap(({ resource, object }) =>
+      result.flatMap(({ resource, object }) =>
         resource.kind === kind && object.metadata.namespace === namespace ? [object] : [],
       );
     const provide = (resource: Manifest["resource"], name: string, object: object) => {
       if (objectsOf(resource.kind).some(({ metadata }) => metadata.name === name)) return;
-      all.push({ ...manifest, resource, object: object as Manifest["object"], scalar: () => undefined });
+      result.push({ ...manifest, resource, object: object as Manifest["object"], scalar: () => undefined });
     };
     for (const { kind, name } of referencesOf(manifest)) {
       const defined = objectsOf(runtimes.kind);
@@ -30,5 +30,5 @@ export function withBuiltInRuntimes(manifests: readonly Manifest[]): Manifest[] 
       provide(runtimes, name, artifactStore ? { ...runtime, spec: { ...runtime.spec, artifactStore } } : runtime);
     }
   }
-  return all;
+  return result;
 }

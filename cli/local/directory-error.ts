@@ -14,33 +14,33 @@ export function isDiskFull(error: unknown): boolean {
 /** Explains why a directory cannot hold a local cluster's state, and what to do. */
 export function directoryError(path: string, error: unknown): CliError {
   const { code, errcode, message } = error as NodeJS.ErrnoException & { readonly errcode?: number };
-  const of = (
-    why: string,
+  const toCliError = (
+    reason: string,
     advice = "Choose another directory with --state-dir.",
     exitCode = exitCodes.usage as number,
   ) =>
-    new CliError(`cannot use ${path} as the state directory of a local cluster: ${why}`, {
+    new CliError(`cannot use ${path} as the state directory of a local cluster: ${reason}`, {
       advice,
       exitCode,
       cause: error,
     });
   if (isDiskFull(error)) {
-    return of(
+    return toCliError(
       "no space left on the device",
       "Free some disk space, or choose another directory with --state-dir.",
       exitCodes.platform,
     );
   }
   if (code === "EACCES" || code === "EPERM" || closedDatabase.has(errcode)) {
-    return of(
+    return toCliError(
       "permission denied",
       "If the directory belongs to another user, only that user can access its cluster. Use --state-dir to choose a directory that you own.",
     );
   }
-  if (code === "ENOTDIR" || code === "EEXIST") return of("part of the path is not a directory");
-  if (code === "EROFS") return of("the file system is read-only");
-  if (code === "ENOENT") return of("the directory cannot be created");
-  return of(message);
+  if (code === "ENOTDIR" || code === "EEXIST") return toCliError("part of the path is not a directory");
+  if (code === "EROFS") return toCliError("the file system is read-only");
+  if (code === "ENOENT") return toCliError("the directory cannot be created");
+  return toCliError(message);
 }
 
 /**

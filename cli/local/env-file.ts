@@ -15,7 +15,7 @@ export function parseEnvFile(file: string, content: string): Map<string, string>
     const line = text.slice(0, text.length - rest.length).split("\n").length;
     throw new CliError(`${file}:${line}: ${message}`, { advice });
   };
-  const take = (pattern: RegExp): RegExpExecArray | undefined => {
+  const consume = (pattern: RegExp): RegExpExecArray | undefined => {
     const match = pattern.exec(rest) ?? undefined;
     rest = rest.slice(match?.[0].length);
     return match;
@@ -23,15 +23,15 @@ export function parseEnvFile(file: string, content: string): Map<string, string>
   if (text.includes("\0"))
     fail("the file contains NUL characters, which suggests that it is encoded in UTF-16", "Save it as UTF-8.");
   while (rest !== "") {
-    if (take(blankOrComment)) continue;
+    if (consume(blankOrComment)) continue;
     const name =
-      take(assignment)?.[1] ??
+      consume(assignment)?.[1] ??
       fail(
         "expected NAME=value, where NAME has only letters, digits and _",
         "Put quotes around a value that spans several lines, and start a comment with #.",
       );
-    const [, quote, quoted] = take(quotedValue) ?? [];
-    const unquoted = (take(/^[^\n]*/)?.[0] ?? "").replace(trailingComment, "").replace(/^[ \t]+|[ \t]+$/g, "");
+    const [, quote, quoted] = consume(quotedValue) ?? [];
+    const unquoted = (consume(/^[^\n]*/)?.[0] ?? "").replace(trailingComment, "").replace(/^[ \t]+|[ \t]+$/g, "");
     if (quoted !== undefined && unquoted !== "") {
       fail(
         `unexpected text after the closing ${quote} of a value`,

@@ -8,19 +8,19 @@ import { execute } from "./execute.ts";
 
 /** An environment in which no cluster can start, because its directory does not exist. */
 function setup() {
-  const happened: string[] = [];
+  const events: string[] = [];
   const { env, out } = fakeEnvironment(fakeFiles({ "all.yaml": joined(runtime, run) }));
   const broken: Environment = {
     ...env,
     stateDirectories: {
       make: async () => "/nowhere/krt-1",
-      remove: async (path) => void happened.push(`removed ${path}`),
-      removeOnAbruptExit: () => () => void happened.push("exit is no longer watched"),
+      remove: async (path) => void events.push(`removed ${path}`),
+      removeOnAbruptExit: () => () => void events.push("exit is no longer watched"),
     },
     openLogFile: async (path) => ({
       logger: silentLogger,
       tail: (lines) => [`the last of ${lines} lines of ${path}`],
-      close: () => void happened.push("log closed"),
+      close: () => void events.push("log closed"),
     }),
   };
   const start = (keep: boolean) => {
@@ -35,11 +35,11 @@ function setup() {
     };
     return execute(["all.yaml"], options, broken).catch((error: unknown) => error);
   };
-  return { start, happened, out };
+  return { start, events, out };
 }
 
 test("a cluster that cannot start is reported with the end of its log", async () => {
-  const { start, happened } = setup();
+  const { start, events } = setup();
   const error = await start(false);
   expect(error).toBeInstanceOf(CliError);
   expect((error as CliError).exitCode).toBe(4);
@@ -48,12 +48,12 @@ test("a cluster that cannot start is reported with the end of its log", async ()
     "     the last of 20 lines of /nowhere/krt-1/cluster.log",
     "     Your files did not cause this error. For more details, run the command again with --keep --verbose.",
   ]);
-  expect(happened).toEqual(["log closed", "removed /nowhere/krt-1", "exit is no longer watched"]);
+  expect(events).toEqual(["log closed", "removed /nowhere/krt-1", "exit is no longer watched"]);
 });
 
 test("--keep keeps the directory even if the cluster cannot start", async () => {
-  const { start, happened, out } = setup();
+  const { start, events, out } = setup();
   await start(true);
-  expect(happened).toEqual(["log closed"]);
+  expect(events).toEqual(["log closed"]);
   expect(out.take()[0]).toBe("Kept /nowhere/krt-1. Delete it when you no longer need it.");
 });

@@ -31,7 +31,7 @@ export async function execute(
     return exitCodes.succeeded;
   }
   const directory = await env.stateDirectories.make();
-  const staying = options.keep ? () => {} : env.stateDirectories.removeOnAbruptExit(directory);
+  const cancelRemoval = options.keep ? () => {} : env.stateDirectories.removeOnAbruptExit(directory);
   const log = await env.openLogFile(clusterLog(directory), options.verbose);
   let view: View | undefined;
   try {
@@ -47,15 +47,15 @@ export async function execute(
     log.close();
     if (options.keep) env.out.write(lines(keptLines(directory, view)));
     else await env.stateDirectories.remove(directory);
-    staying();
+    cancelRemoval();
   }
 }
 
 const lines = (texts: readonly string[]) => texts.map((text) => `${text}\n`).join("");
 
 function platformError(error: unknown, log: LogFile): CliError {
-  const why = errorMessage(error);
-  return new CliError(`the local cluster failed: ${why}`, {
+  const reason = errorMessage(error);
+  return new CliError(`the local cluster failed: ${reason}`, {
     details: log.tail(logTail),
     advice: "Your files did not cause this error. For more details, run the command again with --keep --verbose.",
     exitCode: exitCodes.platform,

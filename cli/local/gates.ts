@@ -19,19 +19,19 @@ interface GatePromptDeps {
 /** Prompts for one gate at a time until the signal is aborted. A prompt is cancelled when its gate stops waiting. */
 export function answerGates(deps: GatePromptDeps, signal: AbortSignal): void {
   const { cluster, display, env, logger } = deps;
-  let turn = Promise.resolve();
-  const ask = (gate: Gate, over: AbortSignal) => {
-    turn = turn
-      .then(() => answer(gate, deps, AbortSignal.any([signal, over])))
+  let promptQueue = Promise.resolve();
+  const enqueuePrompt = (gate: Gate, gateClosed: AbortSignal) => {
+    promptQueue = promptQueue
+      .then(() => promptForGate(gate, deps, AbortSignal.any([signal, gateClosed])))
       .catch((error) => display.note(asError(error).message));
   };
-  watchGates(ask, { client: cluster.client, clock: env.clock, random: env.random, logger }, signal);
+  watchGates(enqueuePrompt, { client: cluster.client, clock: env.clock, random: env.random, logger }, signal);
 }
 
 /** After these rejections, the gate is still waiting. */
 const reasonsToAskAgain = ["InvalidOutputParameters", "ApprovalDenied"];
 
-async function answer(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Promise<void> {
+async function promptForGate(gate: Gate, deps: GatePromptDeps, signal: AbortSignal): Promise<void> {
   const { cluster, display, env } = deps;
   const { name, namespace = "" } = gate.run.metadata;
   while (!signal.aborted) {

@@ -23,8 +23,8 @@ test("the jobs of a referenced Workflow are in dependency order", () => {
 
 test("the inline jobs of a WorkflowRun are in dependency order", () => {
   const jobs = member(definitions[0]?.object.spec, "jobs") as Record<string, never>;
-  const own = { ...aWorkflowRun("own-1", {}), spec: { jobs } };
-  expect(jobOrders({ definitions: [] }, [own])("own-1")).toEqual(["first", "middle", "last"]);
+  const inlineRun = { ...aWorkflowRun("own-1", {}), spec: { jobs } };
+  expect(jobOrders({ definitions: [] }, [inlineRun])("own-1")).toEqual(["first", "middle", "last"]);
 });
 
 test("a Workflow in another namespace is ignored", () => {

@@ -33,8 +33,8 @@ export const addPod: AddCommand = (parent, env, end) => {
     .alias("ls")
     .description("Lists the Pods of all Runtimes.")
     .action(async (flags: StateFlags) => {
-      await withPods(flags, env, async (_client, all) => {
-        const rows = all.map((one) => rowOf(one, env.clock.now()));
+      await withPods(flags, env, async (_client, podList) => {
+        const rows = podList.map((one) => rowOf(one, env.clock.now()));
         const lines = tableLines(["NAMESPACE", "NAME", "RUNTIME", "READY", "STATUS", "RESTARTS", "AGE"], rows);
         if (rows.length === 0) env.err.write("No Pods found. Create a Runtime first.\n");
         else env.out.write(lines.map((line) => `${line}\n`).join(""));
@@ -52,8 +52,8 @@ export const addPod: AddCommand = (parent, env, end) => {
     .option("-c, --container <name>", `only kill this container: ${Object.keys(components).join(" or ")}`)
     .action(async (name: string, flags: KillFlags) => {
       const component = componentOf(flags.container);
-      await withPods(flags, env, async (client, all) => {
-        const found = findPod(name, all);
+      await withPods(flags, env, async (client, podList) => {
+        const found = findPod(name, podList);
         if (component === undefined) await killPod(found, client);
         else await crash(found, component, flags.container ?? "", env);
       });
@@ -73,7 +73,7 @@ export const addPod: AddCommand = (parent, env, end) => {
 function withPods(
   flags: StateFlags,
   env: Environment,
-  work: (client: Client, all: readonly Pod[]) => Promise<void>,
+  work: (client: Client, podList: readonly Pod[]) => Promise<void>,
 ): Promise<void> {
   const { kubeconfig } = requireRunning(stateDirectory(flags.stateDir, env.variables), env);
   return inCluster({ kubeconfig }, env, async ({ client }) => {
@@ -84,14 +84,14 @@ function withPods(
 
 function rowOf({ metadata, status }: Pod, now: number): string[] {
   const containers = status?.containerStatuses ?? [];
-  const all = [...(status?.initContainerStatuses ?? []), ...containers];
+  const allContainers = [...(status?.initContainerStatuses ?? []), ...containers];
   return [
     metadata.namespace ?? "",
     metadata.name,
     metadata.labels?.[labels.runtime] ?? "",
     conditionOf(status?.conditions, "Ready")?.status === "True" ? "yes" : "no",
     metadata.deletionTimestamp === undefined ? (status?.phase ?? "Pending") : "Terminating",
-    String(all.reduce((sum, { restartCount }) => sum + restartCount, 0)),
+    String(allContainers.reduce((sum, { restartCount }) => sum + restartCount, 0)),
     age(metadata.creationTimestamp, now),
   ];
 }
@@ -106,14 +106,14 @@ function componentOf(container: string | undefined): string | undefined {
   });
 }
 
-function findPod(name: string, all: readonly Pod[]): Pod {
-  const found = all.find(({ metadata }) => metadata.name === name);
+function findPod(name: string, podList: readonly Pod[]): Pod {
+  const found = podList.find(({ metadata }) => metadata.name === name);
   if (found !== undefined) return found;
-  const names = all.map(({ metadata }) => metadata.name);
-  const there = names.length === 0 ? "The cluster has no Pods." : `Available Pods: ${names.join(", ")}.`;
+  const names = podList.map(({ metadata }) => metadata.name);
+  const available = names.length === 0 ? "The cluster has no Pods." : `Available Pods: ${names.join(", ")}.`;
   throw new CliError(`Pod "${name}" not found`, {
-    advice: suggestion(name, names) ?? there,
-    exitCode: exitCodes.refused,
+    advice: suggestion(name, names) ?? available,
+    exitCode: exitCodes.rejected,
   });
 }
 

@@ -251,8 +251,11 @@ describe("built-in Runtimes", () => {
   });
 
   test("a built-in Runtime shares the store of a Runtime in the files", async () => {
-    const own = `${runtime.replace("bash", "own")}  artifactStore: {driver: S3, s3: {bucket: files}}\n`;
+    const customRuntime = `${runtime.replace("bash", "own")}  artifactStore: {driver: S3, s3: {bucket: files}}\n`;
     const spec = { artifactStore: { s3: { bucket: "files" } } };
-    expect(await definitionsOf(joined(own, run))).toMatchObject([{ spec }, { metadata: { name: "bash" }, spec }]);
+    expect(await definitionsOf(joined(customRuntime, run))).toMatchObject([
+      { spec },
+      { metadata: { name: "bash" }, spec },
+    ]);
   });
 });

@@ -6,7 +6,7 @@ import { CliError } from "../errors.ts";
 import type { GithubFlags } from "../github/flags.ts";
 import { type GithubOptions, readGithubOptions } from "../github/options.ts";
 import { githubFiles } from "../github/recognize.ts";
-import { type Given, withInputs } from "../inputs/set-inputs.ts";
+import { type RawInputs, withInputs } from "../inputs/set-inputs.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { member } from "../manifests/members.ts";
 import { type Plan, planOf, withParallelism } from "../manifests/plan.ts";
@@ -21,8 +21,8 @@ import { withListedReferences, withReferencedSecrets } from "./value-from.ts";
 export interface PrepareOptions extends SecretFlags, GithubFlags {
   readonly namespace: string | undefined;
   /** Inputs of the Workflows. */
-  readonly set: Given;
-  readonly upload?: Given;
+  readonly set: RawInputs;
+  readonly upload?: RawInputs;
   /** The names of the Workflows to run. If empty, the files determine what runs. */
   readonly workflows: readonly string[];
   readonly parallelism?: number;
@@ -31,19 +31,23 @@ export interface PrepareOptions extends SecretFlags, GithubFlags {
 }
 
 /** @throws ManifestError or CliError */
-export async function prepare(given: readonly string[], options: PrepareOptions, env: Environment): Promise<Plan> {
-  await checkActArguments(given, options.namespace, env.files);
+export async function prepare(
+  pathArguments: readonly string[],
+  options: PrepareOptions,
+  env: Environment,
+): Promise<Plan> {
+  await checkActArguments(pathArguments, options.namespace, env.files);
   const secrets = await readSecrets(options, env);
   const github = await readGithubOptions(options, env);
   const warn = (line: string) => {
     if (!options.list) env.err.write(`${line}\n`);
   };
-  const paths = given.length > 0 ? given : await discover(options, github, env);
+  const paths = pathArguments.length > 0 ? pathArguments : await discover(options, github, env);
   const manifests = await readManifests(paths, options.namespace, env.files, undefined, {
     dialect: githubFiles(options.list ? { kind: "list" } : { kind: "local", secrets: [...secrets.keys()] }, github),
     warn,
   }).catch((error: unknown) => {
-    if (given.length > 0 || !(error instanceof ManifestError)) throw error;
+    if (pathArguments.length > 0 || !(error instanceof ManifestError)) throw error;
     const advice = `To run another workflow, specify its file: ${env.invokedAs} local run .github/workflows/FILE`;
     throw paths.length > 1 ? new ManifestError(error.problems, advice) : error;
   });
@@ -51,11 +55,13 @@ export async function prepare(given: readonly string[], options: PrepareOptions,
     for (const hint of await unreadFileHints(options, env.files)) warn(hint);
   checkPlatforms(options, manifests);
   // An event also triggers a workflow that another workflow calls.
-  const triggered = given.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));
-  const asked = options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
+  const triggered =
+    pathArguments.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));
+  const requestedWorkflows =
+    options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
   const complete = withBuiltInRuntimes(await onThisMachine(manifests, env.files));
   const listing = withSecrets(withListedReferences(complete, manifests), secrets);
-  const ordered = planOf(withReferencedSecrets(listing, secrets), asked);
+  const ordered = planOf(withReferencedSecrets(listing, secrets), requestedWorkflows);
   const uploads = options.upload && (await (await import("../inputs/uploads.ts")).readUploads(options.upload, env));
   const plan = withParallelism(withInputs(ordered, options.set, uploads), options.parallelism);
   if (options.matrix !== undefined) (await import("../github/check-matrix.ts")).checkMatrix(plan, options.matrix);
@@ -67,8 +73,8 @@ const isWorkflowOf = (path: string, { resource, file }: Manifest): boolean =>
 
 async function discover(options: PrepareOptions, github: GithubOptions, env: Environment): Promise<readonly string[]> {
   const { discoverWorkflows } = await import("../github/discover.ts");
-  const all = (options.list === true || options.workflows.length > 0) && options.event === undefined;
-  const { paths, notes } = await discoverWorkflows(github, all, env.files);
+  const includeAll = (options.list === true || options.workflows.length > 0) && options.event === undefined;
+  const { paths, notes } = await discoverWorkflows(github, includeAll, env.files);
   for (const note of notes) env.err.write(`${note}\n`);
   return paths;
 }

@@ -19,7 +19,7 @@ import type { Sources } from "../manifests/sources.ts";
 import { LiveDisplay } from "../progress/live.ts";
 import { PlainDisplay } from "../progress/plain.ts";
 import { isSuccess, type View } from "../progress/view.ts";
-import { type Watched, watchExecutions } from "../progress/watch.ts";
+import { type ExecutionProgress, watchExecutions } from "../progress/watch.ts";
 import { differenceLines } from "../summary/differences.ts";
 import { summaryLines } from "../summary/summary.ts";
 import { answerGates } from "./gates.ts";
@@ -44,7 +44,7 @@ export interface Result {
   readonly problem?: CliError;
 }
 
-type End = "over" | "timeout" | "interrupted";
+type End = "done" | "timeout" | "interrupted";
 
 /**
  * Starts a cluster in a directory, executes a plan, shows its progress, and ends with a summary. No process is left when it
@@ -60,9 +60,9 @@ export async function runPlan(
   logger: Logger,
 ): Promise<Result> {
   const { clock } = env;
-  const begun = clock.monotonic();
+  const startedAt = clock.monotonic();
   const cluster = await startLocal(directory, "memory", env, logger);
-  const startMs = clock.monotonic() - begun;
+  const startMs = clock.monotonic() - startedAt;
   let finish: () => Result;
   try {
     finish = await inCluster({ cluster, startMs }, plan, options, env, logger);
@@ -84,11 +84,11 @@ async function inCluster(
   const { clock, random, out } = env;
   // Output can arrive before its Run is known.
   const early: LogRecord[] = [];
-  let take = (record: LogRecord): void => void early.push(record);
+  let onRecord = (record: LogRecord): void => void early.push(record);
   const once = new Once();
   cluster.logs.follow((record) => {
     const fresh = once.take(record);
-    if (fresh !== undefined) take(fresh);
+    if (fresh !== undefined) onRecord(fresh);
   });
   const created = await apply(plan, cluster.client, options.sources);
   const orderOf = jobOrders(plan, created.workflowRuns);
@@ -98,11 +98,11 @@ async function inCluster(
   for (const text of createdLines(created)) display.note(text);
   const deps = { client: cluster.client, clock, random, logger, display };
   const watched = await watchExecutions(created, options.follow, deps);
-  take = watched.take;
-  for (const record of early) take(record);
-  const asking = new AbortController();
-  answerGates({ cluster, display, env, logger }, asking.signal);
-  const end = await waitForEnd(watched, options.timeoutMs, env).finally(() => asking.abort());
+  onRecord = watched.take;
+  for (const record of early) onRecord(record);
+  const promptAbort = new AbortController();
+  answerGates({ cluster, display, env, logger }, promptAbort.signal);
+  const end = await waitForEnd(watched, options.timeoutMs, env).finally(() => promptAbort.abort());
   if (end === "interrupted")
     display.note("Interrupted. Stopping all runs. Press Ctrl-C again to exit without waiting.");
   const unfinished = watched.unfinished();
@@ -142,7 +142,7 @@ async function itemErrorLines(
 }
 
 async function hintLines(
-  watched: Watched,
+  watched: ExecutionProgress,
   { definitions, executions }: Plan,
   { files }: Environment,
 ): Promise<string[]> {
@@ -171,12 +171,16 @@ function createdLines({ workflowRuns, runs }: Executions): string[] {
   ];
 }
 
-async function waitForEnd(watched: Watched, timeoutMs: number, { clock, interrupted }: Environment): Promise<End> {
+async function waitForEnd(
+  watched: ExecutionProgress,
+  timeoutMs: number,
+  { clock, interrupted }: Environment,
+): Promise<End> {
   const waiting = new AbortController();
   const signal = AbortSignal.any([interrupted, waiting.signal]);
   try {
     return await Promise.race([
-      watched.over.then((): End => "over"),
+      watched.done.then((): End => "done"),
       sleep(clock, timeoutMs, signal).then((): End => (interrupted.aborted ? "interrupted" : "timeout")),
     ]);
   } finally {
@@ -186,7 +190,7 @@ async function waitForEnd(watched: Watched, timeoutMs: number, { clock, interrup
 
 function resultOf(end: End, view: View, unfinished: readonly string[], timeoutMs: number): Result {
   switch (end) {
-    case "over":
+    case "done":
       return { code: isSuccess(view) ? exitCodes.succeeded : exitCodes.failed, view };
     case "interrupted":
       return { code: exitCodes.interrupted, view };

@@ -1,5 +1,5 @@
 import { type Command, Option } from "commander";
-import { collected, duration, pairs } from "../commands/command.ts";
+import { collectValues, duration, pairs } from "../commands/command.ts";
 import type { Environment } from "../environment.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import { type GithubFlags, parallelismOption, withGithubOptions } from "../github/flags.ts";
@@ -59,10 +59,10 @@ export function addRun(local: Command, env: Environment, end: (code: ExitCode) =
     .option(
       "--secret <name>",
       "make this environment variable available to workflows as secrets.NAME (repeatable)",
-      collected,
+      collectValues,
     )
     .option("--secret-file <file>", "read secrets from a file of NAME=value lines")
-    .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collected)
+    .option("--workflow <name>", "only run this Workflow from the files (repeatable)", collectValues)
     .addOption(parallelismOption())
     .addOption(new Option("-l, --list", "list the jobs instead of running them").conflicts("dryRun"))
     .option("--dry-run", "validate the files and show which jobs and steps would run, without running them")

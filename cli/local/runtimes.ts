@@ -55,8 +55,8 @@ export async function provideRuntimes(
 ): Promise<void> {
   if (wanted.length === 0) return;
   const { client } = deps;
-  await unlessThere(() => client.of(persistentVolumeClaims).create(artifactClaim(namespace)));
-  for (const name of wanted) await unlessThere(() => client.of(runtimes).create(runtimeOf(name, namespace)));
+  await ignoreAlreadyExists(() => client.of(persistentVolumeClaims).create(artifactClaim(namespace)));
+  for (const name of wanted) await ignoreAlreadyExists(() => client.of(runtimes).create(runtimeOf(name, namespace)));
   for (const name of wanted) await addMemory(client, name);
   await Promise.all(wanted.map((name) => waitForRuntime(name, { ...deps, namespace }, signal)));
 }
@@ -69,7 +69,7 @@ async function addMemory(client: Client, name: Name): Promise<void> {
   await client.of(runtimes).patch(metadata, { spec: { capacity: { resources: { memory: localPodMemory() } } } });
 }
 
-async function unlessThere(create: () => Promise<unknown>): Promise<void> {
+async function ignoreAlreadyExists(create: () => Promise<unknown>): Promise<void> {
   try {
     await create();
   } catch (error) {

@@ -21,10 +21,10 @@ export async function readSecrets(
   { secret = [], secretFile }: SecretFlags,
   env: Environment,
 ): Promise<Map<string, string>> {
-  const filed = secretFile === undefined ? [] : parseEnvFile(secretFile, await readScript(secretFile, env.files));
-  const given = [...filed, ...secret.map((name) => [name, env.variables[name]] as const)];
+  const fileEntries = secretFile === undefined ? [] : parseEnvFile(secretFile, await readScript(secretFile, env.files));
+  const entries = [...fileEntries, ...secret.map((name) => [name, env.variables[name]] as const)];
   return new Map(
-    given.map(([name, value]) => {
+    entries.map(([name, value]) => {
       const key = secretNamedBy(`secrets.${name}`)?.key;
       if (key !== undefined && value !== undefined) return [key, value];
       throw new CliError(
@@ -42,11 +42,11 @@ export async function readSecrets(
 /** Adds the workflow Secret to each Runtime's namespace, and lists it in the Runtime's `spec.secrets`. */
 export function withSecrets(manifests: readonly Manifest[], values: ReadonlyMap<string, string>): readonly Manifest[] {
   if (values.size === 0) return manifests;
-  const own = manifests.find(
+  const existingSecret = manifests.find(
     ({ resource, object }) => resource.kind === secrets.kind && object.metadata.name === workflowSecrets,
   );
-  if (own !== undefined) {
-    throw new CliError(`${own.file} already defines the Secret ${workflowSecrets}`, {
+  if (existingSecret !== undefined) {
+    throw new CliError(`${existingSecret.file} already defines the Secret ${workflowSecrets}`, {
       advice: "Either remove that Secret from the file, or omit --secret and --secret-file.",
     });
   }

@@ -27,7 +27,7 @@ export const addStatus: AddCommand = (parent, env, end) => {
         ["Kubeconfig", kubeconfig],
         ["Log", logOf(directory)],
       ] as const;
-      const what = await inCluster({ kubeconfig }, env, async ({ client }) => {
+      const summaryLines = await inCluster({ kubeconfig }, env, async ({ client }) => {
         const [allPods, allRuns] = await Promise.all([
           listAll(client.of(pods), { labelSelector: labels.runtime }),
           listAll(client.of(runs), { limit: 1000 }),
@@ -39,7 +39,7 @@ export const addStatus: AddCommand = (parent, env, end) => {
         ] as const;
       });
       env.out.write(
-        fields([...where, ...what])
+        fields([...where, ...summaryLines])
           .map((line) => `${line}\n`)
           .join(""),
       );
@@ -51,8 +51,8 @@ export const addStatus: AddCommand = (parent, env, end) => {
 };
 
 /** `12: 1 Running, 11 Succeeded` */
-function countsOf(all: readonly Run[]): string {
-  const counts = Map.groupBy(all, ({ status }) => status?.phase ?? "Pending");
+function countsOf(runList: readonly Run[]): string {
+  const counts = Map.groupBy(runList, ({ status }) => status?.phase ?? "Pending");
   const parts = runPhases.flatMap((phase) => (counts.has(phase) ? [`${counts.get(phase)?.length} ${phase}`] : []));
-  return parts.length === 0 ? "none" : `${all.length}: ${parts.join(", ")}`;
+  return parts.length === 0 ? "none" : `${runList.length}: ${parts.join(", ")}`;
 }

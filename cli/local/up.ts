@@ -54,8 +54,8 @@ export const addUp: AddCommand = (parent, env, end) => {
     .action(async (flags: Flags) => {
       const directory = stateDirectory(flags.stateDir, env.variables);
       const runtimes = flags.runtimes === undefined ? [] : parseRuntimes(flags.runtimes);
-      const up = flags.detach ? detached : foreground;
-      end(await up(directory, runtimes, flags, env));
+      const start = flags.detach ? detached : foreground;
+      end(await start(directory, runtimes, flags, env));
     });
   withExamples(withStateOption(command), env, "local up", [
     ["Start a cluster in the background, with a bash Runtime", "local up --detach --runtimes bash"],
@@ -71,7 +71,7 @@ async function foreground(
   env: Environment,
 ): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
-  await livingCluster(path, env);
+  await findRunningCluster(path, env);
   const log = await env.openLogFile(logOf(path), verbose === true);
   try {
     const cluster = await startLocal(path, "sqlite", env, log.logger, {
@@ -96,7 +96,7 @@ const readyText = (kubeconfig: string) =>
 
 async function detached(directory: string, runtimes: Runtimes, flags: Flags, env: Environment): Promise<ExitCode> {
   const path = await env.machine.makeDirectory(directory);
-  const before = await livingCluster(path, env);
+  const before = await findRunningCluster(path, env);
   const retentions = Object.entries({ archive: flags.archiveRetention, cluster: flags.clusterRetention }).flatMap(
     ([name, ms]) => (ms ? [`--${name}-retention=${ms}ms`] : []),
   );
@@ -117,12 +117,12 @@ async function detached(directory: string, runtimes: Runtimes, flags: Flags, env
 }
 
 /** Returns the running cluster, if any. Waits for a killed cluster, which holds its lock until its last thread has exited. */
-async function livingCluster(path: string, { clock, machine }: Environment): Promise<RunningCluster | undefined> {
+async function findRunningCluster(path: string, { clock, machine }: Environment): Promise<RunningCluster | undefined> {
   const deadline = clock.monotonic() + startTimeoutMs;
   for (;;) {
     const running = clusterOn(path);
-    const isDying = typeof running?.pid === "number" && !machine.isAlive(running.pid);
-    if (!isDying || clock.monotonic() > deadline) return running;
+    const hasExited = typeof running?.pid === "number" && !machine.isAlive(running.pid);
+    if (!hasExited || clock.monotonic() > deadline) return running;
     await sleep(clock, pollIntervalMs);
   }
 }
@@ -132,8 +132,8 @@ async function spawnCluster(path: string, args: readonly string[], env: Environm
   const { clock, machine } = env;
   const { pid, ended } = machine.spawn(["local", "up", "--state-dir", path, ...args], logOf(path));
   let end: string | undefined;
-  void ended.then((why) => {
-    end = why;
+  void ended.then((reason) => {
+    end = reason;
   });
   const deadline = clock.monotonic() + startTimeoutMs;
   while (end === undefined && clock.monotonic() < deadline && !env.interrupted.aborted) {

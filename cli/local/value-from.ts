@@ -18,14 +18,14 @@ const namesOf = (manifests: readonly Manifest[], kind: string): string[] =>
  * Lists the Secrets and ConfigMaps that the files use in the Runtimes that krt has added. A Runtime from a file keeps its
  * lists, so that it behaves as on a cluster.
  *
- * @param written the manifests that the files contain
+ * @param userManifests the manifests that the files contain
  */
-export function withListedReferences(manifests: readonly Manifest[], written: readonly Manifest[]): Manifest[] {
+export function withListedReferences(manifests: readonly Manifest[], userManifests: readonly Manifest[]): Manifest[] {
   return manifests.map((manifest) => {
     const { resource, object } = manifest;
     const { name, namespace } = object.metadata;
-    if (resource.kind !== runtimes.kind || runtimeNames(written, namespace).includes(name)) return manifest;
-    const neighbors = inNamespace(written, namespace);
+    if (resource.kind !== runtimes.kind || runtimeNames(userManifests, namespace).includes(name)) return manifest;
+    const neighbors = inNamespace(userManifests, namespace);
     const references = [...neighbors.flatMap(workflowKeyReferences), ...neighbors.flatMap(referencesOf)];
     const lists = Object.entries(listedIn).flatMap(([kind, field]) => {
       const names = new Set(references.filter((each) => each.kind === kind && each.name).map((each) => each.name));

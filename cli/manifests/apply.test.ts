@@ -37,8 +37,8 @@ test("executions are returned as the server created them", async () => {
       status: { phase: "Pending" },
     },
   ]);
-  const given = await applied(workflow, runtime, run, workflowRun);
-  expect([...given.runs, ...given.workflowRuns].map(({ metadata }) => metadata.name)).toEqual(["hello", "ci-1"]);
+  const result = await applied(workflow, runtime, run, workflowRun);
+  expect([...result.runs, ...result.workflowRuns].map(({ metadata }) => metadata.name)).toEqual(["hello", "ci-1"]);
 });
 
 test("missing namespaces are created", async () => {
@@ -53,15 +53,15 @@ test("missing namespaces are created", async () => {
   expect(await client.of(secrets).get({ name: "s", namespace: "own" })).toBeDefined();
 });
 
-const refusals: Record<string, { documents: string[]; want: string[] }> = {
-  "fields that do not exist, with the one that was meant": {
+const rejections: Record<string, { documents: string[]; want: string[] }> = {
+  "unknown fields, with a suggestion": {
     documents: [runtime, workflow.replace("runs-on", "run-on").replace("run: make", "rnu: make")],
     want: [
       "f.yaml:13:7: Workflow ci: spec.jobs.build.run-on: unknown field. Did you mean runs-on?",
       "f.yaml:15:24: Workflow ci: spec.jobs.build.steps[0].rnu: unknown field. Did you mean run?",
     ],
   },
-  "a field that is like no other, with those that there are": {
+  "an unknown field with no close match, with the valid fields": {
     documents: [runtime, run.replace("source:", "colour: red, source:")],
     want: [
       expect.stringMatching(
@@ -75,7 +75,7 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
       "f.yaml:13:7: Workflow ci: spec.jobs.build.snapshot: not supported. Build a custom image and use it in the template of a Runtime.",
     ],
   },
-  "what breaks a pattern, in words": {
+  "a pattern mismatch, in plain language": {
     documents: [runtime, run.replace("source:", "timeout: soon, source:")],
     want: [
       'f.yaml:10:23: Run hello: spec.timeout: invalid value: "soon". Use a duration such as 250ms, 90s, 5m or 1h30m.',
@@ -87,14 +87,14 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
       "f.yaml:10:32: Run hello: spec.source.inline: must be a string, but is a list. Use a string. Put numbers, true and false in quotes.",
     ],
   },
-  "what a rule forbids": {
+  "a violation of a validation rule": {
     documents: [runtime, run.replace('source: {inline: "true"}', "source: {commitSHA: abc}")],
     want: [
       "f.yaml:10:23: Run hello: spec.source: a task requires a program: source.inline, source.repoURL, source.archive, source.upload, or a command in mode.task.args",
       "f.yaml:10:23: Run hello: spec.source: commitSHA requires repoURL",
     ],
   },
-  "what is missing, at the place where it would be": {
+  "a missing field, at its expected position": {
     documents: [runtime, workflow.replace(/ {6}steps:[\s\S]*/, "")],
     want: ["f.yaml:12:5: Workflow ci: spec.jobs[build]: exactly one of steps, uses and batch must be set"],
   },
@@ -102,7 +102,7 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
     documents: [runtime, workflow.replace("runs-on: bash", "runs-on: bash\n      needs: [test]")],
     want: [expect.stringMatching(/^f\.yaml:14:15: Workflow ci: spec\.jobs\.build\.needs\[0\]: .*test/)] as string[],
   },
-  "a name that no object may have": {
+  "an invalid object name": {
     documents: [runtime, run.replace("hello", "Hello_World")],
     want: [
       'f.yaml:9:12: Run Hello_World: metadata.name: invalid value: "Hello_World". Use only lowercase letters, digits, hyphens and dots, and start and end with a letter or digit.',
@@ -117,7 +117,7 @@ const refusals: Record<string, { documents: string[]; want: string[] }> = {
   },
 };
 
-test.each(Object.entries(refusals))("rejected: %s", async (_, { documents, want }) => {
+test.each(Object.entries(rejections))("rejected: %s", async (_, { documents, want }) => {
   expect(await problemsOf(() => applied(...documents))).toEqual(want);
 });
 

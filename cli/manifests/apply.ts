@@ -21,14 +21,14 @@ export async function apply(plan: Plan, client: Client, sources?: Sources): Prom
   for (const manifest of plan.definitions) {
     const uploaded = await sources?.upload(manifest, client).catch((error: unknown) => {
       // A Runtime that was rejected is the more useful error.
-      refuse(problems);
+      reject(problems);
       throw error;
     });
     const result = await createDefinition(uploaded ?? manifest, client);
     if (!result.ok) problems.push(...result.problems);
   }
-  refuse(problems);
-  const executions = await all(plan.executions, (execution) =>
+  reject(problems);
+  const executions = await collectResults(plan.executions, (execution) =>
     guarded(execution.manifest, async () =>
       execution.kind === "Run"
         ? { kind: "Run" as const, object: await client.of(runs).create(execution.object, strict) }
@@ -38,7 +38,7 @@ export async function apply(plan: Plan, client: Client, sources?: Sources): Prom
           },
     ),
   );
-  refuse(executions.problems);
+  reject(executions.problems);
   return {
     runs: executions.results.flatMap((one) => (one.kind === "Run" ? [one.object] : [])),
     workflowRuns: executions.results.flatMap((one) => (one.kind === "WorkflowRun" ? [one.object] : [])),
@@ -59,7 +59,7 @@ async function guarded<T>(manifest: Manifest, work: () => Promise<T>): Promise<R
 }
 
 /** Works sequentially, so that referenced objects are created first. */
-async function all<A, T>(items: readonly A[], work: (item: A) => Promise<Result<T>>) {
+async function collectResults<A, T>(items: readonly A[], work: (item: A) => Promise<Result<T>>) {
   const results: T[] = [];
   const problems: Problem[] = [];
   for (const item of items) {
@@ -70,7 +70,7 @@ async function all<A, T>(items: readonly A[], work: (item: A) => Promise<Result<
   return { results, problems };
 }
 
-function refuse(problems: readonly Problem[]): void {
+function reject(problems: readonly Problem[]): void {
   if (problems.length > 0) throw new ManifestError(problems);
 }
 

@@ -41,7 +41,7 @@ async function lint(name: string) {
   return { code, messages: out.text.split("\n").filter((line) => line.startsWith("/src/")) };
 }
 
-/** What is said of the workflows that do not run as they are, or not wholly. */
+/** The expected messages for workflows that are unsupported or only partly supported. */
 const messages: Record<string, readonly RegExp[]> = {
   "deploy-to.yml": [/warning: .*environment: the approvals/],
   "reusable-call.yml": [/deploy-to.yml.*warning: .*environment: the approvals/],
@@ -64,7 +64,7 @@ test.each(["monorepo-changes.yml", "rust-cross.yml", "reusable-call.yml"])(
     expect(await runCommand(["workflow", "import", `/src/.github/workflows/${name}`], imported.env)).toBe(0);
     const { env, out } = fakeEnvironment(fakeFiles({ "ci.yaml": imported.out.text }));
     expect(await runCommand(["workflow", "lint", "ci.yaml"], env)).toBe(0);
-    // The Runtimes are those of the cluster.
+    // The cluster provides the Runtimes.
     const messages = out.text
       .split("\n")
       .filter((line) => line.startsWith("ci.yaml") && !/Runtime ubuntu-latest is not defined/.test(line));
@@ -115,8 +115,8 @@ const calling = (uses: string, on = "push") => stringify({ on, jobs: { call: { u
 const callable = (id: string) => stringify({ on: "workflow_call", jobs: { [id]: job } });
 
 /** Reads the first file, unless other paths are given, and returns the resulting Workflows by name. */
-async function read(given: Record<string, string>, paths = Object.keys(given).slice(0, 1), more = {}) {
-  const { manifests, problems } = await parseFiles(paths, undefined, { ...fakeFiles(given), ...more }, "default", {
+async function read(inputFiles: Record<string, string>, paths = Object.keys(inputFiles).slice(0, 1), more = {}) {
+  const { manifests, problems } = await parseFiles(paths, undefined, { ...fakeFiles(inputFiles), ...more }, "default", {
     dialect: githubFiles({ kind: "local", secrets: [] }),
   });
   const specs = manifests
@@ -162,12 +162,12 @@ test.each([
   ["./.github/workflows/loop.yml", /loop\.yml:4:5: .*in a cycle/],
   ["./.github/workflows/broken.yml", /broken\.yml:1:\d+: /],
 ])("a call to %s is rejected with the reason", async (uses, reason) => {
-  const given = {
+  const inputFiles = {
     "/src/.github/workflows/ci.yml": calling(uses),
     "/src/.github/workflows/loop.yml": calling("./.github/workflows/loop.yml", "workflow_call"),
     "/src/.github/workflows/broken.yml": "on: [",
   };
-  const { problems } = await read(given, undefined, { download: async () => ({ error: "no network" }) });
+  const { problems } = await read(inputFiles, undefined, { download: async () => ({ error: "no network" }) });
   expect(problems.join("\n")).toMatch(reason);
 });
 
@@ -175,12 +175,12 @@ test.each([
   ["ci.yml", "docs.yml"],
   ["docs.yml", "ci.yml"],
 ])("a file that is both named and called keeps its own event (%s, %s)", async (...order) => {
-  const given = {
+  const inputFiles = {
     "/src/.github/workflows/ci.yml": calling("./.github/workflows/docs.yml"),
     "/src/.github/workflows/docs.yml": stringify({ on: ["release", "workflow_call"], jobs: { a: job } }),
   };
   const { specs, problems } = await read(
-    given,
+    inputFiles,
     order.map((name) => `/src/.github/workflows/${name}`),
   );
   expect(problems).toEqual([]);
@@ -188,9 +188,9 @@ test.each([
 });
 
 test("an imported pull request workflow checks out its branch, not a pull request that it made up", async () => {
-  const given = fakeFiles({ "ci.yml": stringify({ on: "pull_request", jobs: { a: job } }) });
+  const inputFiles = fakeFiles({ "ci.yml": stringify({ on: "pull_request", jobs: { a: job } }) });
   const repositoryOf = async () => ({ directory: "/src", sha: "c0ffee", branch: "topic" });
-  const { env, out } = fakeEnvironment({ ...given, repositoryOf });
+  const { env, out } = fakeEnvironment({ ...inputFiles, repositoryOf });
   await runCommand(["workflow", "import", "ci.yml"], env);
   expect(parse(out.text).spec.github.settings.context).toMatchObject({ ref: "refs/heads/topic", sha: "" });
 });
@@ -205,10 +205,10 @@ test("strings that YAML 1.1 would read as other types survive an import", async 
 });
 
 test("an action that cannot be downloaded gets a warning with the reason", async () => {
-  const given = fakeFiles({
+  const inputFiles = fakeFiles({
     "ci.yml": stringify({ on: "push", jobs: { a: { ...job, steps: [{ uses: "acme/tool@v1" }] } } }),
   });
-  const { env, out } = fakeEnvironment({ ...given, download: async () => ({ error: "no network" }) });
+  const { env, out } = fakeEnvironment({ ...inputFiles, download: async () => ({ error: "no network" }) });
   expect(await runCommand(["workflow", "lint", "ci.yml"], env)).toBe(0);
   expect(out.text).toMatch(/warning: .*acme\/tool@v1: no network/);
 });

@@ -21,7 +21,7 @@ import { whyTrial } from "../github/trial.ts";
 import type { Manifest } from "./manifest.ts";
 import { pastedProblem } from "./pasted.ts";
 import type { DialectFiles } from "./read.ts";
-import { machine, machineObjects, runnerHere, thisMachine } from "./this-machine.ts";
+import { localRunner, machine, machineObjects, thisMachine } from "./this-machine.ts";
 
 /** What the workflows are read for. */
 export type Target =
@@ -30,7 +30,7 @@ export type Target =
   /** `lint` and `list` treat the files as a local run does. An imported workflow runs on a cluster, at a later commit. */
   | { readonly kind: "lint" | "list" | "cluster" | "import" };
 
-interface Reading {
+interface ReadContext {
   readonly namespace: string;
   readonly target: Target;
   readonly options: GithubOptions;
@@ -61,43 +61,43 @@ const maxCalledWorkflows = 50;
 
 /** @throws CliError if `--job` names a job that none of the files has */
 export async function readGithub(
-  given: readonly (readonly [file: string, text: string])[],
-  reading: Reading,
+  fileTexts: readonly (readonly [file: string, text: string])[],
+  readContext: ReadContext,
 ): Promise<DialectFiles> {
-  const reader = new Reader(reading);
-  const parsed = given.flatMap(([file, text]) => reader.parse(file, text) ?? []);
-  const { jobs } = reading.options;
+  const reader = new Reader(readContext);
+  const parsed = fileTexts.flatMap(([file, text]) => reader.parse(file, text) ?? []);
+  const { jobs } = readContext.options;
   const known = [...new Set(parsed.flatMap(({ workflow }) => Object.keys(workflow.jobs)))];
   const unknown = jobs?.find((id) => !known.includes(id));
-  if (unknown !== undefined && parsed.length === given.length) {
+  if (unknown !== undefined && parsed.length === fileTexts.length) {
     const advice = suggestion(unknown, known) ?? `Available jobs: ${known.join(", ")}.`;
     throw new CliError(`--job: there is no job "${unknown}"`, { advice });
   }
-  for (const one of parsed) {
-    const onlyJobs = jobs?.filter((id) => Object.hasOwn(one.workflow.jobs, id));
-    if (onlyJobs?.length !== 0) await reader.add(one, onlyJobs);
+  for (const workflowFile of parsed) {
+    const onlyJobs = jobs?.filter((id) => Object.hasOwn(workflowFile.workflow.jobs, id));
+    if (onlyJobs?.length !== 0) await reader.add(workflowFile, onlyJobs);
   }
   return reader.result();
 }
 
 class Reader {
-  readonly #reading: Reading;
+  readonly #readContext: ReadContext;
   readonly #isLocal: boolean;
   readonly #found: Omit<DialectFiles, "manifests"> = { problems: [], warnings: [], texts: new Map() };
   /** The Workflows, by the absolute paths or full names of their files. */
   readonly #workflows = new Map<string, Manifest>();
   readonly #repositories = new Map<string, { readonly repository: Repository; readonly sources: Sources }>();
 
-  constructor(reading: Reading) {
-    this.#reading = reading;
-    this.#isLocal = reading.target.kind !== "cluster" && reading.target.kind !== "import";
+  constructor(readContext: ReadContext) {
+    this.#readContext = readContext;
+    this.#isLocal = readContext.target.kind !== "cluster" && readContext.target.kind !== "import";
   }
 
   result(): DialectFiles {
     const manifests = [...this.#workflows.values()];
     const [first] = manifests;
     if (first === undefined || !this.#isLocal) return { ...this.#found, manifests };
-    const runtime = machineObjects(thisMachine, this.#reading.namespace, (resource, object) => ({
+    const runtime = machineObjects(thisMachine, this.#readContext.namespace, (resource, object) => ({
       ...first,
       resource,
       object: object as Manifest["object"],
@@ -130,7 +130,7 @@ class Reader {
       const absolute = resolve(repository.directory, other);
       return isAbsolute(file) ? absolute : relative(".", absolute);
     };
-    const { event } = this.#reading.options;
+    const { event } = this.#readContext.options;
     if (Object.keys(workflow.on).length === 0) {
       const message = "on: the workflow has no triggers, so GitHub rejects it";
       this.#found.warnings.push({ file, ...locate("on"), message, advice: "Add a trigger, such as on: push." });
@@ -140,11 +140,11 @@ class Reader {
       this.#found.warnings.push({ file, ...locate("on"), message, advice });
     }
     const settings = this.#settings(workflow, path, repository);
-    const isSubmitted = this.#reading.target.kind === "cluster";
+    const isSubmitted = this.#readContext.target.kind === "cluster";
     const submission = isSubmitted
       ? {
           defaultContext: defaultBranchContext(workflow.on, path, repository),
-          whyTrial: (storedRef?: unknown) => whyTrial(repository, this.#reading.options, storedRef),
+          whyTrial: (storedRef?: unknown) => whyTrial(repository, this.#readContext.options, storedRef),
         }
       : undefined;
     const tree = { settings, submission, sources, fileName, called: new Map() };
@@ -153,7 +153,7 @@ class Reader {
   }
 
   async #repositoryOf(file: string): Promise<{ readonly repository: Repository; readonly sources: Sources }> {
-    const { files } = this.#reading;
+    const { files } = this.#readContext;
     const folder = resolve(file, "..");
     const known = this.#repositories.get(folder);
     if (known !== undefined) return known;
@@ -164,14 +164,14 @@ class Reader {
   }
 
   #settings({ on }: GithubWorkflow, path: string, repository: Repository): GithubSettings {
-    const { target, options, files } = this.#reading;
+    const { target, options, files } = this.#readContext;
     const { sha: _, commit: __, baseSha: ___, ...withoutCommit } = repository;
     const isImport = target.kind === "import";
     const context = githubContext(on, path, isImport ? withoutCommit : repository, options, isImport);
     const { directory, origin } = repository;
     if (!this.#isLocal) return { ...options.settings, context, runner: { RUNNER_SOURCE: origin ?? directory } };
     const actionCache = files.downloadDirectory(hostingOf(repository).server);
-    const runner = { ...runnerHere(directory), RUNNER_ACTION_CACHE: actionCache };
+    const runner = { ...localRunner(directory), RUNNER_ACTION_CACHE: actionCache };
     return { ...options.settings, context, runner, machine };
   }
 
@@ -181,7 +181,7 @@ class Reader {
     { isCalled, onlyJobs }: { readonly isCalled: boolean; readonly onlyJobs?: readonly string[] | undefined },
   ): Promise<ConvertedWorkflow> {
     const { file, workflow, path, origin } = parsed;
-    const { target, namespace, files } = this.#reading;
+    const { target, namespace, files } = this.#readContext;
     const errorsBefore = this.#found.problems.length;
     for (const uses of calledWorkflows(workflow, origin)) await this.#call(uses, tree);
     if (target.kind !== "list") await tree.sources.readActions(workflow, origin);
@@ -190,7 +190,7 @@ class Reader {
       origin,
       onlyJobs,
       checksCluster: target.kind === "lint",
-      isolated: this.#reading.options.isolated,
+      isolated: this.#readContext.options.isolated,
       settings: tree.settings,
       // GitHub does not run the schedule of another repository's workflow for this repository.
       schedule: target.kind === "lint" ? "check" : this.#isLocal || origin !== undefined ? "warn" : "store",

@@ -7,7 +7,7 @@ import { suggestion } from "../closest.ts";
 type AnyResource = ResourceType<KubeObject>;
 
 /** Kubernetes kinds that users commonly try, and the kruntimes kind to use instead. */
-const instead: Readonly<Record<string, string>> = {
+const alternatives: Readonly<Record<string, string>> = {
   Pod: "Use a Run, or a Runtime for long-lived Pods.",
   Deployment: "Use a Runtime, which keeps its Pods running.",
   ReplicaSet: "Use a Runtime, which keeps its Pods running.",
@@ -26,10 +26,10 @@ export function findKind(
   const resource = definitionKinds.find((one) => one.kind === kind);
   if (resource === undefined) {
     const names = definitionKinds.map((one) => one.kind);
-    const advice = instead[kind] ?? suggestion(kind, names) ?? `Supported kinds: ${names.join(", ")}.`;
+    const advice = alternatives[kind] ?? suggestion(kind, names) ?? `Supported kinds: ${names.join(", ")}.`;
     return {
       field: "kind",
-      message: kind in instead ? `krt does not support the kind ${kind}` : `unknown kind "${kind}"`,
+      message: kind in alternatives ? `krt does not support the kind ${kind}` : `unknown kind "${kind}"`,
       advice,
     };
   }

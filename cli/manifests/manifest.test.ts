@@ -8,7 +8,7 @@ const read = (text: string, namespace?: string) =>
 
 const head = "apiVersion: kruntimes.io/v1alpha1\nkind: Run\n";
 
-const refused: Record<string, { text: string; namespace?: string; want: string }> = {
+const rejections: Record<string, { text: string; namespace?: string; want: string }> = {
   "a list": {
     text: "- a\n",
     want: "f.yaml:1:1: this document is not an object. A manifest needs apiVersion, kind, metadata and spec.",
@@ -36,7 +36,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
       "NetworkPolicy, PersistentVolumeClaim, Runtime, PersistentWorkspace, SessionSnapshot, Action, Workflow, " +
       "Run, Function, Batch, WorkflowRun, WorkflowAction.",
   },
-  "a kind that has another form here": {
+  "a kind that has a kruntimes alternative": {
     text: "apiVersion: batch/v1\nkind: Job\nmetadata: {name: a}\n",
     want: "f.yaml:2:1: krt does not support the kind Job. Use a Run.",
   },
@@ -57,7 +57,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
     text: `${head}metadata: hello\n`,
     want: "f.yaml:3:1: Run: metadata must be a map, but is a string. Put name on an indented line under metadata.",
   },
-  "a kind that is a truth value": {
+  "a kind that is a boolean": {
     text: "apiVersion: v1\nkind: true\nmetadata: {name: a}\n",
     want: "f.yaml:2:1: kind must be a string, but is true. Specify the kind of object, e.g. kind: Workflow.",
   },
@@ -69,7 +69,7 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
     text: `${head}metadata: {name: a, labels: [b]}\n`,
     want: "f.yaml:3:21: Run: metadata.labels must be a map, but is a list",
   },
-  "a namespace that is not the one of the command line": {
+  "a namespace that differs from the command line": {
     text: `${head}metadata:\n  name: a\n  namespace: one\n`,
     namespace: "two",
     want: "f.yaml:5:3: namespace one does not match --namespace two. Remove metadata.namespace or omit --namespace.",
@@ -80,18 +80,18 @@ const refused: Record<string, { text: string; namespace?: string; want: string }
   },
 };
 
-test.each(Object.entries(refused))("rejected: %s", (_, { text, namespace, want }) => {
+test.each(Object.entries(rejections))("rejected: %s", (_, { text, namespace, want }) => {
   const [problem] = read(text, namespace);
   expect(problem && "message" in problem ? formatProblem(problem) : problem).toBe(want);
 });
 
 const contexts: Record<string, { metadata: string; namespace?: string; want: string | undefined }> = {
   "default if no namespace is specified": { metadata: "{name: a}", want: "default" },
-  "the one of the command line": { metadata: "{name: a}", namespace: "ci", want: "ci" },
-  "the one of the object": { metadata: "{name: a, namespace: ci}", want: "ci" },
-  "one that is empty is none": { metadata: "{name: a, namespace: ''}", want: "default" },
-  "and one that is null": { metadata: "{name: a, namespace: }", namespace: "ci", want: "ci" },
-  "a name that the server makes up": { metadata: "{generateName: a-}", want: "default" },
+  "the namespace from the command line": { metadata: "{name: a}", namespace: "ci", want: "ci" },
+  "the namespace of the object": { metadata: "{name: a, namespace: ci}", want: "ci" },
+  "an empty namespace is ignored": { metadata: "{name: a, namespace: ''}", want: "default" },
+  "a null namespace is ignored": { metadata: "{name: a, namespace: }", namespace: "ci", want: "ci" },
+  "a name that the server generates": { metadata: "{generateName: a-}", want: "default" },
 };
 
 test.each(Object.entries(contexts))("namespace: %s", (_, { metadata, namespace, want }) => {
@@ -110,10 +110,10 @@ test("objects are identified by kind and name", () => {
 });
 
 test("a duplicate is reported with the position of its first definition", () => {
-  const one = `${head}metadata:\n  name: a\n`;
+  const withName = `${head}metadata:\n  name: a\n`;
   const other = `${head}metadata:\n  name: a\n  namespace: other\n`;
-  const made = `${head}metadata:\n  generateName: a-\n`;
-  const manifests = read([one, other, made, one, made].join("---\n")) as Manifest[];
+  const withGenerateName = `${head}metadata:\n  generateName: a-\n`;
+  const manifests = read([withName, other, withGenerateName, withName, withGenerateName].join("---\n")) as Manifest[];
   expect(duplicates(manifests).map(formatProblem)).toEqual([
     "f.yaml:20:3: Run a is already defined at f.yaml:4. Rename or remove one of them.",
   ]);

@@ -3,7 +3,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { asNew } from "#sdk/definitions/definition.ts";
 import { findKind } from "./kinds.ts";
 import { member } from "./members.ts";
-import { isNonEmptyString, isNothing, metadataProblem, missing } from "./metadata.ts";
+import { isNonEmptyString, isUnset, metadataProblem, missing } from "./metadata.ts";
 import type { ParsedDocument, Scalar } from "./parse.ts";
 import type { Position, Problem } from "./problem.ts";
 import { notAString } from "./wrong-type.ts";
@@ -51,11 +51,11 @@ export function toManifest(
   const apiVersion = member(value, "apiVersion");
   const kind = member(value, "kind");
   if (!isNonEmptyString(kind)) {
-    const { message } = isNothing(kind) ? missing : notAString(kind, scalar("kind")?.source);
+    const { message } = isUnset(kind) ? missing : notAString(kind, scalar("kind")?.source);
     return problem("kind", `kind ${message}`, "Specify the kind of object, e.g. kind: Workflow.");
   }
   if (!isNonEmptyString(apiVersion)) {
-    const { message } = isNothing(apiVersion) ? missing : notAString(apiVersion, scalar("apiVersion")?.source);
+    const { message } = isUnset(apiVersion) ? missing : notAString(apiVersion, scalar("apiVersion")?.source);
     return problem(
       "apiVersion",
       `apiVersion ${message}`,
@@ -72,12 +72,16 @@ export function toManifest(
   const content = asNew(value);
   if (!resource.namespaced) return { file, resource, object: content as Manifest["object"], at, scalar, line };
 
-  const own = member(metadata, "namespace");
-  if (isNonEmptyString(own) && namespace !== undefined && own !== namespace) {
+  const declaredNamespace = member(metadata, "namespace");
+  if (isNonEmptyString(declaredNamespace) && namespace !== undefined && declaredNamespace !== namespace) {
     const advice = "Remove metadata.namespace or omit --namespace.";
-    return problem("metadata.namespace", `namespace ${own} does not match --namespace ${namespace}`, advice);
+    return problem(
+      "metadata.namespace",
+      `namespace ${declaredNamespace} does not match --namespace ${namespace}`,
+      advice,
+    );
   }
-  const targetNamespace = isNonEmptyString(own) ? own : (namespace ?? fallback);
+  const targetNamespace = isNonEmptyString(declaredNamespace) ? declaredNamespace : (namespace ?? fallback);
   const object = { ...content, metadata: { ...content.metadata, namespace: targetNamespace } };
   return { file, resource, object: object as unknown as Manifest["object"], kubectlValue, at, scalar, line };
 }

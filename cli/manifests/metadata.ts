@@ -12,28 +12,28 @@ export const missing: WrongType = { message: "is missing" };
 export const isNonEmptyString = (value: unknown): value is string => typeof value === "string" && value !== "";
 
 /** An empty string counts as unset, as it does for the API server. */
-export const isNothing = (value: unknown): boolean => value === undefined || value === null || value === "";
+export const isUnset = (value: unknown): boolean => value === undefined || value === null || value === "";
 
 /**
  * Returns the first type error in an object's metadata. Names, label values and annotation values must be strings. The API server
  * checks this too, but does not report which field is wrong.
  *
- * @param written how the file spells the value of a path
+ * @param sourceTextAt how the file spells the value of a path
  */
 export function metadataProblem(
   metadata: unknown,
-  written: (path: string) => string | undefined,
+  sourceTextAt: (path: string) => string | undefined,
 ): MetadataProblem | undefined {
-  const noMap = (path: string, value: unknown): MetadataProblem | undefined =>
-    isNothing(value) || (typeof value === "object" && !Array.isArray(value))
+  const checkMap = (path: string, value: unknown): MetadataProblem | undefined =>
+    isUnset(value) || (typeof value === "object" && !Array.isArray(value))
       ? undefined
       : { path, message: `must be a map, but is ${nameOfType(value)}` };
-  const wrong = noMap("metadata", metadata);
-  if (wrong !== undefined) return { ...wrong, advice: "Put name on an indented line under metadata." };
-  const noText = (path: string, value: unknown): MetadataProblem | undefined =>
-    typeof value === "string" || isNothing(value) ? undefined : { path, ...notAString(value, written(path)) };
+  const typeProblem = checkMap("metadata", metadata);
+  if (typeProblem !== undefined) return { ...typeProblem, advice: "Put name on an indented line under metadata." };
+  const checkString = (path: string, value: unknown): MetadataProblem | undefined =>
+    typeof value === "string" || isUnset(value) ? undefined : { path, ...notAString(value, sourceTextAt(path)) };
   for (const key of ["name", "generateName", "namespace"]) {
-    const problem = noText(`metadata.${key}`, member(metadata, key));
+    const problem = checkString(`metadata.${key}`, member(metadata, key));
     if (problem !== undefined) return problem;
   }
   if (!["name", "generateName"].some((key) => isNonEmptyString(member(metadata, key)))) {
@@ -41,10 +41,10 @@ export function metadataProblem(
   }
   for (const key of ["labels", "annotations"]) {
     const map = member(metadata, key);
-    const problem = noMap(`metadata.${key}`, map);
+    const problem = checkMap(`metadata.${key}`, map);
     if (problem !== undefined) return problem;
     for (const [name, value] of entries(map)) {
-      const wrongValue = noText(`metadata.${key}[${name}]`, value);
+      const wrongValue = checkString(`metadata.${key}[${name}]`, value);
       if (wrongValue !== undefined) return wrongValue;
     }
   }

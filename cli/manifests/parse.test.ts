@@ -10,13 +10,13 @@ const documents: Record<string, { text: string; want: unknown[] }> = {
   "only comments": { text: "# a\n# b\n", want: [] },
   "JSON is YAML": { text: '{"a": [1, "x", null, true]}', want: [{ a: [1, "x", null, true] }] },
   "a byte order mark": { text: "\ufeffa: 1", want: [{ a: 1 }] },
-  "line ends of Windows": { text: "a: 1\r\nb: |\r\n  x\r\n  y\r\n", want: [{ a: 1, b: "x\ny\n" }] },
-  "words for truth are read as kubectl reads them": {
+  "Windows line endings": { text: "a: 1\r\nb: |\r\n  x\r\n  y\r\n", want: [{ a: 1, b: "x\ny\n" }] },
+  "booleans are read as kubectl reads them": {
     text: "a: yes\nb: off\nc: 'yes'\non: push\n",
     want: [{ a: true, b: false, c: "yes", true: "push" }],
   },
-  "octal numbers are, too": { text: "mode: 0644\n", want: [{ mode: 420 }] },
-  "dates and times stay text": {
+  "octal numbers are read as kubectl reads them": { text: "mode: 0644\n", want: [{ mode: 420 }] },
+  "dates and times remain strings": {
     text: "a: 2026-01-02\nb: 12:30\nc: 1:30:15",
     want: [{ a: "2026-01-02", b: "12:30", c: "1:30:15" }],
   },
@@ -30,19 +30,19 @@ test.each(Object.entries(documents))("%s", (_, { text, want }) => {
 });
 
 const problems: Record<string, { text: string; want: RegExp }> = {
-  "a list that does not end": { text: "a: [1, 2\n", want: /^f\.yaml:2:1: flow sequence/ },
-  "a key that stands twice": { text: "a: 1\nb: 2\na: 3\n", want: /^f\.yaml:3:1: map keys must be unique$/ },
+  "an unterminated list": { text: "a: [1, 2\n", want: /^f\.yaml:2:1: flow sequence/ },
+  "a duplicate key": { text: "a: 1\nb: 2\na: 3\n", want: /^f\.yaml:3:1: map keys must be unique$/ },
   "a wrong indentation": { text: "a:\n  b: 1\n c: 2\n", want: /^f\.yaml:3:/ },
   "a tab": { text: "a:\n\tb: 1\n", want: /^f\.yaml:2:1: tabs are not allowed as indentation$/ },
-  "an alias to nothing": { text: "a: *nowhere\n", want: /^f\.yaml:1:4: undefined anchor &nowhere$/ },
+  "an alias without an anchor": { text: "a: *nowhere\n", want: /^f\.yaml:1:4: undefined anchor &nowhere$/ },
   "a key that is a list": { text: "a:\n  [x, y]: z\n", want: /^f\.yaml:2:3: a key must be a string$/ },
-  "an alias to what holds it": {
+  "a circular alias": {
     text: "a: &x\n  b: *x\n",
     want: /^f\.yaml:2:6: a YAML alias cannot appear inside the value that defines its anchor &x$/,
   },
-  "a number that JSON has not": { text: "a: 1\nb: .inf\n", want: /^f\.yaml:2:4: a number must be finite$/ },
-  "a type that JSON has not": { text: "a: !!binary aGk=\n", want: /^f\.yaml:1:4: unresolved tag/ },
-  "aliases that explode": {
+  "a number that JSON cannot represent": { text: "a: 1\nb: .inf\n", want: /^f\.yaml:2:4: a number must be finite$/ },
+  "a type that JSON cannot represent": { text: "a: !!binary aGk=\n", want: /^f\.yaml:1:4: unresolved tag/ },
+  "aliases that expand exponentially": {
     text: `a: &a [x,x,x,x,x,x,x,x,x]\n${"bcdefgh"
       .split("")
       .map((key, i) => `${key}: &${key} [${Array(9).fill(`*${"abcdefg"[i]}`).join(",")}]`)

@@ -1,5 +1,5 @@
 import { type Document, isAlias, isScalar, LineCounter, type Node, parseAllDocuments, visit } from "yaml";
-import { keepWritten } from "#sdk/definitions/as-written.ts";
+import { preserveSourceText } from "#sdk/definitions/as-written.ts";
 import { yamlOptions } from "#sdk/definitions/yaml-options.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { checkYamlNesting, YamlNestingError } from "#util/yaml-nesting.ts";
@@ -48,8 +48,8 @@ export function parseManifests(file: string, text: string): Parsed {
   let read: Document[] = [];
   try {
     checkYamlNesting(text);
-    const all = parseAllDocuments(text, { ...(yamlOptions as object), lineCounter: lines });
-    if (!("empty" in all)) read = all as Document[];
+    const yamlDocuments = parseAllDocuments(text, { ...(yamlOptions as object), lineCounter: lines });
+    if (!("empty" in yamlDocuments)) read = yamlDocuments as Document[];
   } catch (error) {
     if (!(error instanceof YamlNestingError)) throw error;
     const before = text.slice(0, error.offset).split("\n");
@@ -66,7 +66,7 @@ export function parseManifests(file: string, text: string): Parsed {
     const root = document.contents as Node | null;
     if (root === null) continue;
     const original = document.clone();
-    keepWritten(document);
+    preserveSourceText(document);
     const problem = findProblem(document);
     if (problem !== undefined) {
       problems.push({ file, ...positionAt(problem.offset), message: problem.message });
@@ -85,7 +85,7 @@ export function parseManifests(file: string, text: string): Parsed {
       });
     } catch (error) {
       // The document has too many aliases to expand safely.
-      problems.push({ file, ...positionAt(root.range?.[0] ?? 0), message: lowerFirst(whyOf(error)) });
+      problems.push({ file, ...positionAt(root.range?.[0] ?? 0), message: lowerFirst(describeError(error)) });
     }
   }
   return { documents, problems };
@@ -127,7 +127,7 @@ function position(lines: LineCounter, offset: number): Position {
   return { line: Math.max(1, line), column: Math.max(1, col) };
 }
 
-const whyOf = (error: unknown): string => errorMessage(error);
+const describeError = (error: unknown): string => errorMessage(error);
 
 /** Formats a message to follow a colon. */
 function lowerFirst(message: string): string {

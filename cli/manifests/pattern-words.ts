@@ -71,13 +71,13 @@ const quoted = "Use a string. Put numbers, true and false in quotes.";
  *
  * @param scalar what the file has in the field
  */
-export function inWords(message: string, scalar?: Scalar): WrongType {
+export function humanizeMessage(message: string, scalar?: Scalar): WrongType {
   const type = describeType(message, scalar);
   if (type !== undefined) return type;
-  const [, what, pattern = ""] = mismatch.exec(message) ?? [];
-  const [, whatName, rule] = badName.exec(message) ?? [];
+  const [, mismatchSubject, pattern = ""] = mismatch.exec(message) ?? [];
+  const [, badNameSubject, rule] = badName.exec(message) ?? [];
   const advice = patternAdvice.get(rule === undefined ? pattern : patterns[rule as "subdomain" | "label"]);
-  const subject = what ?? whatName;
+  const subject = mismatchSubject ?? badNameSubject;
   return subject === undefined || advice === undefined ? { message } : { message: lowerFirst(subject), advice };
 }
 

@@ -26,9 +26,9 @@ function plan(...documents: string[]) {
 }
 
 test("a WorkflowAction cannot be run", async () => {
-  const asks =
+  const workflowAction =
     "apiVersion: kruntimes.io/v1alpha1\nkind: WorkflowAction\nmetadata: {name: a}\nspec: {workflowRef: {name: ci-1}, action: Stop}\n";
-  expect(await problemsOf(() => planOf(manifestsOf(joined(runtime, workflow, asks))))).toEqual([
+  expect(await problemsOf(() => planOf(manifestsOf(joined(runtime, workflow, workflowAction))))).toEqual([
     "f.yaml:18:1: a WorkflowAction cannot be run; it is a request to control an existing WorkflowRun. Create it with kubectl, or use a command such as `krt workflow stop` or `krt workflow resume`.",
   ]);
 });
@@ -63,8 +63,8 @@ const ship = `${header}metadata: {name: ship}\nspec: {jobs: {ship: {uses: deploy
 
 test("a called Workflow is not executed separately, unless it is selected", () => {
   const manifests = manifestsOf(joined(runtime, deploy, ship));
-  const started = (asked?: string[]) =>
-    planOf(manifests, asked).executions.map(({ object }) => object.metadata.generateName);
+  const started = (requested?: string[]) =>
+    planOf(manifests, requested).executions.map(({ object }) => object.metadata.generateName);
   expect(started()).toEqual(["ship-"]);
   expect(started(["deploy"])).toEqual(["deploy-"]);
   expect(() => started(["deplo"])).toThrow('Workflow "deplo" not found in the files');
@@ -72,15 +72,18 @@ test("a called Workflow is not executed separately, unless it is selected", () =
 
 test("a Workflow with the same name in another namespace is not used", () => {
   const other = deploy.replace("name: deploy", "name: deploy, namespace: other");
-  const there = runtime.replace("name: bash", "name: bash, namespace: other");
-  expect(plan(runtime, there, deploy, other, ship).executions).toEqual(["WorkflowRun deploy-", "WorkflowRun ship-"]);
+  const otherRuntime = runtime.replace("name: bash", "name: bash, namespace: other");
+  expect(plan(runtime, otherRuntime, deploy, other, ship).executions).toEqual([
+    "WorkflowRun deploy-",
+    "WorkflowRun ship-",
+  ]);
 });
 
 test("if the files contain a Run and a Workflow, only the Run is executed", () => {
   expect(plan(runtime, workflow, run).executions).toEqual(["Run hello"]);
 });
 
-const nothing: Record<string, { documents: string[]; want: string }> = {
+const nothingToRunCases: Record<string, { documents: string[]; want: string }> = {
   "only definitions": {
     documents: [runtime, secret],
     want: "there is nothing to run: the files contain only Runtime bash, Secret s",
@@ -88,7 +91,7 @@ const nothing: Record<string, { documents: string[]; want: string }> = {
   "no document at all": { documents: [], want: "there is nothing to run: the files are empty" },
 };
 
-test.each(Object.entries(nothing))("nothing to run: %s", (_, { documents, want }) => {
+test.each(Object.entries(nothingToRunCases))("nothing to run: %s", (_, { documents, want }) => {
   expect(() => plan(...documents)).toThrow(want);
 });
 

@@ -58,24 +58,24 @@ export async function withUploads(
  * Decides what to execute. Runs and WorkflowRuns are executed as written. If there are none, each Workflow that no other Workflow
  * calls is executed once. A called Workflow is skipped, because it gets its inputs from its caller.
  *
- * @param asked if not empty, exactly these Workflows are executed
+ * @param requested if not empty, exactly these Workflows are executed
  * @throws ManifestError for unresolved references; CliError if there is nothing to execute
  */
-export function planOf(manifests: readonly Manifest[], asked: readonly string[] = []): Plan {
+export function planOf(manifests: readonly Manifest[], requested: readonly string[] = []): Plan {
   const problems = missingReferences(manifests);
   if (problems.length > 0) throw new ManifestError(problems);
-  return orderedPlan(manifests, asked);
+  return orderedPlan(manifests, requested);
 }
 
 /**
  * Like {@link planOf}, for a cluster that may contain other objects. @throws CliError if there is nothing to execute, ManifestError
  * for WorkflowActions
  */
-export function orderedPlan(manifests: readonly Manifest[], asked: readonly string[] = []): Plan {
-  const asking = manifests.filter(({ resource }) => resource.kind === workflowActions.kind);
-  if (asking.length > 0) {
+export function orderedPlan(manifests: readonly Manifest[], requested: readonly string[] = []): Plan {
+  const actionManifests = manifests.filter(({ resource }) => resource.kind === workflowActions.kind);
+  if (actionManifests.length > 0) {
     throw new ManifestError(
-      asking.map(({ file, at }) => ({
+      actionManifests.map(({ file, at }) => ({
         file,
         ...at("kind"),
         message: "a WorkflowAction cannot be run; it is a request to control an existing WorkflowRun",
@@ -86,10 +86,12 @@ export function orderedPlan(manifests: readonly Manifest[], asked: readonly stri
   const ordered = manifests.toSorted((a, b) => rankOf(a.resource) - rankOf(b.resource));
   const isExecution = ({ resource }: Manifest) => resource.kind === runs.kind || resource.kind === workflowRuns.kind;
   const definitions = ordered.filter((manifest) => !isExecution(manifest));
-  const held = definitions.filter(isWorkflow);
-  if (asked.length > 0) return { definitions, executions: asked.map((name) => startOf(named(name, held))) };
-  const given = ordered.filter(isExecution).map(toExecution);
-  const executions = given.length > 0 ? given : unused(held).map(startOf);
+  const workflowManifests = definitions.filter(isWorkflow);
+  if (requested.length > 0)
+    return { definitions, executions: requested.map((name) => startOf(findWorkflow(name, workflowManifests))) };
+  const declaredExecutions = ordered.filter(isExecution).map(toExecution);
+  const executions =
+    declaredExecutions.length > 0 ? declaredExecutions : unusedWorkflows(workflowManifests).map(startOf);
   if (executions.length === 0) throw nothingToRun(manifests);
   return { definitions, executions };
 }
@@ -120,23 +122,26 @@ export function templatesOfPlan({ definitions }: Plan, namespace: string | undef
 }
 
 /** Returns the Workflows that no other Workflow calls. For a cycle, returns all of them, so that the API server reports it. */
-function unused(held: readonly Manifest[]): readonly Manifest[] {
+function unusedWorkflows(workflowManifests: readonly Manifest[]): readonly Manifest[] {
   const key = (namespace: unknown, name: unknown) => JSON.stringify([namespace, name]);
   const used = new Set(
-    held.flatMap(({ object }) =>
+    workflowManifests.flatMap(({ object }) =>
       entries(member(object.spec, "jobs")).map(([, job]) => key(object.metadata.namespace, member(job, "uses"))),
     ),
   );
-  const free = held.filter(({ object: { metadata } }) => !used.has(key(metadata.namespace, metadata.name)));
-  return free.length > 0 ? free : held;
+  const unreferenced = workflowManifests.filter(
+    ({ object: { metadata } }) => !used.has(key(metadata.namespace, metadata.name)),
+  );
+  return unreferenced.length > 0 ? unreferenced : workflowManifests;
 }
 
-function named(name: string, held: readonly Manifest[]): Manifest {
-  const found = held.find(({ object }) => object.metadata.name === name);
+function findWorkflow(name: string, workflowManifests: readonly Manifest[]): Manifest {
+  const found = workflowManifests.find(({ object }) => object.metadata.name === name);
   if (found !== undefined) return found;
-  const names = held.map(({ object }) => object.metadata.name);
-  const there = names.length === 0 ? "The files contain no Workflows." : `Available Workflows: ${names.join(", ")}.`;
-  throw new CliError(`Workflow "${name}" not found in the files`, { advice: suggestion(name, names) ?? there });
+  const names = workflowManifests.map(({ object }) => object.metadata.name);
+  const available =
+    names.length === 0 ? "The files contain no Workflows." : `Available Workflows: ${names.join(", ")}.`;
+  throw new CliError(`Workflow "${name}" not found in the files`, { advice: suggestion(name, names) ?? available });
 }
 
 function toExecution(manifest: Manifest): Execution {
@@ -153,9 +158,9 @@ function startOf(manifest: Manifest): Execution {
 }
 
 function nothingToRun(manifests: readonly Manifest[]): CliError {
-  const held =
+  const contents =
     manifests.length === 0 ? "the files are empty" : `the files contain only ${manifests.map(nameOf).join(", ")}`;
-  return new CliError(`there is nothing to run: ${held}`, {
+  return new CliError(`there is nothing to run: ${contents}`, {
     advice: "Include a file that contains a Workflow, a WorkflowRun or a Run.",
   });
 }

@@ -69,8 +69,8 @@ function unreadable(path: string, error: unknown): CliError {
         cause: error,
       });
     default: {
-      const why = errorMessage(error);
-      return new CliError(`cannot read ${path}: ${why}`, { cause: error });
+      const reason = errorMessage(error);
+      return new CliError(`cannot read ${path}: ${reason}`, { cause: error });
     }
   }
 }

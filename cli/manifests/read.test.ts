@@ -50,7 +50,7 @@ test("the problems in all files are reported together", async () => {
 });
 
 const unreadable: Record<string, { path: string; want: string[] }> = {
-  "a file that is not there": {
+  "a missing file": {
     path: "nowhere.yaml",
     want: ['krt: file "nowhere.yaml" not found', "     Check the path, or use `-` to read standard input."],
   },
@@ -82,9 +82,9 @@ const utf16 = (order: "le" | "be") => {
   return order === "le" ? bytes : bytes.swap16();
 };
 test.each([
-  ["with a mark of UTF-8", Buffer.from(`\ufeff${text}`)],
+  ["with a UTF-8 byte order mark", Buffer.from(`\ufeff${text}`)],
   ["in UTF-16", utf16("le")],
-  ["in UTF-16, the other way round", utf16("be")],
+  ["in big-endian UTF-16", utf16("be")],
   ["with Windows line ends", Buffer.from(text.replaceAll("\n", "\r\n"))],
 ])("a manifest %s parses the same as a clean one", async (_, bytes) => {
   const files = { ...fakeFiles({ "s.yaml": "" }), read: async () => bytes };

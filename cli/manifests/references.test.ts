@@ -9,7 +9,7 @@ const store = `${runtime}  artifactStore: {driver: Filesystem, filesystem: {volu
 const none = (kind: string, name: string) => `The files define no ${kind}s. Include the file that defines ${name}.`;
 
 const cases: Record<string, { text: string; want: string[] }> = {
-  "all that is referred to is there": { text: joined(workflow, run, workspace, workflowRun, claim, store), want: [] },
+  "all references exist": { text: joined(workflow, run, workspace, workflowRun, claim, store), want: [] },
   "a Runtime of a Run": {
     text: run,
     want: [`f.yaml:4:8: Runtime bash is not defined in the files. ${none("Runtime", "bash")}`],
@@ -66,11 +66,11 @@ const cases: Record<string, { text: string; want: string[] }> = {
     text: joined(runtime, run.replace(/source: \{.*?\}/, "source: {repoURL: x, credentialsSecretName: git}")),
     want: [`f.yaml:10:44: Secret git is not defined in the files. ${none("Secret", "git")}`],
   },
-  "an object of another namespace is another one": {
+  "an object in another namespace does not match": {
     text: joined(runtime, run.replace("name: hello", "name: hello, namespace: ci")),
     want: [`f.yaml:10:8: Runtime bash is not defined in the files in namespace ci. ${none("Runtime", "bash")}`],
   },
-  "what has no form is the API server's to judge": {
+  "malformed references are left to the API server": {
     text: joined(run.replace("runtime: bash", "runtime: [bash]"), workflow.replace(/jobs:[\s\S]*/, "jobs: [1, 2]\n")),
     want: [],
   },

@@ -28,11 +28,12 @@ export function missingReferences(manifests: readonly Manifest[]): Problem[] {
       const { namespace } = manifest.object.metadata;
       const names = namesOf(manifests, kind, namespace);
       if (names.includes(name)) return [];
-      const there = names.length === 0 ? `no ${kind}s` : `only ${names.join(", ")}`;
+      const available = names.length === 0 ? `no ${kind}s` : `only ${names.join(", ")}`;
       const where = namespace === "default" ? "" : ` in namespace ${namespace}`;
       const message = `${kind} ${name} is not defined in the files${where}`;
       const advice =
-        suggestion(name, names) ?? `The files define ${there}. Include the file that defines ${name}${alternative}.`;
+        suggestion(name, names) ??
+        `The files define ${available}. Include the file that defines ${name}${alternative}.`;
       return [{ file: manifest.file, ...manifest.at(path), message, advice }];
     }),
   );

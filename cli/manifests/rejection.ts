@@ -4,14 +4,14 @@ import { findGoField } from "#api/unsupported/go-fields.ts";
 import { StatusError } from "#kube/transport.ts";
 import { suggestion } from "../closest.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
-import { inWords } from "./pattern-words.ts";
+import { humanizeMessage } from "./pattern-words.ts";
 import { ManifestError, type Problem } from "./problem.ts";
 
 /** Matches the API server's message for an unknown field under `fieldValidation=Strict`. That error has no causes. */
 const unknownField = /unknown field "((?:[^"\\]|\\.)*)"/g;
 
 /** Prefixes from field.Error that add no information. */
-const emptyWords = /^(Forbidden|Invalid value: "(object|string)"): (?!\S+ in body )/;
+const redundantPrefix = /^(Forbidden|Invalid value: "(object|string)"): (?!\S+ in body )/;
 
 /** The API server adds this note when other problems made it skip validation rules. It is not useful to show. */
 const unchecked = "some validation rules were not checked";
@@ -56,7 +56,7 @@ export function rejectionProblems(manifest: Manifest, error: unknown): Problem[]
 
 /** Converts one cause of a rejection into a problem at a field of the file. */
 export function causeProblem(manifest: Manifest, field: string, text: string): Problem {
-  const { message, advice } = inWords(text.replace(emptyWords, ""), manifest.scalar(field));
+  const { message, advice } = humanizeMessage(text.replace(redundantPrefix, ""), manifest.scalar(field));
   if (field === "" || field === "<nil>")
     return { file: manifest.file, ...manifest.at(""), message: `${nameOf(manifest)}: ${message}`, advice };
   if (message.startsWith("unknown field.")) return unknownFieldProblem(manifest, field);
@@ -96,8 +96,8 @@ function fieldAdvice({ resource, object }: Manifest, path: string): string | und
   }
   const names = Object.keys((schema as { properties?: object } | undefined)?.properties ?? {});
   if (names.length === 0) return undefined;
-  const free = names.filter((name) => !Object.hasOwn(Object(value), name));
-  return suggestion(last, free) ?? `Valid fields: ${names.join(", ")}.`;
+  const unsetFields = names.filter((name) => !Object.hasOwn(Object(value), name));
+  return suggestion(last, unsetFields) ?? `Valid fields: ${names.join(", ")}.`;
 }
 
 /** Splits a path into member names and indexes. Keys with dots can be ignored, because the schema has no such fields. */

@@ -48,13 +48,13 @@ ${job}
 
 test("a field that is removed from a Workflow's file is removed on the server", async () => {
   const { client, put } = setup();
-  const whole = `${workflow("      env: {LEVEL: high}\n      continue-on-error: true")}    deploy:
+  const fullWorkflow = `${workflow("      env: {LEVEL: high}\n      continue-on-error: true")}    deploy:
       runs-on: bash
       needs: [build]
       steps: [{name: ship, run: ship}]
 `;
-  expect(await put(whole)).toBe("Workflow ci created");
-  expect(await put(whole)).toBe("Workflow ci unchanged");
+  expect(await put(fullWorkflow)).toBe("Workflow ci created");
+  expect(await put(fullWorkflow)).toBe("Workflow ci unchanged");
   expect(await put(workflow(""))).toBe("Workflow ci configured");
   const { spec } = (await client.of(workflows).get({ name: "ci", namespace: "default" })) as Workflow;
   expect(Object.keys(spec.jobs)).toEqual(["build"]);

@@ -28,7 +28,7 @@ const platform = { macos: /^macos/i, windows: /^windows/i, linux: /^(ubuntu|linu
 const isThisMachine = (label: string): boolean => platform.test(label) || label === "self-hosted";
 
 /** Returns the runner information that built-in actions need. @param directory the path of the working tree */
-export function runnerHere(directory: string): Record<string, string> {
+export function localRunner(directory: string): Record<string, string> {
   const home = process.env.HOME;
   return {
     RUNNER_SOURCE: directory,
@@ -45,7 +45,7 @@ export function runnerHere(directory: string): Record<string, string> {
  * machine.
  */
 export async function onThisMachine(manifests: readonly Manifest[], files: InputFiles): Promise<Manifest[]> {
-  const all = [...manifests];
+  const result = [...manifests];
   for (const [index, manifest] of manifests.entries()) {
     const {
       metadata: { namespace = "default" },
@@ -53,22 +53,22 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
     } = manifest.object;
     const jobs = entries(member(spec, "jobs"));
     const provide = (name: string) => {
-      if (runtimeNames(all, namespace).includes(name)) return;
-      const made = machineObjects(name, namespace, (resource, object) => ({
+      if (runtimeNames(result, namespace).includes(name)) return;
+      const generated = machineObjects(name, namespace, (resource, object) => ({
         ...manifest,
         resource,
         object: object as Manifest["object"],
         scalar: () => undefined,
       }));
       // All of these Runtimes share one store, so that jobs can pass artifacts to each other.
-      all.push(...made.filter((one) => !all.some(({ object }) => jsonEqual(object, one.object))));
+      result.push(...generated.filter((one) => !result.some(({ object }) => jsonEqual(object, one.object))));
     };
     if (isObject(spec) && isObject(spec.github)) {
       if (member(spec, "github", "settings", "machine") !== undefined) continue;
       const hasOwnRuntimes = runtimeNames(manifests, namespace).some((name) => name !== thisMachine);
-      const runner = runnerHere((await files.repositoryOf(manifest.file)).directory);
+      const runner = localRunner((await files.repositoryOf(manifest.file)).directory);
       if (!hasOwnRuntimes) provide(thisMachine);
-      all[index] = { ...manifest, object: { ...manifest.object, spec: importedHere(spec, runner, hasOwnRuntimes) } };
+      result[index] = { ...manifest, object: { ...manifest.object, spec: importedHere(spec, runner, hasOwnRuntimes) } };
       continue;
     }
     for (const [, job] of jobs) {
@@ -76,18 +76,18 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
       if (name !== "" && (isThisMachine(name) || member(job, "container"))) provide(name);
     }
     if (!isObject(spec) || !jobs.some(([, job]) => usesBuiltIn(job))) continue;
-    const runner = Object.entries(runnerHere((await files.repositoryOf(manifest.file)).directory));
+    const runner = Object.entries(localRunner((await files.repositoryOf(manifest.file)).directory));
     const env = Object.fromEntries(runner.filter(([name]) => member(spec, "env", name) === undefined));
     const updatedJobs = jobs.map(([id, job]) => [
       id,
       usesBuiltIn(job) ? { ...job, env: { ...env, ...(job.env as Map_) } } : job,
     ]);
-    all[index] = {
+    result[index] = {
       ...manifest,
       object: { ...manifest.object, spec: { ...spec, jobs: Object.fromEntries(updatedJobs) } },
     };
   }
-  return all;
+  return result;
 }
 
 export const runtimeNames = (manifests: readonly Manifest[], namespace: string | undefined): string[] =>

@@ -70,9 +70,9 @@ const isPolicyDenial = (error: StatusError | undefined): boolean =>
   /ValidatingAdmissionPolicy '.*' denied request/.test(error?.message ?? "");
 
 /** Reports the errors in a carried definition at their positions in its file. */
-function problemsOf(run: ValidatedRun, carried: readonly TrialDefinition[], error: StatusError): Problem[] {
+function problemsOf(run: ValidatedRun, trialDefinitions: readonly TrialDefinition[], error: StatusError): Problem[] {
   const problems = (error.status.details?.causes ?? []).flatMap(({ field = "", message = "" }) => {
-    const definition = carried.find(({ path }) => `${field}.`.startsWith(`${path}.`));
+    const definition = trialDefinitions.find(({ path }) => `${field}.`.startsWith(`${path}.`));
     const manifest = run.templates.find(
       ({ resource, object }) => resource.kind === definition?.kind && object.metadata.name === definition.name,
     );

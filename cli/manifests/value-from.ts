@@ -41,17 +41,19 @@ export function keyReferences(variable: string, value: unknown, path: string): K
 /** Returns the references in every `env` of a Workflow, a WorkflowRun or an Action. */
 export function workflowKeyReferences({ resource, object }: Manifest): KeyReference[] {
   return [workflows, workflowRuns, actions].some(({ kind }) => kind === resource.kind)
-    ? below(object.spec, "spec")
+    ? collectReferences(object.spec, "spec")
     : [];
 }
 
-function below(owner: unknown, path: string): KeyReference[] {
+function collectReferences(owner: unknown, path: string): KeyReference[] {
   if (owner === undefined) return [];
   const steps = member(owner, "steps");
   return [
     ...entries(member(owner, "env")).flatMap(([name, value]) => keyReferences(name, value, `${path}.env[${name}]`)),
-    ...["source", "install", "container"].flatMap((field) => below(member(owner, field), `${path}.${field}`)),
-    ...entries(member(owner, "jobs")).flatMap(([id, job]) => below(job, `${path}.jobs[${id}]`)),
-    ...(Array.isArray(steps) ? steps : []).flatMap((step, index) => below(step, `${path}.steps[${index}]`)),
+    ...["source", "install", "container"].flatMap((field) =>
+      collectReferences(member(owner, field), `${path}.${field}`),
+    ),
+    ...entries(member(owner, "jobs")).flatMap(([id, job]) => collectReferences(job, `${path}.jobs[${id}]`)),
+    ...(Array.isArray(steps) ? steps : []).flatMap((step, index) => collectReferences(step, `${path}.steps[${index}]`)),
   ];
 }

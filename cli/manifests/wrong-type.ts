@@ -15,14 +15,14 @@ export function nameOfType(value: unknown): string {
 /**
  * Explains why a value is not a string.
  *
- * @param written the value's source text, or undefined if it is unknown
+ * @param sourceText the value's source text, or undefined if it is unknown
  */
-export function notAString(value: unknown, written: string | undefined): WrongType {
+export function notAString(value: unknown, sourceText: string | undefined): WrongType {
   if (typeof value !== "number" && typeof value !== "boolean") {
     return { message: `must be a string, but is ${nameOfType(value)}` };
   }
   const read = String(value);
-  const word = written ?? read;
+  const word = sourceText ?? read;
   const found = word === read ? `is ${typeof value === "number" ? "the number " : ""}${read}` : undefined;
   const advice = `Put the value in quotes: ${JSON.stringify(word)}.`;
   return { message: `must be a string, but ${found ?? `without quotes YAML reads ${word} as ${read}`}`, advice };

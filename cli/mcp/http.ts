@@ -70,7 +70,7 @@ export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServ
     return { server: createMcpServer(sandbox, options), release: () => sandbox.close() };
   }
 
-  async function answer(request: Request, finished: Promise<void>): Promise<Response> {
+  async function respond(request: Request, finished: Promise<void>): Promise<Response> {
     const [path, name] = route.exec(new URL(request.url).pathname) ?? [];
     if (path === undefined) return errorResponse(404, notFound);
     if (name !== undefined && request.method === "DELETE" && !request.headers.has("mcp-session-id")) {
@@ -89,7 +89,7 @@ export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServ
         return void outgoing.writeHead(denied.status, Object.fromEntries(denied.headers)).end(await denied.text());
       }
       const finished = new Promise<void>((resolve) => outgoing.once("close", resolve));
-      const handle = toNodeHandler({ fetch: (request) => answer(request, finished) });
+      const handle = toNodeHandler({ fetch: (request) => respond(request, finished) });
       // The package's types are not written for exactOptionalPropertyTypes.
       await handle(incoming as NodeIncomingMessageLike, outgoing);
     } catch {

@@ -32,7 +32,8 @@ class Follower {
     signal.throwIfAborted();
     const heading = this.#isIncomplete ? "output (earlier output is omitted)" : "output";
     const output = this.#text === "" ? "no new output" : `${heading}:\n${this.#text.toWellFormed()}`;
-    [this.#text, this.#isIncomplete] = ["", false];
+    this.#text = "";
+    this.#isIncomplete = false;
     return `${this.outcome ?? "still running"}\n${output}`;
   }
 
@@ -59,8 +60,8 @@ function followerOf(session: Sandbox, id: string, follow = () => session.attach(
   const byId = followers.get(session) ?? new Map<string, Follower>();
   const follower = byId.get(id) ?? new Follower(follow());
   followers.set(session, byId.set(id, follower));
-  const ended = [...byId].filter(([, { outcome }]) => outcome !== undefined);
-  for (const [oldest] of ended.slice(0, -maxEnded)) byId.delete(oldest);
+  const endedFollowers = [...byId].filter(([, { outcome }]) => outcome !== undefined);
+  for (const [oldest] of endedFollowers.slice(0, -maxEnded)) byId.delete(oldest);
   return follower;
 }
 
@@ -100,10 +101,10 @@ export function addProcessTools(server: McpServer, use: Use, clock: Clock): void
         waitSeconds: z.number().min(0).max(300).optional().describe("how long to wait if nothing is new (default: 5)"),
       }),
     },
-    (given, context) =>
+    (toolArgs, context) =>
       use(context, "waiting for output", async (session) => {
-        const ms = (given.waitSeconds ?? 5) * 1000;
-        return textResult(await followerOf(session, given.id).read(clock, ms, context.mcpReq.signal));
+        const ms = (toolArgs.waitSeconds ?? 5) * 1000;
+        return textResult(await followerOf(session, toolArgs.id).read(clock, ms, context.mcpReq.signal));
       }),
   );
   server.registerTool(
@@ -115,8 +116,8 @@ export function addProcessTools(server: McpServer, use: Use, clock: Clock): void
       annotations: { readOnlyHint: true },
     },
     async (_, context) => {
-      const all = await use(context, "listing the commands", (session) => session.listProcesses());
-      const lines = all
+      const processes = await use(context, "listing the commands", (session) => session.listProcesses());
+      const lines = processes
         .filter(({ background }) => background)
         .map((each) => `${each.id} (PID ${each.pid ?? "unknown"}): ${JSON.stringify(each.command)}`);
       return textResult(lines.join("\n") || "no background commands are running");

@@ -55,14 +55,14 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
         "Each call starts a new shell. To start a server, use start_process.",
       inputSchema: commandArguments,
     },
-    async (given, context) => {
-      const run = (session: Session) => runCommand(session, given, context.mcpReq.signal);
+    async (toolArgs, context) => {
+      const run = (session: Session) => runCommand(session, toolArgs, context.mcpReq.signal);
       const { text, isError } = await use(context, "running the command", run).catch(describeFailure);
       return textResult(text, isError);
     },
   );
-  server.registerTool("run_code", runCodeTool, (given, context) => {
-    const run = (session: Session) => runCode(session, given, context.mcpReq.signal);
+  server.registerTool("run_code", runCodeTool, (toolArgs, context) => {
+    const run = (session: Session) => runCode(session, toolArgs, context.mcpReq.signal);
     return use(context, "running the code", run).catch(describeCodeFailure);
   });
   server.registerTool(
@@ -109,12 +109,12 @@ export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpS
     },
     async ({ path: directory = "." }, context) => {
       const lines = await use(context, "listing the files", async (session) => {
-        const all: string[] = [];
+        const entries: string[] = [];
         for await (const { name, kind, sizeBytes } of session.listFiles(directory)) {
-          all.push(kind === "Directory" ? `${name}/` : `${name} (${sizeBytes} bytes)`);
-          if (all.length === 1000) return [...all, "... and more"];
+          entries.push(kind === "Directory" ? `${name}/` : `${name} (${sizeBytes} bytes)`);
+          if (entries.length === 1000) return [...entries, "... and more"];
         }
-        return all;
+        return entries;
       });
       return textResult(lines.length === 0 ? "no files" : lines.join("\n"));
     },

@@ -5,7 +5,7 @@ import { adviceFor } from "#api/status/reason-advice.ts";
 import type { Event } from "#kube/builtin.ts";
 import { printable } from "#sdk/text.ts";
 import { age } from "#util/human-duration.ts";
-import type { Explained } from "../explain/state.ts";
+import type { ExplainableObject } from "../explain/state.ts";
 import { labelPairs, readerOf } from "./format.ts";
 import { tableLines } from "./table.ts";
 
@@ -21,12 +21,12 @@ export function describeObject(
   now: number,
   more: readonly Field[] = [],
 ): string[] {
-  const own = columns
+  const columnFields = columns
     .filter(({ name }) => !sharedColumns.includes(name))
     .map((column): Field => [column.name, readerOf(column).read(object, now)]);
   return [
-    ...fields([...identityFields(object, now), ...own, ...more, ...statusFields(object as Explained)]),
-    ...conditionLines(object as Explained),
+    ...fields([...identityFields(object, now), ...columnFields, ...more, ...statusFields(object as ExplainableObject)]),
+    ...conditionLines(object as ExplainableObject),
   ];
 }
 
@@ -40,7 +40,7 @@ export function identityFields(object: KubeObject, now: number): Field[] {
   ];
 }
 
-export const statusFields = ({ status, ...object }: Explained): Field[] => [
+export const statusFields = ({ status, ...object }: ExplainableObject): Field[] => [
   ["Phase", status?.phase],
   ["Reason", status?.reason],
   ["Message", status?.message?.split("\n").map(printable).join("\n")],
@@ -53,7 +53,7 @@ export const firstLine = (text = ""): string => printable(text.split("\n")[0] ??
 export const table = (headers: string[], rows: string[][]): string[] =>
   rows.length === 0 ? [] : tableLines(headers, rows);
 
-export const conditionLines = ({ status }: Explained): string[] =>
+export const conditionLines = ({ status }: ExplainableObject): string[] =>
   section(
     "Conditions",
     table(
@@ -63,10 +63,10 @@ export const conditionLines = ({ status }: Explained): string[] =>
   );
 
 /** Formats labels with aligned values, and omits fields without a value. */
-export function fields(all: readonly Field[]): string[] {
-  const shown = all.filter(([, value]) => value !== undefined && value !== "");
-  const width = shown.reduce((longest, [label]) => Math.max(longest, label.length), 0) + 2;
-  return shown.map(([label, value]) => {
+export function fields(allFields: readonly Field[]): string[] {
+  const visibleFields = allFields.filter(([, value]) => value !== undefined && value !== "");
+  const width = visibleFields.reduce((longest, [label]) => Math.max(longest, label.length), 0) + 2;
+  return visibleFields.map(([label, value]) => {
     const [first = "", ...rest] = String(value).split("\n");
     return [`${`${label}:`.padEnd(width)}${first}`, ...rest.map((line) => `${" ".repeat(width)}${line}`)].join("\n");
   });

@@ -4,7 +4,7 @@ import { runs } from "#api/resources.ts";
 import { aRun, at, start } from "../testing/objects.ts";
 import { parseFormat, type ShowOptions, show } from "./format.ts";
 
-const ended = {
+const finishedRun = {
   phase: "Failed",
   reason: "ExitNonZero",
   attempt: 2,
@@ -12,17 +12,17 @@ const ended = {
   message: "exit code 7:\nno",
 } as const;
 const run: Run = {
-  ...aRun("hello", ended),
-  metadata: { ...aRun("hello", ended).metadata, creationTimestamp: at(-95) },
+  ...aRun("hello", finishedRun),
+  metadata: { ...aRun("hello", finishedRun).metadata, creationTimestamp: at(-95) },
 };
 const fresh = aRun("a-longer-name", undefined);
 
-function shown(format: string | undefined, change: Partial<ShowOptions> = {}, objects: readonly Run[] = [run]) {
+function render(format: string | undefined, change: Partial<ShowOptions> = {}, objects: readonly Run[] = [run]) {
   return show(objects, { resource: runs, format: parseFormat(format), now: start, list: false, ...change });
 }
 
 test("a table has kubectl's columns, sized to their contents", async () => {
-  expect(await shown(undefined, {}, [run, fresh])).toBe(
+  expect(await render(undefined, {}, [run, fresh])).toBe(
     [
       "NAME            RUNTIME   PHASE    REASON        POD   AGE",
       "hello           bash      Failed   ExitNonZero         95s",
@@ -33,26 +33,26 @@ test("a table has kubectl's columns, sized to their contents", async () => {
 });
 
 test("wide output has all columns, and no value contains a line break", async () => {
-  expect(await shown("wide")).toMatch(/ AGE +ATTEMPT +DURATION +MESSAGE\n.* 95s +2 +1\.5s +exit code 7:\\nno\n$/);
+  expect(await render("wide")).toMatch(/ AGE +ATTEMPT +DURATION +MESSAGE\n.* 95s +2 +1\.5s +exit code 7:\\nno\n$/);
 });
 
 test("with all namespaces the first column is the namespace", async () => {
-  expect(await shown(undefined, { allNamespaces: true })).toMatch(/^NAMESPACE +NAME .*\ndefault +hello /);
+  expect(await render(undefined, { allNamespaces: true })).toMatch(/^NAMESPACE +NAME .*\ndefault +hello /);
 });
 
 const typed = { apiVersion: "kruntimes.io/v1alpha1", kind: "Run", ...run };
 
 test("data formats include each object's type, and use a List when a list was requested", async () => {
-  expect(JSON.parse(await shown("json"))).toEqual(typed);
-  expect(JSON.parse(await shown("json", { list: true }))).toEqual({
+  expect(JSON.parse(await render("json"))).toEqual(typed);
+  expect(JSON.parse(await render("json", { list: true }))).toEqual({
     apiVersion: "v1",
     kind: "List",
     metadata: {},
     items: [typed],
   });
-  expect(await shown("yaml")).toMatch(/^apiVersion: kruntimes\.io\/v1alpha1\nkind: Run\nmetadata:\n/);
-  expect(await shown("name")).toBe("run.kruntimes.io/hello\n");
-  expect(await shown("jsonpath={.status.phase}")).toBe("Failed");
+  expect(await render("yaml")).toMatch(/^apiVersion: kruntimes\.io\/v1alpha1\nkind: Run\nmetadata:\n/);
+  expect(await render("name")).toBe("run.kruntimes.io/hello\n");
+  expect(await render("jsonpath={.status.phase}")).toBe("Failed");
 });
 
 test("an unknown format is rejected", async () => {

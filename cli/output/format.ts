@@ -88,12 +88,12 @@ function data(objects: readonly KubeObject[], { resource, list }: ShowOptions): 
 
 export function tableCells(
   objects: readonly KubeObject[],
-  { resource, now, allNamespaces = false, columns: given }: ShowOptions,
+  { resource, now, allNamespaces = false, columns: customColumns }: ShowOptions,
   wide: boolean,
 ): { readonly headers: string[]; readonly rows: string[][] } {
   const kind = Object.values(kindRecords).find((entry) => entry.resource.plural === resource.plural);
-  const all = resource.group === archiveGroup ? archiveColumns : (kind?.columns ?? []);
-  const columns = given ?? all.filter(({ priority }) => wide || priority === undefined).map(readerOf);
+  const kindColumns = resource.group === archiveGroup ? archiveColumns : (kind?.columns ?? []);
+  const columns = customColumns ?? kindColumns.filter(({ priority }) => wide || priority === undefined).map(readerOf);
   const headers = [...(allNamespaces ? ["NAMESPACE"] : []), "NAME", ...columns.map(({ header }) => header)];
   const rows = objects.map((object) => [
     ...(allNamespaces ? [object.metadata.namespace ?? ""] : []),

@@ -18,9 +18,9 @@ import { humanReadable } from "./human-readable.ts";
  * Clears the screen, forges a line from kruntimes, hides the following text, and repeats the attempt with a single-byte control
  * code.
  */
-const steering = "\u001b[2J\u001b[H\rRun x succeeded\u001b[8m \u009b31m \u202egnp.exe";
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-const steers = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e]/;
+const controlSequences = "\u001b[2J\u001b[H\rRun x succeeded\u001b[8m \u009b31m \u202egnp.exe";
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the test looks for control characters
+const controlPattern = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e]/;
 const namespace = "default";
 
 /** Runs krt against a cluster in which every user-controlled string contains terminal control sequences. */
@@ -28,29 +28,35 @@ async function krt(argv: readonly string[], { isTerminal = true } = {}) {
   const api = createApiServer({ crds: platformCrds(), clock: systemClock, random: systemRandom });
   const client = createClient(memoryTransport(api, systemClock));
   const make = async <T extends KubeObject & { status?: unknown }>(resource: ResourceType<T>, object: T) => {
-    const made = await client.of(resource).create(object);
-    await client.of(resource).update({ ...made, status: object.status }, "status");
+    const created = await client.of(resource).create(object);
+    await client.of(resource).update({ ...created, status: object.status }, "status");
   };
-  const failed = { phase: "Failed", reason: "ExitNonZero", message: steering, exitCode: 1, attempt: 1 } as const;
+  const failed = {
+    phase: "Failed",
+    reason: "ExitNonZero",
+    message: controlSequences,
+    exitCode: 1,
+    attempt: 1,
+  } as const;
   await make(runs, {
-    metadata: { uid: "uid", name: "ended", namespace, annotations: { note: steering } },
+    metadata: { uid: "uid", name: "ended", namespace, annotations: { note: controlSequences } },
     spec: {
       runtime: "bash",
-      source: { repoURL: `https://git.example/${steering}` },
-      mode: { task: { entrypoint: "x", args: [steering] } },
-      termination: { mode: "Immediate", message: steering },
+      source: { repoURL: `https://git.example/${controlSequences}` },
+      mode: { task: { entrypoint: "x", args: [controlSequences] } },
+      termination: { mode: "Immediate", message: controlSequences },
     },
-    status: { ...failed, outputs: { a: steering } },
+    status: { ...failed, outputs: { a: controlSequences } },
   });
   await make(runs, {
     metadata: { uid: "uid", name: "cut", namespace },
     spec: { runtime: "bash", source: { inline: "true" } },
-    status: { phase: "Failed", reason: "SourceFailed", message: steering },
+    status: { phase: "Failed", reason: "SourceFailed", message: controlSequences },
   });
   await make(workflowRuns, {
     metadata: { uid: "uid", name: "flow", namespace },
     spec: { workflowRef: { name: "ci" } },
-    status: { phase: "Failed", message: steering, jobs: {} },
+    status: { phase: "Failed", message: controlSequences, jobs: {} },
   });
   const out = new Capture({ isTerminal });
   const err = new Capture({ isTerminal });
@@ -76,29 +82,29 @@ test.each([
   "get ended -o json",
   "get ended -o jsonpath={.status.message}",
   "workflow get flow",
-  `get ${steering.replaceAll(" ", "")}`,
+  `get ${controlSequences.replaceAll(" ", "")}`,
 ])("untrusted text cannot control the terminal in krt %j", async (line) => {
   const { out, err } = await krt(line.split(" "));
-  expect(out + err).not.toMatch(steers);
+  expect(out + err).not.toMatch(controlPattern);
   // YAML has a shorter escape for it.
   expect(out + err).toMatch(/\\(u001b|e)\[2J/);
 });
 
 test("machine-readable output is written byte for byte", async () => {
-  const asked = ["get", "ended", "-o", "jsonpath={.status.message}"];
-  expect((await krt(asked, { isTerminal: false })).out.trimEnd()).toBe(steering);
+  const argv = ["get", "ended", "-o", "jsonpath={.status.message}"];
+  expect((await krt(argv, { isTerminal: false })).out.trimEnd()).toBe(controlSequences);
   const { out } = await krt(["get", "ended", "-o", "json"], { isTerminal: false });
-  expect(JSON.parse(out).status.message).toBe(steering);
+  expect(JSON.parse(out).status.message).toBe(controlSequences);
 });
 
 test("krt's colors are kept when enabled, and colors in untrusted text never are", () => {
   const text = `${paint("ok", "green")}\t\u001b[7mreversed\n`;
-  for (const [color, shown] of [
+  for (const [color, expected] of [
     [true, `${paint("ok", "green")}\t\\u001b[7mreversed\n`],
     [false, "\\u001b[32mok\\u001b[0m\t\\u001b[7mreversed\n"],
   ] as const) {
     const stream = new Capture({ color });
     humanReadable(stream).write(text);
-    expect(stream.text).toBe(shown);
+    expect(stream.text).toBe(expected);
   }
 });

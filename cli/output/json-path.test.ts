@@ -19,7 +19,7 @@ const cases: Record<string, [template: string, want: string]> = {
   "a path without braces": [".metadata.name", "a"],
   "a path without a dot": ["metadata.name", "a"],
   "a path from the root": ["{$.metadata.name}", "a"],
-  "text around": ["name={.metadata.name};", "name=a;"],
+  "surrounding text": ["name={.metadata.name};", "name=a;"],
   "a number": ["{.status.attempt}", "2"],
   "an object": ["{.metadata.labels}", '{"app.kubernetes.io/name":"x"}'],
   "a key with dots, escaped": ["{.metadata.labels.app\\.kubernetes\\.io/name}", "x"],
@@ -33,7 +33,7 @@ const cases: Record<string, [template: string, want: string]> = {
   "items with another value": ["{.status.conditions[?(@.type!='Ready')].status}", "False"],
   "items with a larger number": ["{.status.conditions[?(@.n>1)].type}", "Finished"],
   "items with a member": ["{.status.conditions[?(@.n)].type}", "Ready Finished"],
-  "what is not there": ["{.status.phase}", ""],
+  "a missing field": ["{.status.phase}", ""],
   "quoted text": ['{.metadata.name}{"\\t"}{"\\n"}', "a\t\n"],
   "a range": ['{range .items[*]}{.n}{","}{end}', "one,two,three,"],
 };

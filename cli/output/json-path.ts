@@ -12,7 +12,7 @@ type Part = (root: unknown) => string;
 export function compileTemplate(template: string): Part {
   const text = template.includes("{") ? template : `{${template}}`;
   const tokens = [...text.matchAll(/\{((?:"(?:[^"\\]|\\.)*"|'[^']*'|[^{}"'])*)\}|([^{]+)/gs)];
-  if (tokens.reduce((sum, [whole]) => sum + whole.length, 0) !== text.length)
+  if (tokens.reduce((sum, [match]) => sum + match.length, 0) !== text.length)
     throw unreadable(template, "an unmatched brace");
   const queue = tokens.map(([, expression, literal]) => ({ expression: expression?.trim(), literal }));
   const parts = partsUntilEnd(queue, template, false);
@@ -45,7 +45,7 @@ function partsUntilEnd(queue: Token[], template: string, inRange: boolean): Part
       parts.push(() => quoted);
     } else {
       const find = compilePath(expression);
-      parts.push((root) => find(root).map(shown).join(" "));
+      parts.push((root) => find(root).map(formatValue).join(" "));
     }
   }
   if (inRange) throw unreadable(template, "{range} without {end}");
@@ -64,4 +64,4 @@ const unreadable = (path: string, part: string) =>
       "Use a template such as -o jsonpath='{.status.phase}' or '{range .items[*]}{.metadata.name}{\"\\n\"}{end}'.",
   });
 
-const shown = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));
+const formatValue = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value));

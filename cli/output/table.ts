@@ -30,27 +30,27 @@ const leastUseful = ["WORKFLOW", "POD", "JOBS", "PROGRESS"];
  * least useful columns, shortens long cells, and omits columns from the right.
  */
 export function fittedTableLines(headers: Cells, rows: readonly Cells[], width = Number.POSITIVE_INFINITY): string[] {
-  const whole = tableLines(headers, rows);
-  if (whole.every((line) => line.length <= width)) return whole;
+  const fullTable = tableLines(headers, rows);
+  if (fullTable.every((line) => line.length <= width)) return fullTable;
   const lines = [headers, ...rows];
-  const all = headers.map((header, index) => ({ header, index, width: widthOf(lines, index) }));
-  const shown = new Set(all.filter(({ index }) => widthOf(rows, index) > 0));
-  const excess = () => [...shown].reduce((sum, column) => sum + column.width + narrowGap, -narrowGap) - width;
-  const omit = (columns: typeof all) => {
-    for (const column of columns) if (excess() > 0) shown.delete(column);
+  const allColumns = headers.map((header, index) => ({ header, index, width: widthOf(lines, index) }));
+  const visibleColumns = new Set(allColumns.filter(({ index }) => widthOf(rows, index) > 0));
+  const excess = () => [...visibleColumns].reduce((sum, column) => sum + column.width + narrowGap, -narrowGap) - width;
+  const omit = (columns: typeof allColumns) => {
+    for (const column of columns) if (excess() > 0) visibleColumns.delete(column);
   };
-  const shorten = (columns: typeof all) => {
-    for (const column of columns.filter((each) => shown.has(each)).sort((a, b) => b.width - a.width)) {
+  const shorten = (columns: typeof allColumns) => {
+    for (const column of columns.filter((each) => visibleColumns.has(each)).sort((a, b) => b.width - a.width)) {
       column.width -= Math.max(0, Math.min(excess(), column.width - minWidth));
     }
   };
-  const optional = all.filter(({ header }) => !essential.includes(header));
-  omit(leastUseful.flatMap((name) => all.filter(({ header }) => header === name)));
+  const optional = allColumns.filter(({ header }) => !essential.includes(header));
+  omit(leastUseful.flatMap((name) => allColumns.filter(({ header }) => header === name)));
   shorten(optional);
   omit(optional.toReversed());
-  shorten(all);
+  shorten(allColumns);
   const [head = [], ...body] = lines.map((cells) =>
-    [...shown].map((column) => cut(cells[column.index] ?? "", column.width)),
+    [...visibleColumns].map((column) => cut(cells[column.index] ?? "", column.width)),
   );
   return tableLines(head, body, narrowGap).map((line) => cut(line, width));
 }

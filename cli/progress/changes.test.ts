@@ -6,7 +6,7 @@ import { changeLines } from "./changes.ts";
 import type { View } from "./view.ts";
 
 const view = (part: Partial<View>): View => ({ workflowRuns: [], runs: [], waits: [], ...part });
-const one = (jobs: Record<string, JobStatus>, phase?: WorkflowRunStatus["phase"]) =>
+const viewWithJobs = (jobs: Record<string, JobStatus>, phase?: WorkflowRunStatus["phase"]) =>
   view({ workflowRuns: [aWorkflowRun("ci-1", jobs, phase)] });
 const run = (status: RunStatus | undefined) => view({ runs: [aRun("hello", status)] });
 
@@ -15,17 +15,21 @@ const running: JobStatus = { phase: "Running", steps: [{ name: "a", phase: "Runn
 const ended = { startTime: at(0), completionTime: at(0.204) };
 
 const cases: Record<string, { before?: View; after: View; want: string[] }> = {
-  "what waits is no news": { after: one({ build: waiting }), want: [] },
-  "a step that starts": { before: one({ build: waiting }), after: one({ build: running }), want: ["build/a Running"] },
+  "pending work is not reported": { after: viewWithJobs({ build: waiting }), want: [] },
+  "a step that starts": {
+    before: viewWithJobs({ build: waiting }),
+    after: viewWithJobs({ build: running }),
+    want: ["build/a Running"],
+  },
   "a starting step is reported without its wait reason": {
-    after: one({
+    after: viewWithJobs({
       build: { phase: "Running", steps: [{ name: "a", phase: "Running", reason: "WorkspaceNotBound", message: "m" }] },
     }),
     want: ["build/a Running"],
   },
   "the end of a step, and the start of the next one": {
-    before: one({ build: running }),
-    after: one({
+    before: viewWithJobs({ build: running }),
+    after: viewWithJobs({
       build: {
         phase: "Running",
         steps: [
@@ -37,13 +41,15 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     want: ["build/a Succeeded 200ms", "build/b Running"],
   },
   "a job's end is reported after the ends of its steps": {
-    before: one({ build: running }),
-    after: one({ build: { phase: "Succeeded", ...ended, steps: [{ name: "a", phase: "Succeeded", ...ended }] } }),
+    before: viewWithJobs({ build: running }),
+    after: viewWithJobs({
+      build: { phase: "Succeeded", ...ended, steps: [{ name: "a", phase: "Succeeded", ...ended }] },
+    }),
     want: ["build/a Succeeded 200ms", "build Succeeded 200ms"],
   },
   "a failure with its reason and its final error": {
-    before: one({ build: running }),
-    after: one({
+    before: viewWithJobs({ build: running }),
+    after: viewWithJobs({
       build: {
         phase: "Failed",
         reason: "StepFailed",
@@ -66,20 +72,24 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
       "build Failed StepFailed: step a did not succeed",
     ],
   },
-  "a change is not reported twice": { before: one({ build: running }), after: one({ build: running }), want: [] },
-  "a change that was never seen costs a line, not a wrong one": {
-    before: one({ build: waiting }),
-    after: one({ build: { phase: "Running", steps: [{ name: "a", phase: "Succeeded" }] } }),
+  "a change is not reported twice": {
+    before: viewWithJobs({ build: running }),
+    after: viewWithJobs({ build: running }),
+    want: [],
+  },
+  "a missed change is omitted": {
+    before: viewWithJobs({ build: waiting }),
+    after: viewWithJobs({ build: { phase: "Running", steps: [{ name: "a", phase: "Succeeded" }] } }),
     want: ["build/a Succeeded"],
   },
   "a step that is repeated": {
-    before: one({ build: running }),
-    after: one({ build: { phase: "Running", steps: [{ name: "a", phase: "Running", attempt: 2 }] } }),
+    before: viewWithJobs({ build: running }),
+    after: viewWithJobs({ build: { phase: "Running", steps: [{ name: "a", phase: "Running", attempt: 2 }] } }),
     want: ["build/a Running (attempt 2)"],
   },
-  "an attempt of a job that another one follows, which also stand between two views": {
-    before: one({ build: running }),
-    after: one({
+  "a job attempt that is followed by another between two views": {
+    before: viewWithJobs({ build: running }),
+    after: viewWithJobs({
       build: {
         phase: "Running",
         attempt: 3,
@@ -93,8 +103,8 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     want: ["build Failed 200ms StepFailed", "build Failed (attempt 2) 200ms StepFailed", "build/a Succeeded"],
   },
   "a reported end is not repeated when another attempt follows": {
-    before: one({ build: { phase: "Failed", reason: "StepFailed" } }),
-    after: one({
+    before: viewWithJobs({ build: { phase: "Failed", reason: "StepFailed" } }),
+    after: viewWithJobs({
       build: {
         phase: "Queued",
         attempt: 2,
@@ -107,12 +117,12 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     after: view({ workflowRuns: [aWorkflowRun("ci-1", { build: running }), aWorkflowRun("ci-2", { build: running })] }),
     want: ["ci-1 build/a Running", "ci-2 build/a Running"],
   },
-  "a Run that is being placed is no news": {
+  "a Run that is being scheduled is not reported": {
     before: run({ phase: "Pending", reason: "NoReadyPods" }),
     after: run({ phase: "Scheduled" }),
     want: [],
   },
-  "a Run without a status is no news": { after: run(undefined), want: [] },
+  "a Run without a status is not reported": { after: run(undefined), want: [] },
   "a Run that starts": {
     before: run({ phase: "Scheduled" }),
     after: run({ phase: "Running", attempt: 1 }),
@@ -123,19 +133,19 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     after: run({ phase: "Pending", attempt: 1, reason: "BackingOff", message: "attempt 1 of 2 failed" }),
     want: ["hello Pending BackingOff: attempt 1 of 2 failed"],
   },
-  "its next attempt": {
+  "the next attempt of a Run": {
     before: run({ phase: "Pending", attempt: 1, reason: "BackingOff" }),
     after: run({ phase: "Running", attempt: 2 }),
     want: ["hello Running (attempt 2)"],
   },
-  "its end": {
+  "the end of a Run": {
     before: run({ phase: "Running", attempt: 2 }),
     after: run({ phase: "Timeout", attempt: 2, reason: "Timeout", message: "too long", ...ended }),
     want: ["hello Timeout (attempt 2) 200ms Timeout: too long"],
   },
-  "what happens in a run that is a job, and in an Action, stands behind the jobs that lead there": {
+  "changes in a called Workflow or an Action are prefixed with the calling jobs": {
     after: {
-      ...one({ call: { phase: "Failed", workflowRunName: "ci-1-call", reason: "JobFailed", message: "m" } }),
+      ...viewWithJobs({ call: { phase: "Failed", workflowRunName: "ci-1-call", reason: "JobFailed", message: "m" } }),
       used: new Map([
         [
           "ci-1-call",
@@ -150,7 +160,7 @@ const cases: Record<string, { before?: View; after: View; want: string[] }> = {
     },
     want: ["call/build/use/check Running", "call/build/use Running", "call Failed JobFailed: m"],
   },
-  "messages cannot steer the terminal": {
+  "messages cannot control the terminal": {
     after: run({ phase: "Failed", reason: "ExitNonZero", message: "\u001b[2Jx" }),
     want: ["hello Failed ExitNonZero: \\u001b[2Jx"],
   },

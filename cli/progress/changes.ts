@@ -10,7 +10,7 @@ import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { formatDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import { stepLabel } from "./label.ts";
-import { isMany, type View, type Wait } from "./view.ts";
+import { hasMultipleExecutions, type View, type Wait } from "./view.ts";
 
 /** The phase of a step, job or Run, and the line that reports it. */
 interface Fact {
@@ -55,10 +55,10 @@ export function waitLine({ label, reason, text }: Wait): string {
 }
 
 function factsOf(view: View): Map<string, Fact> {
-  const many = isMany(view);
+  const hasMultiple = hasMultipleExecutions(view);
   return new Map([
     ...view.workflowRuns.flatMap((run) => {
-      const label = (path: readonly string[]) => stepLabel(run.metadata.name, path, many);
+      const label = (path: readonly string[]) => stepLabel(run.metadata.name, path, hasMultiple);
       return [...workflowFacts(run, view.used ?? noneUsed, [], label)];
     }),
     ...view.runs.flatMap((run) => [...runFacts(run)]),
@@ -79,18 +79,18 @@ function* workflowFacts(
     for (const former of job.attempts ?? []) {
       yield fact(`${key} ${former.number}`, label(path), { ...former, attempt: former.number });
     }
-    const shown = (step: StepStatus) => ({ ...step, phase: shownPhase(job, step) });
+    const withDisplayPhase = (step: StepStatus) => ({ ...step, phase: shownPhase(job, step) });
     for (const step of job.steps ?? []) {
       for (const inner of step.steps ?? []) {
         if (inner.phase === "Waiting") continue;
         yield fact(
           `${key}/${step.name}/${inner.name}`,
           label([...path, step.name, shownStepName(inner)]),
-          shown(inner),
+          withDisplayPhase(inner),
         );
       }
       if (step.phase !== "Waiting")
-        yield fact(`${key}/${step.name}`, label([...path, shownStepName(step)]), shown(step));
+        yield fact(`${key}/${step.name}`, label([...path, shownStepName(step)]), withDisplayPhase(step));
     }
     const child = usedBy(job, used, path.length);
     if (child !== undefined) yield* workflowFacts(child, used, path, label);
@@ -117,7 +117,7 @@ type ReportedStatus = Pick<
 function fact(key: string, label: string, status: ReportedStatus): [string, Fact] {
   const { phase, attempt = 1 } = status;
   const number = attempt > 1 ? ` (attempt ${attempt})` : "";
-  const line = `${label} ${phase}${number}${durationOf(status)}${whyOf(status)}`;
+  const line = `${label} ${phase}${number}${durationOf(status)}${reasonText(status)}`;
   return [key, { phase, attempt, line }];
 }
 
@@ -131,7 +131,7 @@ function durationOf(times: JobTimes): string {
 }
 
 /** Returns the reason and the first line of the message, except for the phases Running and Succeeded. */
-function whyOf({ phase, reason, message }: ReportedStatus): string {
+function reasonText({ phase, reason, message }: ReportedStatus): string {
   if (phase === "Succeeded" || phase === "Running" || (reason === undefined && message === undefined)) return "";
   const [first = ""] = summarizeExit(message ?? "").split("\n");
   return ` ${[reason, printable(first)].filter((part) => part !== undefined && part !== "").join(": ")}`;

@@ -12,18 +12,18 @@ import type { View } from "./view.ts";
  *
  * @param path the calling jobs, if any, followed by the job and the step
  */
-export function stepLabel(workflowRun: string, path: readonly string[], many: boolean): string {
+export function stepLabel(workflowRun: string, path: readonly string[], hasMultiple: boolean): string {
   const name = printable(path.join("/"));
-  return many ? `${workflowRun} ${name}` : name;
+  return hasMultiple ? `${workflowRun} ${name}` : name;
 }
 
 /**
  * Returns a Run's label: its job and step, or its name if it is not part of a workflow.
  *
- * @param many whether labels need the name of the WorkflowRun
+ * @param hasMultiple whether labels need the name of the WorkflowRun
  * @param used the known WorkflowRuns, from {@link workflowRunsOf}
  */
-export function labelOf(run: Run, many: boolean, used: UsedRuns = noneUsed): string {
+export function labelOf(run: Run, hasMultiple: boolean, used: UsedRuns = noneUsed): string {
   const job = run.metadata.labels?.[labels.job];
   const step = run.metadata.labels?.[labels.step];
   let owner = ownerOf(run);
@@ -37,7 +37,7 @@ export function labelOf(run: Run, many: boolean, used: UsedRuns = noneUsed): str
     path.unshift(parent?.metadata.labels?.[labels.job] ?? owner);
     owner = next;
   }
-  return stepLabel(owner, path, many);
+  return stepLabel(owner, path, hasMultiple);
 }
 
 /** Returns the top-level runs and the runs that they call, by name. */

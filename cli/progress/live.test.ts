@@ -18,41 +18,41 @@ function setup(width = 80) {
   const clock = new VirtualClock(start);
   const display = new LiveDisplay(out, clock, () => undefined);
   const terminal = new Terminal(width);
-  const see = (ms = 0) => {
+  const screenAfter = (ms = 0) => {
     clock.advance(ms);
     terminal.write(out.text);
     out.text = "";
     return terminal.lines;
   };
-  return { out, clock, display, see };
+  return { out, clock, display, screenAfter };
 }
 
 test("running steps are redrawn in place, and their durations count up", () => {
-  const { display, see } = setup();
+  const { display, screenAfter } = setup();
   display.update(runs("a", "b"));
-  expect(see(0)).toEqual(["● a  Running  0s", "● b  Running  0s"]);
-  expect(see(2000)).toEqual(["● a  Running  2s", "● b  Running  2s"]);
+  expect(screenAfter(0)).toEqual(["● a  Running  0s", "● b  Running  0s"]);
+  expect(screenAfter(2000)).toEqual(["● a  Running  2s", "● b  Running  2s"]);
   display.update(runs("a"));
-  expect(see(100)).toEqual(["● a  Running  2.1s"]);
+  expect(screenAfter(100)).toEqual(["● a  Running  2.1s"]);
 });
 
 test("output scrolls above the live display", () => {
-  const { display, see } = setup();
+  const { display, screenAfter } = setup();
   display.note("Started");
   display.update(runs("a"));
-  see(60);
+  screenAfter(60);
   display.log({ label: "a", stream: "stdout", text: "one\u001b[2J" });
   display.log({ label: "a", stream: "stdout", text: "two" });
-  expect(see(60)).toEqual(["Started", "a | one", "a | two", "● a  Running  60ms"]);
+  expect(screenAfter(60)).toEqual(["Started", "a | one", "a | two", "● a  Running  60ms"]);
 });
 
 test("output lines wider than the terminal do not corrupt the display", () => {
-  const { display, see } = setup(20);
+  const { display, screenAfter } = setup(20);
   display.update(runs("a"));
-  see(60);
+  screenAfter(60);
   display.log({ label: "a", stream: "stdout", text: "x".repeat(30) });
-  see(60);
-  expect(see(1000)).toEqual([`a | ${"x".repeat(16)}`, "x".repeat(14), "● a  Running  1.1s"]);
+  screenAfter(60);
+  expect(screenAfter(1000)).toEqual([`a | ${"x".repeat(16)}`, "x".repeat(14), "● a  Running  1.1s"]);
 });
 
 test("a burst of changes causes only a few redraws", () => {
@@ -70,13 +70,13 @@ test("a burst of changes causes only a few redraws", () => {
 });
 
 test("ending erases the display, keeps printed lines and leaves no timer", () => {
-  const { out, clock, display, see } = setup();
+  const { out, clock, display, screenAfter } = setup();
   display.update(runs("a"));
-  see(60);
+  screenAfter(60);
   display.log({ label: "a", stream: "stdout", text: "last" });
   display.end();
   display.end();
-  expect(see(1000)).toEqual(["a | last"]);
+  expect(screenAfter(1000)).toEqual(["a | last"]);
   expect(clock.pending).toBe(0);
   expect(out.listeners).toBe(0);
 });

@@ -19,7 +19,7 @@ export class LiveDisplay implements Display {
   readonly #clock: Clock;
   readonly #orderOf: OrderOf;
   readonly #screen: Screen;
-  readonly #forget: Cancel;
+  readonly #unsubscribe: Cancel;
   #view: View | undefined;
   #above = "";
   #drawnAt = Number.NEGATIVE_INFINITY;
@@ -33,7 +33,7 @@ export class LiveDisplay implements Display {
     this.#clock = clock;
     this.#orderOf = orderOf;
     this.#screen = new Screen(out);
-    this.#forget = out.onResize(() => this.#schedule(0));
+    this.#unsubscribe = out.onResize(() => this.#schedule(0));
   }
 
   update(view: View): void {
@@ -69,7 +69,7 @@ export class LiveDisplay implements Display {
     if (this.#ended) return;
     this.#ended = true;
     this.#cancelDraw?.();
-    this.#forget();
+    this.#unsubscribe();
     this.#screen.draw([], this.#above);
   }
 

@@ -23,15 +23,19 @@ const red = "\u001b[31m";
 const off = "\u001b[0m";
 
 const cases: Record<string, { text: string; color?: boolean; want: string }> = {
-  "ordinary text stays": { text: "hello\tworld é 日", want: "hello\tworld é 日" },
-  "colors stay where they are wanted, and end with the line": { text: `${red}no`, color: true, want: `${red}no${off}` },
-  "and go where they are not": { text: `${red}no${off}`, want: "no" },
+  "ordinary text is unchanged": { text: "hello\tworld é 日", want: "hello\tworld é 日" },
+  "colors are kept if enabled, and reset at the end of the line": {
+    text: `${red}no`,
+    color: true,
+    want: `${red}no${off}`,
+  },
+  "colors are removed if disabled": { text: `${red}no${off}`, want: "no" },
   "the cursor does not move": { text: "a\u001b[3Ab\u001b[2J\u001b[1;1Hc", color: true, want: "abc" },
-  "titles and links go": { text: "\u001b]0;title\u0007x", color: true, want: "x" },
-  "other control characters are written out": { text: "a\u0008b\u0000", want: "a\\u0008b\\u0000" },
-  "of a progress bar the last state stays": { text: "10%\r50%\r100%", want: "100%" },
-  "a line end of Windows is none": { text: "done\r", want: "done" },
-  "text that goes the other way is written out": { text: "a\u202eb", want: "a\\u202eb" },
+  "titles and links are removed": { text: "\u001b]0;title\u0007x", color: true, want: "x" },
+  "other control characters are escaped": { text: "a\u0008b\u0000", want: "a\\u0008b\\u0000" },
+  "only the last state of a progress bar is kept": { text: "10%\r50%\r100%", want: "100%" },
+  "a Windows line ending is removed": { text: "done\r", want: "done" },
+  "bidirectional control characters are escaped": { text: "a\u202eb", want: "a\\u202eb" },
 };
 
 test.each(Object.entries(cases))("%s", (_, { text, color = false, want }) => {

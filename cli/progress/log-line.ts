@@ -1,7 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import { type LogRecord, recordBytes } from "#api/logs/record.ts";
 import { printable } from "#sdk/text.ts";
-import { inWords } from "#sdk/workflows/commands.ts";
+import { humanizeCommand } from "#sdk/workflows/commands.ts";
 
 /** One line of output of a Run. */
 export interface LogLine {
@@ -13,7 +13,7 @@ export interface LogLine {
 /** The text of a record, without its line end. Bytes that are not UTF-8 are replaced. */
 export function recordText(record: LogRecord): string {
   return record.encoding === undefined
-    ? inWords(record.message)
+    ? humanizeCommand(record.message)
     : Buffer.from(recordBytes(record)).toString("utf8").trimEnd();
 }
 
@@ -25,9 +25,9 @@ const colors = /\u001b\[[\d;:]*m/;
  * display. For an overwritten line, such as a progress bar, keeps only the final text.
  */
 export function terminalText(text: string, color: boolean): string {
-  const shown = text.trimEnd().split("\r").at(-1) ?? "";
-  if (!color || !colors.test(shown)) return plain(shown);
-  const parts = shown.split(new RegExp(`(${colors.source})`));
+  const visibleText = text.trimEnd().split("\r").at(-1) ?? "";
+  if (!color || !colors.test(visibleText)) return plain(visibleText);
+  const parts = visibleText.split(new RegExp(`(${colors.source})`));
   return `${parts.map((part, index) => (index % 2 === 1 ? part : plain(part))).join("")}\u001b[0m`;
 }
 

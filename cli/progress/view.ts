@@ -24,6 +24,6 @@ export function isSuccess({ workflowRuns, runs }: Executions): boolean {
 }
 
 /** Whether there are several executions, in which case labels must include the WorkflowRun's name. */
-export function isMany({ workflowRuns, runs }: Executions): boolean {
+export function hasMultipleExecutions({ workflowRuns, runs }: Executions): boolean {
   return workflowRuns.length + runs.length > 1;
 }

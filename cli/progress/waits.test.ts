@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { aRun, at } from "../testing/objects.ts";
-import { lacksOf, WaitTracker, waitsOf } from "./waits.ts";
+import { blockingWaits, WaitTracker, waitsOf } from "./waits.ts";
 
 const runtime = (problem?: string): Runtime => ({
   metadata: { uid: "uid", name: "bash", namespace: "default" },
@@ -74,13 +74,15 @@ test("the wait starts again for a Run that was scheduled in between", () => {
 });
 
 test("only an unfinished WorkflowRun reports what is blocking its jobs", () => {
-  const lacking = (phase: "Running" | "Failed", status: "True" | "False"): WorkflowRun => {
+  const blockedRun = (phase: "Running" | "Failed", status: "True" | "False"): WorkflowRun => {
     const reason = "WorkspaceCapacity";
     const condition = { type: "WorkspaceReady", status, reason, message: "no Runtime", lastTransitionTime: at(0) };
     return { metadata: { uid: "uid", name: "ci-1" }, spec: {}, status: { phase, conditions: [condition] } };
   };
-  expect(lacksOf(lacking("Running", "False"))).toEqual([
+  expect(blockingWaits(blockedRun("Running", "False"))).toEqual([
     { label: "ci-1", reason: "WorkspaceCapacity", text: "no Runtime" },
   ]);
-  expect([...lacksOf(lacking("Running", "True")), ...lacksOf(lacking("Failed", "False"))]).toEqual([]);
+  expect([...blockingWaits(blockedRun("Running", "True")), ...blockingWaits(blockedRun("Failed", "False"))]).toEqual(
+    [],
+  );
 });

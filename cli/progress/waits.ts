@@ -17,7 +17,12 @@ export const isWaiting = ({ status }: Run): boolean =>
   (status?.phase ?? "Pending") === "Pending" || isInstalling(status);
 
 /** Returns the waiting Runs that have a reason. The scheduler reports some reasons only after a delay. */
-export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: boolean, used?: UsedRuns): Wait[] {
+export function waitsOf(
+  runs: Iterable<Run>,
+  runtimes: Iterable<Runtime>,
+  hasMultiple: boolean,
+  used?: UsedRuns,
+): Wait[] {
   const byName = new Map([...runtimes].map((runtime) => [keyOf(runtime, runtime.metadata.name), runtime]));
   const waits: Wait[] = [];
   for (const run of runs) {
@@ -25,7 +30,7 @@ export function waitsOf(runs: Iterable<Run>, runtimes: Iterable<Runtime>, many: 
     if (!isWaiting(run) || reason === undefined) continue;
     const problem = isInstalling(run.status) ? undefined : problemOf(byName.get(keyOf(run, run.spec.runtime)));
     const sentences = [message, problem ?? adviceFor(reason)].filter((one) => one !== undefined && one !== "");
-    waits.push({ label: labelOf(run, many, used), reason, text: sentences.join(". ") });
+    waits.push({ label: labelOf(run, hasMultiple, used), reason, text: sentences.join(". ") });
   }
   return waits;
 }
@@ -55,16 +60,16 @@ export class WaitTracker {
     for (const [uid, run] of waiting) {
       const since = this.#since.get(uid) ?? now;
       this.#since.set(uid, since);
-      const left = since + longWaitMs - now;
-      if (left <= 0) long.push(run);
-      else nextMs = Math.min(nextMs ?? left, left);
+      const remainingMs = since + longWaitMs - now;
+      if (remainingMs <= 0) long.push(run);
+      else nextMs = Math.min(nextMs ?? remainingMs, remainingMs);
     }
     return { long, nextMs };
   }
 }
 
 /** Returns what is blocking a WorkflowRun, according to its condition. */
-export function lacksOf(run: WorkflowRun): Wait[] {
-  const lack = lackOf(run);
-  return lack === undefined ? [] : [{ label: run.metadata.name, reason: lack.reason, text: lack.message }];
+export function blockingWaits(run: WorkflowRun): Wait[] {
+  const blocker = lackOf(run);
+  return blocker === undefined ? [] : [{ label: run.metadata.name, reason: blocker.reason, text: blocker.message }];
 }

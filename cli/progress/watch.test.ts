@@ -46,9 +46,9 @@ async function setup(names: readonly string[], follow = false) {
   const display = new Recorder();
   const deps = { client, clock, random, logger: silentLogger, display };
   const watched = await watchExecutions({ runs: created, workflowRuns: [] }, follow, deps);
-  let over = false;
-  void watched.over.then(() => {
-    over = true;
+  let isDone = false;
+  void watched.done.then(() => {
+    isDone = true;
   });
   const move = async (name: string, ...statuses: Partial<NonNullable<Run["status"]>>[]) => {
     for (const status of statuses) {
@@ -59,7 +59,7 @@ async function setup(names: readonly string[], follow = false) {
   const finish = (name: string) =>
     move(name, { phase: "Scheduled" }, { phase: "Running", attempt: 1 }, { phase: "Succeeded" });
   await clock.elapse(1);
-  return { clock, client, create, display, watched, move, finish, isOver: () => over };
+  return { clock, client, create, display, watched, move, finish, isFinished: () => isDone };
 }
 
 const record = (run: string, message: string): LogRecord => ({
@@ -72,23 +72,23 @@ const record = (run: string, message: string): LogRecord => ({
 });
 
 test("the watch finishes only when all awaited executions have ended", async () => {
-  const { watched, finish, isOver, create } = await setup(["a", "b"]);
+  const { watched, finish, isFinished, create } = await setup(["a", "b"]);
   await create("somebody-elses");
   await finish("a");
-  expect(isOver()).toBe(false);
+  expect(isFinished()).toBe(false);
   expect(watched.unfinished()).toEqual(["b (Pending)", "somebody-elses (Pending)"]);
   await finish("b");
-  expect(isOver()).toBe(true);
+  expect(isFinished()).toBe(true);
   expect(watched.view().runs.map(({ status }) => status?.phase)).toEqual(["Succeeded", "Succeeded"]);
   await watched.stop();
 });
 
 test("a deleted execution is not waited for, and keeps its last state", async () => {
-  const { watched, finish, isOver, client, clock } = await setup(["a", "b"]);
+  const { watched, finish, isFinished, client, clock } = await setup(["a", "b"]);
   await finish("a");
   for (const name of ["a", "b"]) await client.of(runs).delete({ name, namespace: "default" });
   await clock.elapse(1);
-  expect(isOver()).toBe(true);
+  expect(isFinished()).toBe(true);
   expect(watched.view().runs.map(({ status }) => status?.phase)).toEqual(["Succeeded", "Pending"]);
   await watched.stop();
 });

@@ -9,7 +9,7 @@ import type { Display } from "./display.ts";
 import { labelOf, workflowRunsOf } from "./label.ts";
 import { recordText } from "./log-line.ts";
 import { Tails } from "./tails.ts";
-import { isMany, type View } from "./view.ts";
+import { hasMultipleExecutions, type View } from "./view.ts";
 import { WaitTracker, waitsOf } from "./waits.ts";
 
 export interface WatchDeps extends KubeDeps {
@@ -17,13 +17,13 @@ export interface WatchDeps extends KubeDeps {
 }
 
 /** A watch on executions, with their latest known state. */
-export interface Watched {
+export interface ExecutionProgress {
   view(): View;
   /** Returns every Run that was observed, including the children of WorkflowRuns. */
   runs(): readonly Run[];
   readonly tails: Tails;
   /** Resolves when every awaited execution has ended or been deleted. */
-  readonly over: Promise<void>;
+  readonly done: Promise<void>;
   /** Records a line of output, and shows it if `follow` is set. */
   take(record: LogRecord): void;
   /** Describes the unfinished runs for a message: `build/test (Running)`, `hello (NoReadyPods: ...)`. */
@@ -33,11 +33,15 @@ export interface Watched {
 }
 
 /** Watches the created executions and shows each change. Resolves after the initial sync. */
-export async function watchExecutions(created: Executions, follow: boolean, deps: WatchDeps): Promise<Watched> {
+export async function watchExecutions(
+  created: Executions,
+  follow: boolean,
+  deps: WatchDeps,
+): Promise<ExecutionProgress> {
   const { clock, display } = deps;
-  const many = isMany(created);
+  const hasMultiple = hasMultipleExecutions(created);
   const watch = new ExecutionsWatch(created, deps);
-  const over = Promise.withResolvers<void>();
+  const done = Promise.withResolvers<void>();
   const waitTracker = new WaitTracker();
   const tails = new Tails();
   let cancelRefresh: Cancel | undefined;
@@ -49,8 +53,8 @@ export async function watchExecutions(created: Executions, follow: boolean, deps
     cancelRefresh?.();
     known = workflowRunsOf(view());
     const { long, nextMs } = waitTracker.update(watch.runs(), clock.monotonic());
-    display.update(view(waitsOf(long, watch.runtimes(), many, known)));
-    if (watch.isOver) over.resolve();
+    display.update(view(waitsOf(long, watch.runtimes(), hasMultiple, known)));
+    if (watch.isFinished) done.resolve();
     else if (nextMs !== undefined) cancelRefresh = clock.after(nextMs, refresh);
   }
 
@@ -60,19 +64,19 @@ export async function watchExecutions(created: Executions, follow: boolean, deps
     view: () => view(),
     runs: () => [...watch.seenRuns.values()],
     tails,
-    over: over.promise,
+    done: done.promise,
     take(record) {
       tails.take(record);
       if (!follow) return;
       const run = watch.seenRuns.get(record.run);
-      const label = run === undefined ? record.run : labelOf(run, many, known);
+      const label = run === undefined ? record.run : labelOf(run, hasMultiple, known);
       display.log({ label, stream: record.stream, text: recordText(record) });
     },
     unfinished() {
       const active = [...watch.runs()].filter(({ status }) => !isTerminal(status?.phase));
-      const waits = waitsOf(active, watch.runtimes(), many, known);
+      const waits = waitsOf(active, watch.runtimes(), hasMultiple, known);
       const steps = active.map((run) => {
-        const label = labelOf(run, many, known);
+        const label = labelOf(run, hasMultiple, known);
         const wait = waits.find((one) => one.label === label);
         return `${label} (${wait === undefined ? (run.status?.phase ?? "Pending") : `${wait.reason}: ${wait.text}`})`;
       });

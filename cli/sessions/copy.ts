@@ -10,14 +10,14 @@ import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 
 /** One side of a copy. */
-export interface CopyEnd {
+export interface CopyEndpoint {
   /** Absent for this machine. */
   readonly session?: string;
   readonly path: string;
 }
 
 /** Parses `NAME:PATH` or a local path. A local path that contains a colon needs a `./` prefix. */
-export function parseEnd(text: string, platform = process.platform): CopyEnd {
+export function parseEndpoint(text: string, platform = process.platform): CopyEndpoint {
   const [, session, path] = /^([a-z0-9][a-z0-9.-]*):(.*)$/s.exec(text) ?? [];
   const isDrive = platform === "win32" && /^[a-z]:[\\/]/.test(text);
   return session === undefined || isDrive ? { path: text } : { session, path: path || "." };
@@ -25,8 +25,8 @@ export function parseEnd(text: string, platform = process.platform): CopyEnd {
 
 /** @throws CliError unless exactly one side is a session */
 export function parseCopy(from: string, to: string) {
-  const source = parseEnd(from);
-  const target = parseEnd(to);
+  const source = parseEndpoint(from);
+  const target = parseEndpoint(to);
   const name = source.session ?? target.session;
   if (name === undefined || (source.session !== undefined && target.session !== undefined)) {
     throw new CliError("either the source or the destination must be a path in a session, but not both", {

@@ -14,5 +14,5 @@ export function sessionError(cause: unknown): unknown {
   const advice = /\b(is|was) paused\b/i.test(cause.message)
     ? "Resume the session with `krt session resume NAME`."
     : "Open a new session with `krt session start`.";
-  return new CliError(cause.message, { cause, exitCode: exitCodes.refused, advice });
+  return new CliError(cause.message, { cause, exitCode: exitCodes.rejected, advice });
 }

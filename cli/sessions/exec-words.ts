@@ -8,15 +8,15 @@ import { CliError } from "../errors.ts";
  * @returns a string for the shell if the command is a single word
  * @throws CliError for a flag that is not known, or without a command
  */
-export function commandIn(given: readonly string[], exec: Command): string | readonly string[] {
+export function commandIn(commandArgs: readonly string[], exec: Command): string | readonly string[] {
   const advice = "Usage: krt session exec NAME [FLAGS] -- COMMAND";
-  const dashes = given[0]?.startsWith("-") ? [...given, "--"].indexOf("--") : -1;
-  const { unknown, operands } = exec.parseOptions(given.slice(0, Math.max(0, dashes)));
+  const dashes = commandArgs[0]?.startsWith("-") ? [...commandArgs, "--"].indexOf("--") : -1;
+  const { unknown, operands } = exec.parseOptions(commandArgs.slice(0, Math.max(0, dashes)));
   // Without `--`, only a single command string is unambiguous: the flags of a longer command could be mistaken for krt's.
-  if (dashes === given.length && unknown.length === 0 && operands.length === 1) return operands[0] ?? "";
-  const [stray] = [...unknown, ...operands];
-  if (stray !== undefined) throw new CliError(`"${stray}" is not a flag of session exec`, { advice });
-  const [first, ...more] = given.slice(dashes + 1);
+  if (dashes === commandArgs.length && unknown.length === 0 && operands.length === 1) return operands[0] ?? "";
+  const [unexpected] = [...unknown, ...operands];
+  if (unexpected !== undefined) throw new CliError(`"${unexpected}" is not a flag of session exec`, { advice });
+  const [first, ...more] = commandArgs.slice(dashes + 1);
   if (first === undefined) throw new CliError("no command specified", { advice });
   return more.length === 0 ? first : [first, ...more];
 }

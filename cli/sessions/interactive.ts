@@ -25,7 +25,7 @@ function whenInterrupted({ interrupted }: Environment, listener: () => void): ()
 /** Connects the user's terminal to the command's terminal until the command exits. Forwards every key, including Ctrl-C. */
 export async function attachTerminal(command: SessionCommand, env: Environment): Promise<ExitCode> {
   const keyboard = env.input.open(true);
-  const forget = env.out.onResize(() => command.resize(terminalSize(env)));
+  const unsubscribe = env.out.onResize(() => command.resize(terminalSize(env)));
   const typing = async () => {
     for await (const keys of keyboard.bytes) await command.write(keys);
   };
@@ -48,7 +48,7 @@ export async function attachTerminal(command: SessionCommand, env: Environment):
     throw env.interrupted.reason ?? error;
   } finally {
     stopListening();
-    forget();
+    unsubscribe();
     keyboard.close();
     // Written last, because a terminal in raw mode does not return to the start of a line.
     if (message !== undefined) env.err.write(`krt: ${message}\n`);

@@ -48,7 +48,7 @@ test.each([
   expect(summary(lines)).toContain(cp);
 });
 
-test("a refusal of sudo is followed by the setting that allows it", () => {
+test("a sudo error is followed by the setting that allows it", () => {
   expect(
     summary(['2> sudo: The "no new privileges" flag is set, which prevents sudo from running as root.']),
   ).toContain("isolatedPods.allowSudo");

@@ -22,7 +22,7 @@ const sudoAdvice = "  sudo works only in an isolated job, on a Runtime that sets
 export function failureLines(
   runs: readonly Run[],
   tails: Output,
-  many: boolean,
+  hasMultiple: boolean,
   used: UsedRuns | undefined,
   continued: ReadonlySet<string>,
 ): string[] {
@@ -30,7 +30,7 @@ export function failureLines(
     const { phase, reason = "", message = "" } = run.status ?? {};
     if (phase !== "Failed" && phase !== "Timeout") return [];
     if (continued.has(run.metadata.name)) return [];
-    const label = `${labelOf(run, many, used)} failed`;
+    const label = `${labelOf(run, hasMultiple, used)} failed`;
     const report = tails.report(run.metadata.uid);
     if (hasErrors(report)) return causeLines(label, message, causesOf({ reason, message }, report));
     const known = Object.hasOwn(reasons, reason) ? reasons[reason as Reason] : undefined;

@@ -7,10 +7,10 @@ import { summaryLines } from "./summary.ts";
 const options = { now: start, color: false, orderOf: () => undefined };
 
 function tails(byUid: Record<string, string[]>): Tails {
-  const all = new Tails();
+  const result = new Tails();
   for (const [run, lines] of Object.entries(byUid))
-    for (const message of lines) all.take({ run, attempt: 1, seq: 1, time: "", stream: "stderr", message });
-  return all;
+    for (const message of lines) result.take({ run, attempt: 1, seq: 1, time: "", stream: "stderr", message });
+  return result;
 }
 
 test("a successful run is summarized as only a tree", () => {
@@ -31,7 +31,7 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
     stderr: ["one", "two", ""],
     want: ["a failed: ExitNonZero: The program exited with a non-zero exit code. Read the Run's logs."],
   },
-  "where it does not, the last lines are shown": {
+  "the last lines are shown if the message does not quote stderr": {
     run: aRun("a", { phase: "Timeout", reason: "Timeout", message: "the attempt ran longer than 1s" }),
     stderr: ["still\u0007 waiting"],
     want: [
@@ -49,7 +49,7 @@ const failures: Record<string, { run: Run; stderr: string[]; want: string[] }> =
     ],
     want: ["a failed: a.ts:3: expected 1", "    got 2", "  and \\u0007more"],
   },
-  "a step is called by its job": {
+  "a step is labeled with its job": {
     run: aStepRun("ci-1", "build", "test", { phase: "Failed", reason: "ArtifactInvalid", message: "m" }),
     stderr: [],
     want: [expect.stringMatching(/^build\/test failed: ArtifactInvalid: .+\. .+\.$/)] as string[],

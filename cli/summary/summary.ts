@@ -6,7 +6,7 @@ import { noneUsed, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { OrderOf } from "../progress/frame.ts";
 import { workflowRunsOf } from "../progress/label.ts";
 import type { Tails } from "../progress/tails.ts";
-import { isMany, type View } from "../progress/view.ts";
+import { hasMultipleExecutions, type View } from "../progress/view.ts";
 import { failureLines } from "./failures.ts";
 
 export interface SummaryOptions {
@@ -25,13 +25,13 @@ export function summaryLines(
   tails: Pick<Tails, "of" | "report">,
   options: SummaryOptions,
 ): string[] {
-  const { orderOf, ...shown } = options;
-  const { now, color } = shown;
-  const failures = failureLines(runs, tails, isMany(view), workflowRunsOf(view), continuedRuns(view));
+  const { orderOf, ...treeOptions } = options;
+  const { now, color } = treeOptions;
+  const failures = failureLines(runs, tails, hasMultipleExecutions(view), workflowRunsOf(view), continuedRuns(view));
   return [
     ...view.workflowRuns.flatMap((run) => {
       const order = orderOf(run.metadata.name);
-      return renderTree(run, { ...shown, used: view.used, ...(order === undefined ? {} : { order }) });
+      return renderTree(run, { ...treeOptions, used: view.used, ...(order === undefined ? {} : { order }) });
     }),
     ...view.runs.flatMap((run) => renderRun(run, { now, color })),
     ...(failures.length === 0 ? [] : ["", ...failures.map((line) => (color ? paint(line, "red") : line))]),

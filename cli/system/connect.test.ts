@@ -10,7 +10,7 @@ import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts
 import type { ClusterSearchContext } from "#sdk/cluster/connection.ts";
 import { systemConnect } from "./connect.ts";
 
-const authority = makeCertificate("authority");
+const ca = makeCertificate("authority");
 let directory: string;
 let server: Server;
 /** The only valid token. */
@@ -20,7 +20,7 @@ let searchContext: Pick<ClusterSearchContext, "env" | "home" | "tokenDirectory">
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "pod-"));
   token = "first";
-  server = serve(makeCertificate("kubernetes", authority));
+  server = serve(makeCertificate("kubernetes", ca));
   await once(server.listen(0, "127.0.0.1"), "listening");
   searchContext = {
     env: {
@@ -31,7 +31,7 @@ beforeEach(async () => {
     tokenDirectory: directory,
   };
   await writeFile(join(directory, "token"), "first\n");
-  await writeFile(join(directory, "ca.crt"), authority.cert);
+  await writeFile(join(directory, "ca.crt"), ca.cert);
   await writeFile(join(directory, "namespace"), "team-a");
 });
 afterEach(async () => {
@@ -72,11 +72,11 @@ test("in a Pod, it uses TLS, the Pod's namespace and the current service account
 
 test("in a Pod, nothing is sent if the CA did not sign the server's certificate", async () => {
   await writeFile(join(directory, "ca.crt"), makeCertificate("another").cert);
-  let asked = 0;
-  server.on("request", () => asked++);
+  let requestCount = 0;
+  server.on("request", () => requestCount++);
   const { client, close } = await systemConnect({}, searchContext);
   await expect(client.of(runs).list()).rejects.toThrow(/certificate/);
-  expect(asked).toBe(0);
+  expect(requestCount).toBe(0);
   await close();
 });
 

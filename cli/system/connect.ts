@@ -13,7 +13,7 @@ import type { ConnectChoice } from "../environment.ts";
 import { CliError } from "../errors.ts";
 
 /** The search context of this process. Errors refer to options by their flag names. */
-const here = () => ({ ...currentSearchContext(), option: (name: string) => `--${name}`, userAgent: "krt" });
+const searchContext = () => ({ ...currentSearchContext(), option: (name: string) => `--${name}`, userAgent: "krt" });
 
 /** A kubeconfig can be a pipe, as in `--kubeconfig <(vault read ...)`, and a synchronous read of it would block signal handlers. */
 export async function readKubeconfigFiles(files: readonly string[]): Promise<KubeconfigContents> {
@@ -28,7 +28,7 @@ export async function readKubeconfigFiles(files: readonly string[]): Promise<Kub
 
 /** The names of the contexts in the kubeconfig. */
 export async function systemContexts(file: string | undefined): Promise<readonly string[]> {
-  return contextNames(file, await readKubeconfigFiles(kubeconfigFiles(file, here())));
+  return contextNames(file, await readKubeconfigFiles(kubeconfigFiles(file, searchContext())));
 }
 
 /** Connects as kubectl would: `--kubeconfig`, `$KUBECONFIG`, `~/.kube/config`, or the service account of a Pod. */
@@ -37,7 +37,7 @@ export async function systemConnect(
   overrides: Partial<ClusterSearchContext> = {},
 ): Promise<Connection> {
   try {
-    const setting = { ...here(), onWarning, ...overrides };
+    const setting = { ...searchContext(), onWarning, ...overrides };
     const kubeconfigContents = await readKubeconfigFiles(kubeconfigFiles(file, setting));
     return openConnection({ kubeconfig: file, context }, { ...setting, kubeconfigContents });
   } catch (error) {

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 /** Runs a program that watches its interrupts, and returns what it printed. */
 async function outputOf(body: string): Promise<string> {
   const program = `
-    import { echoMs, watchInterrupts } from ${JSON.stringify(import.meta.resolve("./interrupts.ts"))};
+    import { duplicateSignalMs, watchInterrupts } from ${JSON.stringify(import.meta.resolve("./interrupts.ts"))};
     const interrupts = watchInterrupts();
     const press = () => process.kill(process.pid, "SIGINT");
     const alive = setInterval(() => {}, 1000);
@@ -22,13 +22,13 @@ test("the echo of Ctrl-C counts once, even if the process is too busy to handle 
   const output = await outputOf(`interrupts.signal.onabort = () => {
     press();
     process.kill(process.pid, "SIGUSR2");
-    for (const end = performance.now() + 2 * echoMs; performance.now() < end; );
+    for (const end = performance.now() + 2 * duplicateSignalMs; performance.now() < end; );
   };`);
   expect(output).toBe("");
 });
 
 test("Ctrl-C counts again after the time for an echo", async () => {
   const output = await outputOf(`interrupts.onSecond(() => { console.log("second press"); process.exit(0); });
-    interrupts.signal.onabort = () => setInterval(press, 2 * echoMs);`);
+    interrupts.signal.onabort = () => setInterval(press, 2 * duplicateSignalMs);`);
   expect(output).toBe("second press\n");
 });

@@ -8,10 +8,10 @@ import { exitAfterInterrupt } from "./exit.ts";
  * One key press can arrive twice: from the terminal, and from a parent that forwards it, as npm does. The same signal within this
  * time counts once.
  */
-export const echoMs = 300;
+export const duplicateSignalMs = 300;
 
 /** The errors of a stream that has lost its reader: a closed pipe, a closed terminal, and a closed pipe on Windows. */
-const readerGone: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO", "EOF"]);
+const closedPipeCodes: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO", "EOF"]);
 
 export interface Interrupts {
   /** Aborted by the first signal, or when the output has lost its reader. The message of the reason is the name of the signal. */
@@ -36,15 +36,15 @@ export function watchInterrupts(): Interrupts {
   const exit = () => void exitAfterInterrupt(exitCodes.interrupted);
 
   /** @returns false if the signal is a duplicate */
-  const interrupt = (why: string): boolean => {
-    if (recent.has(why)) return false;
-    recent.add(why);
+  const interrupt = (reason: string): boolean => {
+    if (recent.has(reason)) return false;
+    recent.add(reason);
     // A process that was busy runs its timers before it reads the signals that arrived in the meantime.
-    setTimeout(() => setImmediate(() => recent.delete(why)), echoMs).unref();
+    setTimeout(() => setImmediate(() => recent.delete(reason)), duplicateSignalMs).unref();
     count += 1;
     if (reads > 0 || count > 2 || (count === 2 && onSecond === undefined)) exit();
     else if (count === 2) onSecond?.();
-    interrupted.abort(new Error(why));
+    interrupted.abort(new Error(reason));
     return true;
   };
 
@@ -67,7 +67,7 @@ export function watchInterrupts(): Interrupts {
   process.on("SIGALRM", () => count === 0 && onSignal("SIGINT"));
   for (const stream of [process.stdout, process.stderr]) {
     stream.on("error", (error: NodeJS.ErrnoException) => {
-      if (!readerGone.has(error.code)) throw error;
+      if (!closedPipeCodes.has(error.code)) throw error;
       // Every further write fails too.
       if (count === 0) interrupt("the output stream was closed");
     });

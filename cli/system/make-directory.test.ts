@@ -19,11 +19,11 @@ test("missing directories are created for their owner only, and existing ones ar
 test("a path that cannot be a directory is reported with advice", async () => {
   const file = join(home, "file");
   writeFileSync(file, "");
-  const cannot = expect.stringMatching(/^cannot use \S+ as the state directory of a local cluster: ./);
+  const expectedMessage = expect.stringMatching(/^cannot use \S+ as the state directory of a local cluster: ./);
   for (const path of ["/proc/foo", "/proc/foo/bar", "/sys/foo", file, join(file, "below")]) {
     await expect(makeDirectory(path), path).rejects.toMatchObject({
       name: "CliError",
-      message: cannot,
+      message: expectedMessage,
       advice: expect.stringContaining("--state-dir"),
     });
   }

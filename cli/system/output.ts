@@ -2,8 +2,8 @@ import type { WriteStream } from "node:tty";
 import type { Output } from "../environment.ts";
 
 /** The fallback size for a terminal that does not report its size. */
-const commonColumns = 80;
-const commonRows = 24;
+const defaultColumns = 80;
+const defaultRows = 24;
 
 /**
  * Wraps an output stream of this process.
@@ -17,8 +17,8 @@ export function systemOutput(stream: WriteStream, env: Readonly<Record<string, s
     write: (text) => void stream.write(text),
     isTerminal,
     color: wantsColor(isTerminal, env),
-    columns: () => stream.columns || commonColumns,
-    rows: () => stream.rows || commonRows,
+    columns: () => stream.columns || defaultColumns,
+    rows: () => stream.rows || defaultRows,
     onResize(listener) {
       stream.on("resize", listener);
       return () => stream.off("resize", listener);

@@ -7,7 +7,7 @@ import type { InputFiles, Repository } from "../environment.ts";
 /** Every step receives the commit message as part of the event. */
 const maxMessageLength = 4096;
 
-/** Returns undefined if Git is not installed, or has no answer. */
+/** Returns undefined if Git is not installed, or returns no result. */
 async function git(directory: string, ...args: string[]): Promise<string | undefined> {
   try {
     const options = { timeout: 10_000, maxBuffer: 64 * 1024 * 1024 };
@@ -57,10 +57,10 @@ function commitOf(log: string): NonNullable<Repository["commit"]> {
 
 async function defaultBranchOf(directory: string): Promise<string | undefined> {
   const named = await git(directory, "symbolic-ref", "-q", "refs/remotes/origin/HEAD");
-  const usual = ["refs/heads/main", "refs/heads/master"];
+  const commonBranches = ["refs/heads/main", "refs/heads/master"];
   return (
     named?.replace("refs/remotes/origin/", "") ??
-    git(directory, "for-each-ref", "--count=1", "--format=%(refname:lstrip=2)", ...usual)
+    git(directory, "for-each-ref", "--count=1", "--format=%(refname:lstrip=2)", ...commonBranches)
   );
 }
 

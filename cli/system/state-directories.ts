@@ -16,8 +16,8 @@ export const systemStateDirectories: StateDirectories = {
       try {
         return await mkdtemp(prefix);
       } catch (error) {
-        const why = errorMessage(error);
-        throw new CliError(`cannot create a temporary directory: ${why}`, {
+        const reason = errorMessage(error);
+        throw new CliError(`cannot create a temporary directory: ${reason}`, {
           advice: "Set TMPDIR to a writable directory.",
           exitCode: exitCodes.platform,
           cause: error,

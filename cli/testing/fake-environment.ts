@@ -34,16 +34,24 @@ export function fakeFiles(files: Readonly<Record<string, string | Uint8Array>>, 
 export function fakeEnvironment(files: InputFiles = fakeFiles({})) {
   const out = new Capture();
   const err = new Capture();
-  const never = () => {
+  const unexpectedCall = () => {
     throw new Error("no cluster may be started here");
   };
   const env: Environment = {
     out,
     err,
     files,
-    input: { isTerminal: false, open: never },
-    copies: { kind: never, realPath: never, list: never, read: never, mode: never, write: never, makeDirectory: never },
-    stateDirectories: { make: never, remove: never, removeOnAbruptExit: never },
+    input: { isTerminal: false, open: unexpectedCall },
+    copies: {
+      kind: unexpectedCall,
+      realPath: unexpectedCall,
+      list: unexpectedCall,
+      read: unexpectedCall,
+      mode: unexpectedCall,
+      write: unexpectedCall,
+      makeDirectory: unexpectedCall,
+    },
+    stateDirectories: { make: unexpectedCall, remove: unexpectedCall, removeOnAbruptExit: unexpectedCall },
     openLogFile: async () => ({ logger: silentLogger, tail: () => [], close: () => {} }),
     clock: new VirtualClock(),
     random: seededRandom(1),
@@ -53,11 +61,17 @@ export function fakeEnvironment(files: InputFiles = fakeFiles({})) {
     variables: {},
     platform: "linux",
     invokedAs: "krt",
-    connect: never,
+    connect: unexpectedCall,
     contexts: async () => ["here", "there"],
-    downloads: { exists: never, openPartial: never },
+    downloads: { exists: unexpectedCall, openPartial: unexpectedCall },
     openInBrowser: () => {},
-    machine: { makeDirectory: never, spawn: never, signal: never, isAlive: never, crash: never },
+    machine: {
+      makeDirectory: unexpectedCall,
+      spawn: unexpectedCall,
+      signal: unexpectedCall,
+      isAlive: unexpectedCall,
+      crash: unexpectedCall,
+    },
     version: "1.2.3",
     entry: [],
   };

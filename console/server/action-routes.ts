@@ -5,11 +5,11 @@ import { failure } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
 import { ActionError, actionErrorStatus, performAction } from "#sdk/workflows/action-request.ts";
 import type { Clock, Random } from "#system/ports.ts";
-import type { Refusal } from "../protocol.ts";
+import type { ErrorResponse } from "../protocol.ts";
 import { ActionRequest, ActionResult, GateApproval, Permissions } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 import { gateApprovals } from "./gate-approvals.ts";
-import { mayCaller } from "./permissions.ts";
+import { isCallerAllowed } from "./permissions.ts";
 
 interface Ports {
   readonly clock: Clock;
@@ -32,7 +32,7 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
       const { client } = await callerOf(request);
       const { namespace } = request.params;
       const mayCreate = ({ group, plural: resource }: typeof workflowActions | typeof workflowRuns) =>
-        mayCaller(client, { verb: "create", group, resource, namespace });
+        isCallerAllowed(client, { verb: "create", group, resource, namespace });
       const [act, start] = await Promise.all([mayCreate(workflowActions), mayCreate(workflowRuns)]);
       return { act, start };
     },
@@ -67,17 +67,17 @@ export function addActionRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
       const { client } = await callerOf(request);
       try {
         const { action: verb, parameters } = request.body as Static<typeof ActionRequest>;
-        const asked = { ...request.params, action: verb, ...(parameters && { parameters }) };
-        const { metadata, status } = (await performAction(asked, { client, clock, random })).action;
+        const actionRequest = { ...request.params, action: verb, ...(parameters && { parameters }) };
+        const { metadata, status } = (await performAction(actionRequest, { client, clock, random })).action;
         return { action: metadata.name, ...(status?.message !== undefined && { message: status.message }) };
       } catch (error) {
         if (!(error instanceof ActionError)) throw error;
         const code = actionErrorStatus[error.code];
-        const refusal: Refusal = {
+        const errorResponse: ErrorResponse = {
           ...failure(code, error.reason ?? error.code, error.message),
           ...(error.action !== undefined && { action: error.action }),
         };
-        return reply.code(code).send(refusal);
+        return reply.code(code).send(errorResponse);
       }
     },
   );

@@ -10,7 +10,7 @@ import type { DownloadFiles, PartialFile } from "#sdk/artifacts/download.ts";
 import type { Cancel, Clock, Random } from "#system/ports.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import { notLoggedIn } from "./login.ts";
-import { mayCaller, type ResourceAttributes, reviewPeriodically } from "./permissions.ts";
+import { isCallerAllowed, type ResourceAttributes, reviewPeriodically } from "./permissions.ts";
 import type { UserLimits } from "./user-limits.ts";
 
 export interface ArtifactPath {
@@ -43,14 +43,14 @@ export async function streamArtifact(
     first.reject(error instanceof ArtifactNotReadableError ? notFound(error.message) : error);
     body.destroy(error);
   };
-  const leaving = new AbortController();
+  const abortController = new AbortController();
   const cancelChecks = whileAuthorized(caller, permissions, clock, fail);
   body.once("close", () => {
     cancelChecks();
-    leaving.abort();
+    abortController.abort();
   });
   const artifacts = createArtifacts({ client, files: oneStream(body, first.resolve), clock, random });
-  artifacts.download(entry, entry.name, { signal: leaving.signal }).then(first.resolve, fail);
+  artifacts.download(entry, entry.name, { signal: abortController.signal }).then(first.resolve, fail);
   await first.promise;
   return body;
 }
@@ -68,7 +68,7 @@ async function permissionsInUse(
 ): Promise<ResourceAttributes[]> {
   const portForward = { group: "", resource: "pods", subresource: "portforward", namespace };
   const candidates = ["get", "create"].map((verb) => ({ ...portForward, verb }));
-  const allowed = await Promise.all(candidates.map((permission) => mayCaller(client, permission)));
+  const allowed = await Promise.all(candidates.map((permission) => isCallerAllowed(client, permission)));
   return [{ verb: "get", group: runs.group, resource, namespace, name }, ...candidates.filter((_, at) => allowed[at])];
 }
 
@@ -108,8 +108,8 @@ export const notFound = (message: string): StatusError => new StatusError(failur
  * A "file" that streams to the client. The last chunk is held back until the digest is verified, so browsers report a corrupt
  * artifact as a failed download.
  */
-function oneStream(body: PassThrough, onBegin: () => void): DownloadFiles {
-  let held: Uint8Array | undefined;
+function oneStream(body: PassThrough, onStart: () => void): DownloadFiles {
+  let pendingChunk: Uint8Array | undefined;
   const send = async (bytes: Uint8Array | undefined) => {
     if (bytes !== undefined && !body.write(bytes)) await drained(body);
   };
@@ -117,13 +117,13 @@ function oneStream(body: PassThrough, onBegin: () => void): DownloadFiles {
     size: async () => 0,
     async *read() {},
     async write(bytes) {
-      onBegin();
-      await send(held);
-      held = Uint8Array.from(bytes);
+      onStart();
+      await send(pendingChunk);
+      pendingChunk = Uint8Array.from(bytes);
     },
     truncate: async () => {},
     async finish() {
-      await send(held);
+      await send(pendingChunk);
       body.end();
     },
     discard: async () => {},

@@ -12,7 +12,7 @@ import type { Clock, Random } from "#system/ports.ts";
 import { formatIndexes, lowest } from "#util/index-set.ts";
 import { BatchPermissions, ItemErrors } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
-import { mayCaller } from "./permissions.ts";
+import { isCallerAllowed } from "./permissions.ts";
 
 const maxFailures = 100;
 const maxOutputLength = 4096;
@@ -41,7 +41,7 @@ export function addBatchRoutes(
     async (request) => {
       const { client } = await callerOf(request);
       const batch = { ...request.params, group: batches.group, resource: batches.plural };
-      return { change: await mayCaller(client, { ...batch, verb: "patch" }) };
+      return { change: await isCallerAllowed(client, { ...batch, verb: "patch" }) };
     },
   );
 

@@ -10,12 +10,12 @@ test("pages share one probe, a rejected token counts as a response, and the prob
   const transport = { request: () => Promise.reject(errors[requests++]) } as unknown as Transport;
   const probe = new ClusterProbe(clock);
   const results: boolean[] = [];
-  const leave = [1, 2].map(() => probe.subscribe(transport, (isReachable) => results.push(isReachable)));
+  const unsubscribe = [1, 2].map(() => probe.subscribe(transport, (isReachable) => results.push(isReachable)));
   for (const count of [2, 4]) {
     clock.advance(3000);
     await expect.poll(() => results).toHaveLength(count);
   }
-  for (const cancel of leave) cancel();
+  for (const cancel of unsubscribe) cancel();
   clock.advance(60_000);
   expect({ requests, results }).toEqual({ requests: 2, results: [false, false, true, true] });
 });

@@ -6,7 +6,7 @@ import { addRoute } from "#process/routes.ts";
 import { rollbackFunction } from "#sdk/functions/manage.ts";
 import { FunctionPermissions, RollbackRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
-import { mayCaller } from "./permissions.ts";
+import { isCallerAllowed } from "./permissions.ts";
 
 /** Adds the routes that read the metrics of a Function and roll it back. */
 export function addFunctionRoutes(app: FastifyInstance, callerOf: CallerOf): void {
@@ -22,8 +22,13 @@ export function addFunctionRoutes(app: FastifyInstance, callerOf: CallerOf): voi
     async (request) => {
       const { client } = await callerOf(request);
       const [call, rollback] = await Promise.all([
-        mayCaller(client, { ...request.params, group: runs.group, resource: runs.plural, verb: "call" }),
-        mayCaller(client, { ...request.params, group: functions.group, resource: functions.plural, verb: "patch" }),
+        isCallerAllowed(client, { ...request.params, group: runs.group, resource: runs.plural, verb: "call" }),
+        isCallerAllowed(client, {
+          ...request.params,
+          group: functions.group,
+          resource: functions.plural,
+          verb: "patch",
+        }),
       ]);
       return { call, rollback };
     },

@@ -10,13 +10,13 @@ export function withGithubValues(title: string, workflow: WorkflowSpec | undefin
   if (workflow?.github === undefined || run.spec.caller !== undefined) return title;
   const { settings = {}, overrides = {} } = workflow.github;
   const inputs = run.status?.inputs ?? run.spec.inputs;
-  return title.replace(/\$\{\{\s*((?:github|vars)(?:\.[\w-]+)+)\s*\}\}/g, (whole, reference: string) => {
+  return title.replace(/\$\{\{\s*((?:github|vars)(?:\.[\w-]+)+)\s*\}\}/g, (match, reference: string) => {
     const [input = ""] = Object.entries(overrides).find(([, path]) => path.join(".") === reference) ?? [];
     const stored = reference
       .split(".")
       .reduce<unknown>(member, { github: { ...settings.context, ...run.spec.github?.context }, vars: settings.vars });
     const value = member(inputs, input) ?? stored;
-    return value === undefined || typeof value === "object" ? whole : String(value);
+    return value === undefined || typeof value === "object" ? match : String(value);
   });
 }
 

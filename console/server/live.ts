@@ -15,7 +15,7 @@ import {
   type Selection,
   type ServerMessage,
 } from "../protocol.ts";
-import { asks } from "../socket-schemas.ts";
+import { topicRequests } from "../socket-schemas.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { ClusterProbe } from "./cluster-probe.ts";
 import { tokenExpiry } from "./login.ts";
@@ -37,7 +37,7 @@ const maxTopics = 64;
 const maxBatch = 1000;
 
 /** Records that arrive within this many milliseconds are sent together. */
-const gatherMs = 30;
+const batchDelayMs = 30;
 
 export interface LiveDeps extends BasePorts {
   readonly caller: Caller;
@@ -78,9 +78,9 @@ export class Live {
 
   /** Handles a message from the page. @throws RangeError if the message is invalid */
   onMessage(text: string): void {
-    const ask = parseAsk(text);
-    const { id } = ask;
-    if ("end" in ask) {
+    const topicRequest = parseTopicRequest(text);
+    const { id } = topicRequest;
+    if ("end" in topicRequest) {
       this.#end(id);
       return;
     }
@@ -90,11 +90,14 @@ export class Live {
       this.#sendMessage({ id, error: failure(429, "TooManyRequests", message) });
       return;
     }
-    const over = new AbortController();
-    this.#topics.set(id, over);
-    const work = "watch" in ask ? this.#watch(id, ask.watch, over.signal) : this.#log(id, ask.log, over.signal);
+    const topicAbort = new AbortController();
+    this.#topics.set(id, topicAbort);
+    const work =
+      "watch" in topicRequest
+        ? this.#watch(id, topicRequest.watch, topicAbort.signal)
+        : this.#log(id, topicRequest.log, topicAbort.signal);
     work.catch((error: unknown) => {
-      if (!over.signal.aborted) this.#fail(id, statusOf(error));
+      if (!topicAbort.signal.aborted) this.#fail(id, statusOf(error));
     });
   }
 
@@ -118,13 +121,13 @@ export class Live {
   async #watch(id: number, selection: Selection, signal: AbortSignal): Promise<void> {
     const { caller, watches } = this.#deps;
     this.#selections.set(id, selection);
-    const leave: Cancel = await watches.join(caller.client, selection, (changes) => {
+    const unsubscribe: Cancel = await watches.join(caller.client, selection, (changes) => {
       if (signal.aborted) return;
       if (changes.error === undefined) this.#sendMessage({ id, ...changes });
       else this.#fail(id, changes.error);
     });
-    if (signal.aborted) leave();
-    else signal.addEventListener("abort", leave, { once: true });
+    if (signal.aborted) unsubscribe();
+    else signal.addEventListener("abort", unsubscribe, { once: true });
   }
 
   async #log(id: number, topic: LogTopic, signal: AbortSignal): Promise<void> {
@@ -160,7 +163,7 @@ export class Live {
         batch.push(item);
         // A slow page applies backpressure to the log reader, so records do not pile up here.
         if (batch.length >= maxBatch) await flush();
-        else cancel ??= clock.after(gatherMs, () => void flush());
+        else cancel ??= clock.after(batchDelayMs, () => void flush());
       }
     } finally {
       await flush();
@@ -181,11 +184,11 @@ export function statusOf(error: unknown): ApiStatus {
   return failure(503, "ServiceUnavailable", errorMessage(error));
 }
 
-function parseAsk(text: string): Ask {
-  const ask: unknown = parseJson(text);
-  const schema = Object.entries(asks).find(([field]) => isObject(ask) && field in ask)?.[1];
+function parseTopicRequest(text: string): Ask {
+  const topicRequest: unknown = parseJson(text);
+  const schema = Object.entries(topicRequests).find(([field]) => isObject(topicRequest) && field in topicRequest)?.[1];
   if (schema === undefined) throw new RangeError("the WebSocket message must have one of watch, log and end");
-  const problem = checkSchema(schema, ask);
+  const problem = checkSchema(schema, topicRequest);
   if (problem !== undefined) throw new RangeError(`${problem.field}: ${problem.message}`);
-  return ask as Ask;
+  return topicRequest as Ask;
 }

@@ -41,8 +41,8 @@ test("every replica that has the key reads a login until it expires", async () =
 test("a cookie that was changed or has another key is rejected", async () => {
   const cookie = sent(await replica().store(loginWith("a token")));
   expect(await replica({ key: new Uint8Array(32).fill(8) }).read(cookie)).toBeUndefined();
-  for (const wrong of [`${cookie.slice(0, -4)}AAAA`, "__Host-krt-console=text", undefined]) {
-    expect(await replica().read(wrong)).toBeUndefined();
+  for (const invalidCookie of [`${cookie.slice(0, -4)}AAAA`, "__Host-krt-console=text", undefined]) {
+    expect(await replica().read(invalidCookie)).toBeUndefined();
   }
 });
 

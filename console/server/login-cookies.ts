@@ -159,8 +159,8 @@ export class LoginCookies {
     names: readonly string[],
     aud: string,
   ): Promise<T | undefined> {
-    const all = cookies?.split(/; */) ?? [];
-    const parts = names.map((name) => all.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? "");
+    const pairs = cookies?.split(/; */) ?? [];
+    const parts = names.map((name) => pairs.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? "");
     return unseal<T>(this.#options.key, parts.join(""), { aud, now: this.#options.clock.now() });
   }
 

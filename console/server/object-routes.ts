@@ -60,8 +60,8 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf, titleO
         throw new StatusError(failure(404, "NotFound", `${resource} cannot be shown`));
       }
       const type = resourceOf(resource as Watchable);
-      const { metadata: all, ...rest } = await client.of(type).get({ namespace, name });
-      const { managedFields: _, ...metadata } = all as typeof all & { managedFields?: unknown };
+      const { metadata: fullMetadata, ...rest } = await client.of(type).get({ namespace, name });
+      const { managedFields: _, ...metadata } = fullMetadata as typeof fullMetadata & { managedFields?: unknown };
       // Use the conventional field order of manifests.
       const object = { apiVersion: apiVersionOf(type), kind: type.kind, metadata, ...rest };
       return reply.type("text/plain; charset=utf-8").send(stringify(object));

@@ -7,9 +7,9 @@ import { page } from "../assets/page.ts";
 import { assetsOf } from "./assets.ts";
 import { singleUserAuthenticator } from "./authenticator.ts";
 import { type Console, serveConsole } from "./server.ts";
-import type { Introduction } from "./session-routes.ts";
+import type { ConsoleInfo } from "./session-routes.ts";
 
-export interface OwnConsoleOptions extends Introduction {
+export interface SingleUserConsoleOptions extends ConsoleInfo {
   /** A client with the permissions of the user who starts the console. */
   readonly client: Client;
   /** Returns the cluster's gateway, with the same user's credentials. It is used if the API server does not serve function calls. */
@@ -28,15 +28,19 @@ export interface OwnConsole extends Console {
 /**
  * Starts a single-user console.
  *
- * @param orOther whether to use another port if this one is taken
+ * @param mayChangePort whether to use another port if this one is taken
  */
-export async function ownConsole(options: OwnConsoleOptions, port: number, orOther: boolean): Promise<OwnConsole> {
+export async function ownConsole(
+  options: SingleUserConsoleOptions,
+  port: number,
+  mayChangePort: boolean,
+): Promise<OwnConsole> {
   const key = randomBytes(24).toString("base64url");
   const assets = assetsOf(await page());
-  const serve = (on: number) =>
+  const serve = (listenPort: number) =>
     serveConsole({
       ...options,
-      port: on,
+      port: listenPort,
       host: options.address ?? "127.0.0.1",
       authenticator: singleUserAuthenticator(options.client, key, options.gateway),
       key: randomBytes(32),
@@ -45,7 +49,7 @@ export async function ownConsole(options: OwnConsoleOptions, port: number, orOth
       logger: silentLogger,
     });
   const running = await serve(port).catch((error: unknown) => {
-    if (orOther && (error as NodeJS.ErrnoException).code === "EADDRINUSE") return serve(0);
+    if (mayChangePort && (error as NodeJS.ErrnoException).code === "EADDRINUSE") return serve(0);
     throw error;
   });
   return { ...running, link: `http://127.0.0.1:${running.port}/#key=${key}` };

@@ -43,7 +43,7 @@ const local = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/i;
  * @throws StatusError 421 for another host
  */
 export function requireLocalHost({ host = "" }: RequestHeaders): void {
-  if (!local.test(host)) throw refuse(421, `this console only accepts requests for localhost, not for ${host}`);
+  if (!local.test(host)) throw reject(421, `this console only accepts requests for localhost, not for ${host}`);
 }
 
 /** @throws StatusError 403 if the request came, or may have come, from another site */
@@ -53,14 +53,14 @@ export function requireSameOrigin(headers: RequestHeaders): void {
   const from = URL.parse(origin ?? "");
   if (from?.host && from.host === URL.parse(`${from.protocol}//${host}`)?.host) return;
   if (headers["sec-fetch-site"] === "same-origin") return;
-  throw refuse(403, "the request comes from another site");
+  throw reject(403, "the request comes from another site");
 }
 
 /** Checks the origin of a mutating request, and also requires a header that other sites cannot send. */
 export function requireIntent(headers: RequestHeaders): void {
   requireSameOrigin(headers);
-  if (headers[intentHeader] === undefined) throw refuse(403, `the header ${intentHeader} is missing`);
+  if (headers[intentHeader] === undefined) throw reject(403, `the header ${intentHeader} is missing`);
 }
 
-const refuse = (code: number, message: string) =>
+const reject = (code: number, message: string) =>
   new StatusError(failure(code, code === 403 ? "Forbidden" : "BadRequest", message));

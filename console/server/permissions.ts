@@ -28,7 +28,7 @@ const accessReviews: ResourceType<AccessReview> = {
 };
 
 /** Whether the cluster allows the caller to do something. Every authenticated user can check their own permissions. */
-export async function mayCaller(client: Client, permission: ResourceAttributes): Promise<boolean> {
+export async function isCallerAllowed(client: Client, permission: ResourceAttributes): Promise<boolean> {
   // A review has no name and is not stored.
   const review = { metadata: {} as ObjectMeta, spec: { resourceAttributes: permission } };
   return (await client.of(accessReviews).create(review)).status?.allowed === true;
@@ -73,8 +73,8 @@ async function firstDenied(
   client: Client,
   permissions: readonly ResourceAttributes[],
 ): Promise<ResourceAttributes | undefined> {
-  const answers = await Promise.all(permissions.map((permission) => mayCaller(client, permission)));
-  return permissions[answers.indexOf(false)];
+  const results = await Promise.all(permissions.map((permission) => isCallerAllowed(client, permission)));
+  return permissions[results.indexOf(false)];
 }
 
 const revoked = (permission: ResourceAttributes): StatusError =>
@@ -87,6 +87,6 @@ function reviewFailed(cause: unknown): StatusError {
 }
 
 function describe({ verb, resource, subresource, group, namespace }: ResourceAttributes): string {
-  const what = `${resource}${group && `.${group}`}${subresource === undefined ? "" : `/${subresource}`}`;
-  return `${verb} ${what} ${namespace === undefined ? "in all namespaces" : `in namespace ${namespace}`}`;
+  const resourceName = `${resource}${group && `.${group}`}${subresource === undefined ? "" : `/${subresource}`}`;
+  return `${verb} ${resourceName} ${namespace === undefined ? "in all namespaces" : `in namespace ${namespace}`}`;
 }

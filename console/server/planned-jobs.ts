@@ -63,8 +63,8 @@ interface Definition {
 export async function definitionOf(client: Client, run: WorkflowRun): Promise<Definition> {
   const snapshot = await readRunSnapshot(client, run);
   const workflow = run.spec.jobs === undefined ? await workflowOf(client, run, snapshot) : undefined;
-  const written = run.spec.jobs ?? (workflow ? listedJobs(workflow) : {});
-  return { snapshot, workflow, jobs: plainJobs({ jobs: written }) };
+  const jobSpecs = run.spec.jobs ?? (workflow ? listedJobs(workflow) : {});
+  return { snapshot, workflow, jobs: plainJobs({ jobs: jobSpecs }) };
 }
 
 function plannedStep({ name, title, suspend, uses, run, task }: PlainStep): PlannedStep {
@@ -91,15 +91,17 @@ export async function runInputs(client: Client, namespace: string, name: string)
 }
 
 const workflowOf = async (client: Client, run: WorkflowRun, snapshot: Snapshot | undefined) =>
-  snapshot?.workflow?.spec ?? (await orNothing(submittedWorkflow(client, run))) ?? (await currentWorkflow(client, run));
+  snapshot?.workflow?.spec ??
+  (await orUndefined(submittedWorkflow(client, run))) ??
+  (await currentWorkflow(client, run));
 
 async function currentWorkflow(client: Client, run: WorkflowRun, name = run.spec.workflowRef?.name) {
   if (name === undefined) return undefined;
-  return (await orNothing(client.of(workflows).get({ name, namespace: run.metadata.namespace })))?.spec;
+  return (await orUndefined(client.of(workflows).get({ name, namespace: run.metadata.namespace })))?.spec;
 }
 
 /** An object that is unreadable or deleted is left out of the graph, instead of failing the request. */
-async function orNothing<T>(reading: Promise<T>): Promise<T | undefined> {
+async function orUndefined<T>(reading: Promise<T>): Promise<T | undefined> {
   try {
     return await reading;
   } catch (error) {

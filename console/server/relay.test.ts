@@ -2,16 +2,16 @@ import { expect, test } from "vitest";
 import { type ApiRequest, failure, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 import { Relay } from "./relay.ts";
 
-const asked: ApiRequest = { method: "GET", path: "/x" };
+const apiRequest: ApiRequest = { method: "GET", path: "/x" };
 
-function holder(answer: (request: ApiRequest) => Promise<unknown>) {
+function holder(respond: (request: ApiRequest) => Promise<unknown>) {
   const errors: StatusError[] = [];
   const transport: Transport = {
-    request: <T>(request: ApiRequest) => answer(request) as Promise<T>,
-    stream: <T>(request: ApiRequest) => answer(request) as Promise<AsyncIterable<T>>,
+    request: <T>(request: ApiRequest) => respond(request) as Promise<T>,
+    stream: <T>(request: ApiRequest) => respond(request) as Promise<AsyncIterable<T>>,
     close: async () => {},
   };
-  return { transport, errors, refused: (error: StatusError) => errors.push(error) };
+  return { transport, errors, onDenied: (error: StatusError) => errors.push(error) };
 }
 
 test("when a viewer leaves, its open requests are closed and new ones use another viewer's permissions", async () => {
@@ -21,12 +21,12 @@ test("when a viewer leaves, its open requests are closed and new ones use anothe
   const second = holder(async () => "second");
   relay.add(first);
   relay.add(second);
-  expect(await relay.request(asked)).toBe("first");
+  expect(await relay.request(apiRequest)).toBe("first");
   relay.remove(first);
   expect(signals[0]?.aborted).toBe(true);
-  expect(await relay.request(asked)).toBe("second");
+  expect(await relay.request(apiRequest)).toBe("second");
   relay.remove(second);
-  await expect(relay.request(asked)).rejects.toThrow(TransportError);
+  await expect(relay.request(apiRequest)).rejects.toThrow(TransportError);
 });
 
 test("only the viewer whose request was rejected is notified", async () => {
@@ -36,7 +36,7 @@ test("only the viewer whose request was rejected is notified", async () => {
   const second = holder(async () => "second");
   relay.add(first);
   relay.add(second);
-  await expect(relay.request(asked)).rejects.toBe(denied);
+  await expect(relay.request(apiRequest)).rejects.toBe(denied);
   expect(first.errors).toEqual([denied]);
   expect(second.errors).toEqual([]);
 });

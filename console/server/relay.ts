@@ -2,10 +2,10 @@ import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { StatusError, TransportError } from "#kube/transport.ts";
 
 /** A viewer whose permissions can be used for a shared watch. */
-export interface Holder {
+export interface CredentialHolder {
   readonly transport: Transport;
   /** Called when the cluster rejects a request that was made with this viewer's permissions. */
-  refused(error: StatusError): void;
+  onDenied(error: StatusError): void;
 }
 
 /**
@@ -13,15 +13,15 @@ export interface Holder {
  * requests are closed, and the next request uses the permissions of another viewer.
  */
 export class Relay implements Transport {
-  readonly #holders = new Set<Holder>();
+  readonly #holders = new Set<CredentialHolder>();
   /** Aborts the requests that were opened with each holder's permissions. */
-  readonly #open = new Map<Holder, AbortController>();
+  readonly #open = new Map<CredentialHolder, AbortController>();
 
-  add(holder: Holder): void {
+  add(holder: CredentialHolder): void {
     this.#holders.add(holder);
   }
 
-  remove(holder: Holder): void {
+  remove(holder: CredentialHolder): void {
     this.#holders.delete(holder);
     this.#open.get(holder)?.abort();
     this.#open.delete(holder);
@@ -32,27 +32,31 @@ export class Relay implements Transport {
   }
 
   request<T>(request: ApiRequest): Promise<T> {
-    return this.#as(request, (transport, own) => transport.request<T>(own));
+    return this.#sendAsHolder(request, (transport, relayedRequest) => transport.request<T>(relayedRequest));
   }
 
   stream<T>(request: ApiRequest): Promise<AsyncIterable<T>> {
-    return this.#as(request, (transport, own) => transport.stream<T>(own));
+    return this.#sendAsHolder(request, (transport, relayedRequest) => transport.stream<T>(relayedRequest));
   }
 
   async close(): Promise<void> {
     for (const holder of [...this.#holders]) this.remove(holder);
   }
 
-  async #as<T>(request: ApiRequest, send: (transport: Transport, request: ApiRequest) => Promise<T>): Promise<T> {
+  async #sendAsHolder<T>(
+    request: ApiRequest,
+    send: (transport: Transport, request: ApiRequest) => Promise<T>,
+  ): Promise<T> {
     const [holder] = this.#holders;
     if (holder === undefined) throw new TransportError("the watch has no viewers left");
-    const leaving = this.#open.get(holder) ?? new AbortController();
-    this.#open.set(holder, leaving);
-    const signal = request.signal === undefined ? leaving.signal : AbortSignal.any([request.signal, leaving.signal]);
+    const abortController = this.#open.get(holder) ?? new AbortController();
+    this.#open.set(holder, abortController);
+    const signal =
+      request.signal === undefined ? abortController.signal : AbortSignal.any([request.signal, abortController.signal]);
     try {
       return await send(holder.transport, { ...request, signal });
     } catch (error) {
-      if (error instanceof StatusError && (error.code === 401 || error.code === 403)) holder.refused(error);
+      if (error instanceof StatusError && (error.code === 401 || error.code === 403)) holder.onDenied(error);
       throw error;
     }
   }

@@ -40,8 +40,8 @@ export function addReportRoutes(app: FastifyInstance, callerOf: CallerOf, { cloc
       const cancelTimer = clock.after(timeoutMs, () => reading.abort());
       reply.raw.once("close", () => reading.abort());
       const logs = createLogs({ transport: caller.client.transport, clock, random });
-      const asked = { namespace, runName, attempt: Number(attempt) };
-      const report = await readLogReport(logs, asked, reading.signal).finally(cancelTimer);
+      const reportRequest = { namespace, runName, attempt: Number(attempt) };
+      const report = await readLogReport(logs, reportRequest, reading.signal).finally(cancelTimer);
       if (!reading.signal.aborted) return report;
       throw new StatusError(failure(504, "Timeout", `could not read the log within ${timeoutMs / 1000} seconds`));
     },

@@ -7,7 +7,7 @@ import { cancelRun } from "#sdk/runs/runs.ts";
 import type { Clock, Random } from "#system/ports.ts";
 import { CancelRequest, FilesRequest, RunPermissions, TestCall, TestCallResult } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
-import { mayCaller } from "./permissions.ts";
+import { isCallerAllowed } from "./permissions.ts";
 import { listFiles, sessionPermission } from "./session-access.ts";
 import { testCall } from "./test-call.ts";
 
@@ -33,9 +33,9 @@ export function addRunRoutes(
       const { client } = await callerOf(request);
       const run = { group: runs.group, resource: runs.plural, ...request.params };
       const [cancel, connect, call] = await Promise.all([
-        mayCaller(client, { ...run, verb: "patch" }),
-        mayCaller(client, sessionPermission("get", request.params)),
-        mayCaller(client, { ...run, verb: "call" }),
+        isCallerAllowed(client, { ...run, verb: "patch" }),
+        isCallerAllowed(client, sessionPermission("get", request.params)),
+        isCallerAllowed(client, { ...run, verb: "call" }),
       ]);
       return { cancel, connect, call };
     },

@@ -4,7 +4,7 @@ import type { KeyPair } from "#process/http-server.ts";
 import { contextOf, useKeyPair } from "#process/server-lifecycle.ts";
 import { evictUnprotected, keepAliveMs, limitConnections, serverTimeouts } from "#process/server-limits.ts";
 import type { BasePorts } from "#system/ports.ts";
-import type { Refusal } from "../protocol.ts";
+import type { ErrorResponse } from "../protocol.ts";
 import { addActionRoutes } from "./action-routes.ts";
 import { addArchiveRoutes } from "./archive-routes.ts";
 import { addArtifactRoutes } from "./artifact-routes.ts";
@@ -25,7 +25,7 @@ import { requireIntent, requireLocalHost, requireSameOrigin, securityHeaders } f
 import { addPreviewRoutes } from "./preview-routes.ts";
 import { addReportRoutes } from "./report-routes.ts";
 import { addRunRoutes } from "./run-routes.ts";
-import { addSessionRoutes, type Introduction } from "./session-routes.ts";
+import { addSessionRoutes, type ConsoleInfo } from "./session-routes.ts";
 import { SharedWatches } from "./shared-watches.ts";
 import type { SingleSignOn } from "./single-sign-on.ts";
 import { addSingleSignOnRoutes } from "./single-sign-on-routes.ts";
@@ -35,7 +35,7 @@ import { TerminalRelay } from "./terminal-relay.ts";
 import { UserLimits } from "./user-limits.ts";
 import { addWorkflowRoutes } from "./workflow-routes.ts";
 
-export interface ConsoleOptions extends Introduction, BasePorts {
+export interface ConsoleOptions extends ConsoleInfo, BasePorts {
   /** 0 picks a free port. */
   readonly port: number;
   readonly host: string;
@@ -99,10 +99,10 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
     protect(reply.raw);
   });
   app.setErrorHandler((error: unknown, request, reply) => {
-    const refusal = refusalOf(error);
-    if (refusal.code >= 500) logger.error("a request failed", { path: request.url, error });
-    if (refusal.code === 429) reply.header("retry-after", 1);
-    return reply.code(refusal.code).send(refusal);
+    const errorResponse = toErrorResponse(error);
+    if (errorResponse.code >= 500) logger.error("a request failed", { path: request.url, error });
+    if (errorResponse.code === 429) reply.header("retry-after", 1);
+    return reply.code(errorResponse.code).send(errorResponse);
   });
   app.setNotFoundHandler((request, reply) => servePage(request, reply, assets));
   addOpenApiRoute(app);
@@ -150,12 +150,12 @@ export async function serveConsole(options: ConsoleOptions): Promise<Console> {
   };
 }
 
-function portOf({ server }: FastifyInstance, asked: number): number {
+function portOf({ server }: FastifyInstance, requestedPort: number): number {
   const address = server.address();
-  return typeof address === "object" && address !== null ? address.port : asked;
+  return typeof address === "object" && address !== null ? address.port : requestedPort;
 }
 
-function refusalOf(error: unknown): Refusal {
+function toErrorResponse(error: unknown): ErrorResponse {
   if (error instanceof StatusError) return error.status;
   const { code, statusCode = 400, message } = error as Partial<FastifyError>;
   if (code?.startsWith("FST_")) return failure(statusCode, "BadRequest", message ?? "the request is invalid");

@@ -62,8 +62,10 @@ export async function listFiles(
   { client, clock, random, signal }: ListDeps,
 ): Promise<SessionResult> {
   const timeout = new AbortController();
-  const late = new TransportError(`session ${session.name} did not list its files within 30 seconds; try again`);
-  const cancelTimer = clock.after(listTimeoutMs, () => timeout.abort(late));
+  const timeoutError = new TransportError(
+    `session ${session.name} did not list its files within 30 seconds; try again`,
+  );
+  const cancelTimer = clock.after(listTimeoutMs, () => timeout.abort(timeoutError));
   const stop = AbortSignal.any([signal, timeout.signal]);
   let socket: MessageSocket | undefined;
   try {

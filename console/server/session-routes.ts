@@ -10,12 +10,12 @@ import { sessionMs } from "./login.ts";
 import type { LoginCookies } from "./login-cookies.ts";
 
 /** Information about the cluster and the console that the page displays. */
-export interface Introduction {
+export interface ConsoleInfo {
   readonly server: string;
   readonly namespace: string;
 }
 
-interface Deps extends Introduction {
+interface Deps extends ConsoleInfo {
   readonly authenticator: Authenticator;
   readonly cookies: LoginCookies;
   readonly callerOf: CallerOf;

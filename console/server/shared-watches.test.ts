@@ -53,11 +53,11 @@ class Viewer {
 
   /** Resolves when the viewer has received the named Run. */
   async waitFor(name: string): Promise<void> {
-    const isThere = () => {
+    const predicate = () => {
       clock.advance(50);
       return this.received.some(({ set = [] }) => set.some(({ metadata }) => metadata.name === name));
     };
-    await eventually(`told of ${name}`, isThere);
+    await eventually(`told of ${name}`, predicate);
   }
 }
 

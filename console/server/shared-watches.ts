@@ -7,11 +7,11 @@ import type { BasePorts, Cancel, Clock } from "#system/ports.ts";
 import type { Selection, ServerMessage } from "../protocol.ts";
 import { resourceOf } from "../watchable.ts";
 import { requirePermissions, reviewPeriodically } from "./permissions.ts";
-import { type Holder, Relay } from "./relay.ts";
+import { type CredentialHolder, Relay } from "./relay.ts";
 import { permissionsFor, trimForList } from "./resources.ts";
 
 /** Changes within this many milliseconds are sent together. */
-const gatherMs = 50;
+const batchDelayMs = 50;
 
 /** The maximum number of objects in one message. It matches the page size of lists from the API server. */
 const pageSize = 500;
@@ -33,7 +33,7 @@ export class SharedWatches {
   /**
    * Subscribes a caller to a selection until the subscription is cancelled.
    *
-   * @param tell called with the existing objects and then with each change, but never after an `error`
+   * @param onChanges called with the existing objects and then with each change, but never after an `error`
    * @throws StatusError if the caller lacks permission to watch the selection
    */
   async join(client: Client, selection: Selection, onChanges: (changes: Changes) => void): Promise<Cancel> {
@@ -43,9 +43,9 @@ export class SharedWatches {
     if (existing !== undefined) return existing.add(client, onChanges);
     const watch = new SharedWatch(selection, this.#deps, () => this.#watches.delete(key));
     this.#watches.set(key, watch);
-    const leave = watch.add(client, onChanges);
+    const unsubscribe = watch.add(client, onChanges);
     watch.start();
-    return leave;
+    return unsubscribe;
   }
 
   /** Whether the watch of a selection has lost its connection to the API server and is waiting to reconnect. */
@@ -70,12 +70,12 @@ class SharedWatch {
   readonly #deps: BasePorts;
   readonly #onEnd: () => void;
   readonly #relay = new Relay();
-  readonly #ending = new AbortController();
+  readonly #abortController = new AbortController();
   readonly #informer: Informer<KubeObject>;
   readonly #viewers = new Set<Viewer>();
   /** The last viewer, whose permissions keep the watch open for a short time. */
-  #last: Holder | undefined;
-  #parting: Cancel = () => {};
+  #last: CredentialHolder | undefined;
+  #cancelLinger: Cancel = () => {};
 
   constructor(selection: Selection, deps: BasePorts, onEnd: () => void) {
     this.#selection = selection;
@@ -101,20 +101,20 @@ class SharedWatch {
 
   /** Call this after adding the first viewer, whose permissions the first list needs. */
   start(): void {
-    this.#informer.start(this.#ending.signal);
+    this.#informer.start(this.#abortController.signal);
   }
 
   add(client: Client, onChanges: (changes: Changes) => void): Cancel {
     const viewer = new Viewer(onChanges, this.#informer, this.#deps.clock);
-    const holder: Holder = { transport: client.transport, refused: (error) => fail(error) };
-    const leave = () => {
+    const holder: CredentialHolder = { transport: client.transport, onDenied: (error) => fail(error) };
+    const unsubscribe = () => {
       cancelReview();
       viewer.close();
-      if (this.#viewers.delete(viewer)) this.#without(holder);
+      if (this.#viewers.delete(viewer)) this.#removeHolder(holder);
     };
     const fail = (error: StatusError) => {
       if (this.#viewers.has(viewer)) {
-        leave();
+        unsubscribe();
         onChanges({ error: error.status });
       }
       if (this.#last === holder) this.end();
@@ -122,26 +122,26 @@ class SharedWatch {
     const cancelReview = reviewPeriodically({ client, clock: this.#deps.clock }, permissionsFor(this.#selection), fail);
     this.#viewers.add(viewer);
     this.#relay.add(holder);
-    this.#parting();
+    this.#cancelLinger();
     if (this.#last !== undefined) this.#relay.remove(this.#last);
     this.#last = undefined;
     viewer.begin();
-    return leave;
+    return unsubscribe;
   }
 
-  #without(holder: Holder): void {
+  #removeHolder(holder: CredentialHolder): void {
     if (this.#viewers.size > 0) {
       this.#relay.remove(holder);
       return;
     }
     this.#last = holder;
-    this.#parting = this.#deps.clock.after(lingerMs, () => this.end());
+    this.#cancelLinger = this.#deps.clock.after(lingerMs, () => this.end());
   }
 
   end(): void {
     this.#last = undefined;
-    this.#parting();
-    this.#ending.abort();
+    this.#cancelLinger();
+    this.#abortController.abort();
     void this.#relay.close();
     this.#onEnd();
   }
@@ -156,7 +156,7 @@ class Viewer {
   #stop: Cancel = () => {};
   #timer: Cancel | undefined;
   #syncReported = false;
-  #isOver = false;
+  #isClosed = false;
 
   constructor(onChanges: (changes: Changes) => void, informer: Informer<KubeObject>, clock: Clock) {
     this.#onChanges = onChanges;
@@ -170,26 +170,26 @@ class Viewer {
       const object = next ?? old;
       if (object === undefined) return;
       this.#changed.set(keyOf(object), next);
-      this.#soon();
+      this.#scheduleFlush();
     });
     if (this.#informer.synced()) this.#flush();
     else void this.#informer.whenSynced().then(() => this.#flush());
   }
 
   close(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     this.#stop();
     this.#timer?.();
   }
 
-  #soon(): void {
-    this.#timer ??= this.#clock.after(gatherMs, () => this.#flush());
+  #scheduleFlush(): void {
+    this.#timer ??= this.#clock.after(batchDelayMs, () => this.#flush());
   }
 
   #flush(): void {
     this.#timer?.();
     this.#timer = undefined;
-    if (this.#isOver) return;
+    if (this.#isClosed) return;
     const set = [...this.#changed.values()].filter((object) => object !== undefined);
     const gone = [...this.#changed].flatMap(([key, object]) => (object === undefined ? [key] : []));
     this.#changed.clear();

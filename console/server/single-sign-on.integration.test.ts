@@ -37,7 +37,7 @@ async function replica(): Promise<number> {
 /** Sends a request with the cookies of a browser, and asserts the default header limits of nginx in both directions. */
 async function send(port: number, method: string, path: string) {
   const cookie = [...jar]
-    .flatMap(([name, one]) => (path.startsWith(one.path) ? `${name}=${one.value}` : []))
+    .flatMap(([name, stored]) => (path.startsWith(stored.path) ? `${name}=${stored.value}` : []))
     .join("; ");
   expect(cookie.length).toBeLessThan(8000);
   const headers = { cookie, [intentHeader]: "1", "sec-fetch-site": "same-origin" };
@@ -56,9 +56,9 @@ function store({ cookies = [] }: Partial<OverflowCookies>): void {
 
 /** @returns the address at which the browser ends up */
 async function logIn(port: number, to = "/runs"): Promise<string> {
-  const begun = await send(port, "GET", `/login?${new URLSearchParams({ to })}`);
-  if (begun.location.startsWith("/")) return begun.location;
-  const { pathname, search } = issuer.authorize(new URL(begun.location));
+  const loginResponse = await send(port, "GET", `/login?${new URLSearchParams({ to })}`);
+  if (loginResponse.location.startsWith("/")) return loginResponse.location;
+  const { pathname, search } = issuer.authorize(new URL(loginResponse.location));
   const { location, text } = await send(port, "GET", pathname + search);
   if (location !== "") return location;
   const handover = JSON.parse(decodeURIComponent(/content="(.*?)"/.exec(text)?.[1] ?? "")) as LoginHandover;
@@ -81,15 +81,15 @@ test.each([
   ["200 LDAP names", uuidGroups(200).map((id) => `CN=équipe-${id.slice(0, 18)},OU=Groups,DC=corp,DC=example,DC=com`)],
 ])("a login with %s works on every replica, also after a refresh", async (_what, groups) => {
   issuer.groups = groups;
-  const one = await replica();
+  const firstReplica = await replica();
   const other = await replica();
   const to = `/${"a".repeat(499)}`;
-  expect(await logIn(one, to)).toBe(to);
+  expect(await logIn(firstReplica, to)).toBe(to);
   expect(await session(other)).toMatchObject({ own: false });
   clock.skip(issuer.tokenMs);
-  expect(await session(one)).toMatchObject({ code: 401, reason: tokenExpiredReason });
+  expect(await session(firstReplica)).toMatchObject({ code: 401, reason: tokenExpiredReason });
   expect(await refresh(other)).toBe(200);
-  expect(await session(one)).toMatchObject({ own: false });
+  expect(await session(firstReplica)).toMatchObject({ own: false });
 });
 
 test("a login survives refreshes that change the number of groups", async () => {

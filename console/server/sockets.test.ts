@@ -4,11 +4,11 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import type { Page } from "./live.ts";
-import { type Conversation, serveSockets } from "./sockets.ts";
+import { type SocketHandler, serveSockets } from "./sockets.ts";
 
-async function connect(begin: (page: Page) => Conversation): Promise<WebSocket> {
+async function connect(createHandler: (page: Page) => SocketHandler): Promise<WebSocket> {
   const server = createServer().listen(0, "127.0.0.1");
-  const sockets = serveSockets(server, { path: /^\/$/, open: async () => begin });
+  const sockets = serveSockets(server, { path: /^\/$/, open: async () => createHandler });
   await once(server, "listening");
   const socket = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}/`, {
     perMessageDeflate: false,

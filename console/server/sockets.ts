@@ -19,7 +19,7 @@ const maxWaitingBytes = 128 * 1024 * 1024;
 /** How often a page is pinged, in milliseconds. Proxies close connections that are idle for a minute. */
 const pingMs = 25_000;
 
-export interface Conversation {
+export interface SocketHandler {
   onMessage(text: string): void;
   close(): void;
 }
@@ -28,7 +28,7 @@ export interface SocketOptions {
   /** Matches the paths that accept WebSockets. */
   readonly path: RegExp;
   /** Accepts a page's connection. Rejects with an error whose `code` is the HTTP status to respond with. */
-  readonly open: (request: IncomingMessage) => Promise<(page: Page) => Conversation>;
+  readonly open: (request: IncomingMessage) => Promise<(page: Page) => SocketHandler>;
   /** Called for each accepted page. */
   readonly protect?: ProtectConnection;
 }
@@ -48,14 +48,14 @@ export function serveSockets(server: Server, { path, open, protect }: SocketOpti
   });
   const accept = async (request: IncomingMessage, connection: Duplex, head: Buffer) => {
     connection.on("error", () => connection.destroy());
-    if (!path.test(request.url?.split("?")[0] ?? "")) return refuse(connection, 404);
+    if (!path.test(request.url?.split("?")[0] ?? "")) return rejectUpgrade(connection, 404);
     try {
-      const begin = await open(request);
+      const createHandler = await open(request);
       // This response never ends, so the protection lasts as long as the connection.
       protect?.(new ServerResponse(request));
-      sockets.handleUpgrade(request, connection, head, (socket) => converse(socket, begin));
+      sockets.handleUpgrade(request, connection, head, (socket) => handleSocket(socket, createHandler));
     } catch (error) {
-      refuse(connection, (error as { code?: unknown }).code);
+      rejectUpgrade(connection, (error as { code?: unknown }).code);
     }
   };
   server.on("upgrade", (request, connection, head) => void accept(request, connection, head));
@@ -72,13 +72,13 @@ export function serveSockets(server: Server, { path, open, protect }: SocketOpti
   };
 }
 
-function converse(socket: WebSocket, begin: (page: Page) => Conversation): void {
+function handleSocket(socket: WebSocket, createHandler: (page: Page) => SocketHandler): void {
   // A page can delay the closing handshake, so the conversation does not wait for it.
   const close = (code: number, reason: string) => {
-    conversation.close();
+    handler.close();
     socket.close(code, reason);
   };
-  const conversation = begin({
+  const handler = createHandler({
     close,
     send: (text) =>
       new Promise((resolve) => {
@@ -93,16 +93,16 @@ function converse(socket: WebSocket, begin: (page: Page) => Conversation): void 
     if (socket.readyState !== socket.OPEN) return;
     try {
       if (isBinary) throw new RangeError("binary messages are not supported");
-      conversation.onMessage(String(data));
+      handler.onMessage(String(data));
     } catch (error) {
       close(1007, error instanceof Error ? closeReason(error.message) : "invalid message");
     }
   });
-  socket.on("close", () => conversation.close());
+  socket.on("close", () => handler.close());
   socket.on("error", () => socket.terminate());
 }
 
-function refuse(connection: Duplex, code: unknown): void {
+function rejectUpgrade(connection: Duplex, code: unknown): void {
   const status = typeof code === "number" && code >= 400 && code < 600 ? code : 500;
   // The server has no timeout for this connection any more, and the client may never close its half.
   connection.once("finish", () => connection.destroy());

@@ -40,7 +40,7 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
         throw new StatusError(failure(422, "Invalid", read.errors.map(formatFieldError).join("\n")));
       }
       // Defaults are left to the cluster, which has the Workflow that is run.
-      const given = Object.keys(inputs).map((input) => [input, read.values[input]]);
+      const inputEntries = Object.keys(inputs).map((input) => [input, read.values[input]]);
       const created = await client.of(workflowRuns).create(
         {
           // The server generates the name.
@@ -48,7 +48,7 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
           spec: {
             ...(earlier && settingsOf(earlier, name)),
             workflowRef: { name },
-            ...(given.length > 0 && { inputs: Object.fromEntries(given) }),
+            ...(inputEntries.length > 0 && { inputs: Object.fromEntries(inputEntries) }),
           },
         },
         { fieldValidation: "Strict" },

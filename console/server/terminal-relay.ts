@@ -16,9 +16,9 @@ import { RelayedFrame } from "../socket-schemas.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
 import type { Page } from "./live.ts";
 import { tokenExpiry } from "./login.ts";
-import { mayCaller, reviewPeriodically } from "./permissions.ts";
+import { isCallerAllowed, reviewPeriodically } from "./permissions.ts";
 import { connectToSession, type SessionRef, sessionPermission } from "./session-access.ts";
-import type { Conversation } from "./sockets.ts";
+import type { SocketHandler } from "./sockets.ts";
 
 /** A page waits until the session has taken its input, so only a broken page sends more than this ahead. */
 const maxUnsentBytes = 256 * 1024;
@@ -35,7 +35,7 @@ interface Deps {
  * Passes the messages of the Session API between a page and a session. The relay keeps no state, so the page can resume its
  * terminal on any replica, for example after its token was refreshed.
  */
-export class TerminalRelay implements Conversation {
+export class TerminalRelay implements SocketHandler {
   readonly #page: Page;
   readonly #closed = new AbortController();
   #socket: MessageSocket | undefined;
@@ -73,7 +73,10 @@ export class TerminalRelay implements Conversation {
   async #relay(session: SessionRef, { caller: { client }, clock }: Deps): Promise<void> {
     // Some clusters also require `create`, so a user who has that verb now must keep it.
     const create = sessionPermission("create", session);
-    const permissions = [sessionPermission("get", session), ...((await mayCaller(client, create)) ? [create] : [])];
+    const permissions = [
+      sessionPermission("get", session),
+      ...((await isCallerAllowed(client, create)) ? [create] : []),
+    ];
     this.#onClose(reviewPeriodically({ client, clock }, permissions, (error) => this.#fail(error)));
     const socket = await connectToSession(client, session, this.#closed.signal).catch(async (error: unknown) => {
       if (!(error instanceof StatusError) || error.code !== 409) throw error;

@@ -1,7 +1,7 @@
 import { StatusError } from "#kube/transport.ts";
-import { IncompleteAnswerError } from "#sdk/functions/answer-body.ts";
+import { IncompleteResponseError } from "#sdk/functions/answer-body.ts";
 import { CallsNotServedError, throughApiServer } from "#sdk/functions/call-routes.ts";
-import { type CallAnswer, type CallRoute, callFunction } from "#sdk/functions/functions.ts";
+import { type CallResponse, type CallRoute, callFunction } from "#sdk/functions/functions.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { NotConnectedError } from "#sdk/gateway/gateway.ts";
 import type { Clock } from "#system/ports.ts";
@@ -36,18 +36,18 @@ export async function testCall(
 ): Promise<TestCallResult> {
   const started = clock.monotonic();
   const timeout = new AbortController();
-  const late = new CallLimitError(
+  const timeoutError = new CallLimitError(
     `the call was cancelled, because it did not finish within ${timeoutMs / 1000} seconds`,
   );
-  const cancelTimer = clock.after(timeoutMs, () => timeout.abort(late));
+  const cancelTimer = clock.after(timeoutMs, () => timeout.abort(timeoutError));
   const options = { contentType, signal: AbortSignal.any([signal, timeout.signal]) };
   const chunks: Uint8Array[] = [];
-  let answer: CallAnswer | undefined;
+  let response: CallResponse | undefined;
   let failure: TestCallResult["failure"];
   const callThrough = async (route: CallRoute) => {
-    answer = await callFunction(route, target, Buffer.from(body), options);
+    response = await callFunction(route, target, Buffer.from(body), options);
     let remaining = maxResponseBytes;
-    for await (const chunk of answer.body) {
+    for await (const chunk of response.body) {
       chunks.push(Buffer.from(chunk.subarray(0, remaining)));
       remaining -= chunk.byteLength;
       if (remaining < 0) throw new CallLimitError("only the first 256 KiB of the response were read");
@@ -65,8 +65,13 @@ export async function testCall(
   const bytes = Buffer.concat(chunks);
   return {
     durationMs: clock.monotonic() - started,
-    ...(answer && {
-      response: { code: answer.code, contentType: answer.contentType, sizeBytes: bytes.byteLength, ...textOf(bytes) },
+    ...(response && {
+      response: {
+        code: response.code,
+        contentType: response.contentType,
+        sizeBytes: bytes.byteLength,
+        ...textOf(bytes),
+      },
     }),
     ...(failure && { failure }),
   };
@@ -95,7 +100,7 @@ function adviceFor(error: unknown): string | undefined {
   if (error instanceof NoGatewayError) {
     return "Ask your cluster administrator to set the Helm values gateway.enabled and gateway.advertise to true.";
   }
-  if (error instanceof IncompleteAnswerError) return "Check the function's log.";
+  if (error instanceof IncompleteResponseError) return "Check the function's log.";
   if (error instanceof NotConnectedError) {
     return "Check that the console can reach this address and trusts its certificate. The Helm values gateway.url and gateway.tls.caBundle configure both.";
   }

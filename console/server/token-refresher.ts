@@ -21,10 +21,10 @@ export class TokenRefresher {
     if (known !== undefined) return known;
     const result = this.#redeem(refreshToken);
     this.#results.set(refreshToken, result);
-    const forget = () => this.#results.delete(refreshToken);
+    const evict = () => this.#results.delete(refreshToken);
     // Without rotation, the next refresh presents the same token, and must not get an ID token that is due again.
     const usableMs = ({ idToken }: Tokens) => (tokenExpiry(idToken) - this.#clock.now()) / 4;
-    result.then((tokens) => this.#clock.after(Math.max(0, Math.min(reuseMs, usableMs(tokens))), forget), forget);
+    result.then((tokens) => this.#clock.after(Math.max(0, Math.min(reuseMs, usableMs(tokens))), evict), evict);
     return result;
   }
 }

@@ -5,12 +5,12 @@ import { Agent, fetch } from "undici";
 export function trustingFetch(ca: string | undefined): CustomFetch {
   const dispatcher = new Agent({ connect: ca === undefined ? {} : { ca } });
   return async (url, { body, signal, ...options }) => {
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       ...options,
       dispatcher,
       ...(body !== undefined && body !== null && { body: String(body) }),
       ...(signal !== undefined && { signal }),
     });
-    return new Response(await answer.text(), { status: answer.status, headers: [...answer.headers] });
+    return new Response(await response.text(), { status: response.status, headers: [...response.headers] });
   };
 }

@@ -10,7 +10,7 @@ import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { upcomingTimes } from "#workflows/upcoming.ts";
 import { ScheduleRequest, WorkflowOutline, WorkflowPermissions } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
-import { mayCaller } from "./permissions.ts";
+import { isCallerAllowed } from "./permissions.ts";
 
 const upcomingCount = 5;
 
@@ -54,7 +54,7 @@ export function addWorkflowRoutes(app: FastifyInstance, callerOf: CallerOf, cloc
     async (request) => {
       const { client } = await callerOf(request);
       const workflow = { ...request.params, group: workflows.group, resource: workflows.plural };
-      return { change: await mayCaller(client, { ...workflow, verb: "patch" }) };
+      return { change: await isCallerAllowed(client, { ...workflow, verb: "patch" }) };
     },
   );
 

@@ -1,7 +1,7 @@
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
 import { LocationProvider, Route, Router, useLocation } from "preact-iso";
-import { begin, session, sessionError } from "./live/session.ts";
+import { initSession, session, sessionError } from "./live/session.ts";
 import { listPath } from "./model/paths.ts";
 import type { View } from "./model/views.ts";
 import { BatchPage } from "./pages/batch.tsx";
@@ -20,19 +20,19 @@ import { Workflows } from "./pages/workflows.tsx";
 import { WorkspacePage } from "./pages/workspace.tsx";
 import { Workspaces } from "./pages/workspaces.tsx";
 import { OutageBanner } from "./parts/outage-banner.tsx";
-import { Top } from "./parts/top.tsx";
+import { TopBar } from "./parts/top.tsx";
 
 function App() {
-  const who = session.value;
-  if (!who && sessionError.value !== undefined) return <Unavailable reason={sessionError.value} />;
-  if (who === undefined) return null;
-  if (who === null) return <Login />;
+  const sessionInfo = session.value;
+  if (!sessionInfo && sessionError.value !== undefined) return <Unavailable reason={sessionError.value} />;
+  if (sessionInfo === undefined) return null;
+  if (sessionInfo === null) return <Login />;
   return (
     <>
       <a class="skip" href="#main">
         Skip to main content
       </a>
-      <Top session={who} />
+      <TopBar session={sessionInfo} />
       <OutageBanner />
       <Router>
         <Route path="/ns/:namespace/workflowruns/:name/:job?/:step?" component={WorkflowRunPage} />
@@ -92,4 +92,4 @@ render(
   </LocationProvider>,
   root,
 );
-void begin();
+void initSession();

@@ -68,7 +68,8 @@ export async function* commandWatch(
         // The sandbox's code can replace the programs, and only a stream is sent without being collected first.
         if (++reports > 1 && action !== "stream") throw httpError(400, `could not watch ${path}: unexpected output`);
         yield changesIn(records);
-        [records, size] = [[], 0];
+        records = [];
+        size = 0;
       }
     }
   }

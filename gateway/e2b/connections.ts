@@ -91,7 +91,7 @@ export class SandboxConnections {
       });
     } finally {
       signal.removeEventListener("abort", leave);
-      if (connection.running.length > 0 || !this.#keep(sandbox, connection)) leave();
+      if (connection.running.length > 0 || !this.#keepIdle(sandbox, connection)) leave();
     }
   }
 
@@ -124,7 +124,7 @@ export class SandboxConnections {
     return undefined;
   }
 
-  #keep(sandbox: Sandbox, connection: SessionConnection): boolean {
+  #keepIdle(sandbox: Sandbox, connection: SessionConnection): boolean {
     const id = sandbox.run.metadata.name;
     const idle = this.#idle.get(id) ?? new Map<SessionConnection, Cancel>();
     const isFull = idle.size >= maxIdlePerSandbox || this.#idleCount >= maxIdle;

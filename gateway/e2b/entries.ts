@@ -20,10 +20,10 @@ const permissionsOf = ({ kind, mode }: SessionFile): string =>
   typeLetters[kind] + [..."rwxrwxrwx"].map((letter, index) => (mode & (0o400 >> index) ? letter : "-")).join("");
 
 /** The sandbox's own account is called `user`, whatever its name in the image is. */
-const accountName = (id: number | undefined, own: number | undefined): string =>
-  id === own ? "user" : id === 0 ? "root" : String(id);
+const accountName = (id: number | undefined, sessionAccountId: number | undefined): string =>
+  id === sessionAccountId ? "user" : id === 0 ? "root" : String(id);
 
-export const unlessMissing = <T>(result: Promise<T>): Promise<T | undefined> =>
+export const ignoreNotFound = <T>(result: Promise<T>): Promise<T | undefined> =>
   result.catch((error: unknown) => (hasFailed(error, "NotFound") ? undefined : Promise.reject(error)));
 
 export class Entries {
@@ -48,7 +48,7 @@ export class Entries {
           `the listing has more than ${maxEntries} entries; list a subdirectory, or reduce the depth`,
         );
       }
-      if (file.kind === "Directory" && depth > 1) await unlessMissing(this.below(path, depth - 1, entries));
+      if (file.kind === "Directory" && depth > 1) await ignoreNotFound(this.below(path, depth - 1, entries));
     }
     return entries;
   }

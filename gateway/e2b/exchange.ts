@@ -49,15 +49,15 @@ export class Exchange {
 
   constructor(request: IncomingMessage, response: ServerResponse, clock: Clock, budget: ByteBudget) {
     const [path = "", ...query] = (request.url ?? "").split("?");
-    const left = new AbortController();
+    const disconnected = new AbortController();
     // Proxying to a port adds a fixed number of listeners, which exceeds the default threshold for a warning.
     response.setMaxListeners(20);
-    response.once("close", () => response.writableEnded || left.abort());
+    response.once("close", () => response.writableEnded || disconnected.abort());
     this.request = request;
     this.response = response;
     this.path = path;
     this.query = new URLSearchParams(query.join("?"));
-    this.signal = left.signal;
+    this.signal = disconnected.signal;
     this.#clock = clock;
     this.#memory = budget.open();
   }
@@ -109,8 +109,8 @@ export class Exchange {
 
   /** Sends a whole response, whose body is plain text, JSON or empty. */
   send(code: number, body: object | string = "", headers: OutgoingHttpHeaders = {}): void {
-    const [type, text] =
-      typeof body === "string" ? ["text/plain; charset=utf-8", body] : ["application/json", JSON.stringify(body)];
+    const type = typeof body === "string" ? "text/plain; charset=utf-8" : "application/json";
+    const text = typeof body === "string" ? body : JSON.stringify(body);
     const content = text && { "content-type": type, "content-length": Buffer.byteLength(text) };
     this.response.writeHead(code, { ...commonHeaders, ...content, ...headers }).end(text);
   }

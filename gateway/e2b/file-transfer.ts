@@ -34,13 +34,13 @@ export const fileTransferRoutes: SandboxRoutes = {
     if (Object.keys(exchange.request.headers).some((name) => name.startsWith("x-metadata-"))) {
       throw unsupported("file metadata", "store it in a separate file");
     }
-    const written: object[] = [];
+    const writtenFiles: object[] = [];
     const write: Write = async (filename, content) => {
-      const given = exchange.query.get("path") || filename;
-      if (!given) throw httpError(400, "the file has no path; set the query parameter path");
-      const path = absolutePath(given);
+      const requestedPath = exchange.query.get("path") || filename;
+      if (!requestedPath) throw httpError(400, "the file has no path; set the query parameter path");
+      const path = absolutePath(requestedPath);
       await sandboxFiles(session).write(path, content);
-      written.push({ name: posix.basename(path), path, type: "file" });
+      writtenFiles.push({ name: posix.basename(path), path, type: "file" });
     };
     const type = exchange.header("content-type") ?? "";
     try {
@@ -50,7 +50,7 @@ export const fileTransferRoutes: SandboxRoutes = {
     } catch (error) {
       throw expectedError(error) ?? httpError(400, `could not read the upload: ${errorMessage(error)}`);
     }
-    exchange.send(200, written);
+    exchange.send(200, writtenFiles);
   },
 };
 
@@ -74,13 +74,13 @@ async function writeParts(body: AsyncIterable<Uint8Array>, type: string, write: 
   });
   const failed = Promise.withResolvers<never>();
   let allButLast = Promise.resolve();
-  let all = Promise.resolve();
+  let allWrites = Promise.resolve();
   form.on("filesLimit", () => failed.reject(httpError(400, `an upload can have at most ${maxFilesPerUpload} files`)));
   form.on("file", (_field, content, filename) => {
     content.on("error", failed.reject);
-    allButLast = all;
-    all = all.then(() => write(filename, content));
-    all.catch(failed.reject);
+    allButLast = allWrites;
+    allWrites = allWrites.then(() => write(filename, content));
+    allWrites.catch(failed.reject);
   });
   form.on("error", failed.reject);
   // `pipeline` would wait forever if the form finishes before the body, as it does after a repeated closing boundary.
@@ -93,7 +93,7 @@ async function writeParts(body: AsyncIterable<Uint8Array>, type: string, write: 
     form.end();
   }
   try {
-    await Promise.race([failed.promise, Promise.all([once(form, "finish"), feed()]).then(() => all)]);
+    await Promise.race([failed.promise, Promise.all([once(form, "finish"), feed()]).then(() => allWrites)]);
   } finally {
     form.destroy();
   }

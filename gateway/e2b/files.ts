@@ -15,15 +15,15 @@ function sessionFiles(session: SandboxSession): SandboxFiles {
     stat: async (path, followLinks = false) =>
       (await session.begin({ stat: { path, followLinks } }).result).file as SessionFile,
     async list(path) {
-      const all: SessionFile[] = [];
+      const entries: SessionFile[] = [];
       for (let after: string | undefined = ""; after !== undefined; ) {
         const operation: RemoteOperation = session.begin({ listFiles: { path, limit: 10_000, after } });
         const { files = [], next } = await operation.result;
         session.reserve(files.length * entryBytes);
-        all.push(...files);
+        entries.push(...files);
         after = next;
       }
-      return all;
+      return entries;
     },
     async read(path, onData) {
       const operation = session.begin({ readFile: { path } });

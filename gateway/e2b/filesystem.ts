@@ -1,6 +1,6 @@
 /** envd's filesystem service, apart from watching. */
 import { Type } from "@sinclair/typebox";
-import { Entries, unlessMissing } from "./entries.ts";
+import { Entries, ignoreNotFound } from "./entries.ts";
 import { httpError } from "./errors.ts";
 import { sandboxFiles } from "./files.ts";
 import { absolutePath, type SandboxRoutes } from "./sandbox-call.ts";
@@ -27,7 +27,7 @@ export const filesystemRoutes: SandboxRoutes = {
   async "POST /filesystem.Filesystem/MakeDir"({ exchange, session }) {
     const files = sandboxFiles(session);
     const path = absolutePath((await exchange.readJson(PathRequest)).path);
-    const existing = await unlessMissing(files.stat(path, true));
+    const existing = await ignoreNotFound(files.stat(path, true));
     if (existing?.kind === "Directory") throw httpError(409, `directory ${path} already exists`);
     if (existing !== undefined) throw httpError(400, `${path} already exists, and is not a directory`);
     await files.makeDirectory(path);

@@ -22,7 +22,7 @@ const ExecuteRequest = Type.Object({
 const ContextRequest = Type.Object({ language: Language, cwd: Type.Optional(Type.String()) });
 
 /** The SDK enforces the caller's timeout by disconnecting, which interrupts the code. */
-const longestTimeoutMs = 2 ** 31 - 1;
+const maxTimeoutMs = 2 ** 31 - 1;
 
 const languages = new Map<string, CodeLanguage>([
   ["python", "python"],
@@ -51,7 +51,7 @@ const contextIn = (path: string) => path.split("/")[2] ?? "";
 export const interpreterRoutes: SandboxRoutes = {
   async "POST /execute"({ exchange, session, clock }) {
     const { code: source, context_id: name, language, env_vars: env = {} } = await exchange.readJson(ExecuteRequest);
-    const runCode = { source, env, timeoutMs: longestTimeoutMs, ...languageOf(language) };
+    const runCode = { source, env, timeoutMs: maxTimeoutMs, ...languageOf(language) };
     const call = await beginInContext(session, name || (runCode.language ?? "python"), (context) => ({
       runCode: { ...runCode, context },
     }));

@@ -39,8 +39,8 @@ export const sign = (key: KeyObject, ...parts: readonly string[]): string =>
 export const issueToken = (key: KeyObject, kind: TokenKind, sandboxId: string, subject: string): string =>
   `${subject}.${sign(key, kind, sandboxId, subject)}`;
 
-const isSame = (one: string, other: string): boolean =>
-  timingSafeEqual(hash("sha256", one, "buffer"), hash("sha256", other, "buffer"));
+const isSame = (left: string, right: string): boolean =>
+  timingSafeEqual(hash("sha256", left, "buffer"), hash("sha256", right, "buffer"));
 
 /** Returns the user of a valid token. */
 export function userOf(key: KeyObject, kind: TokenKind, sandboxId: string, token = ""): Requester | undefined {

@@ -7,7 +7,7 @@ import type { RemoteOperation } from "#sdk/sessions/remote-operation.ts";
 import { commandWatch } from "./command-watches.ts";
 import { requestOf, sendStream } from "./connect-protocol.ts";
 import type { SandboxSession } from "./connections.ts";
-import { Entries, unlessMissing } from "./entries.ts";
+import { Entries, ignoreNotFound } from "./entries.ts";
 import { httpError } from "./errors.ts";
 import { parseJson } from "./exchange.ts";
 import { isSessionPath, sandboxFiles } from "./files.ts";
@@ -88,7 +88,7 @@ async function* eventsOf(
     for (const event of events) {
       const path = posix.join(absolutePath(request.path), event.path);
       const entry =
-        request.includeEntry && event.type !== "Removed" ? await unlessMissing(entries.at(path)) : undefined;
+        request.includeEntry && event.type !== "Removed" ? await ignoreNotFound(entries.at(path)) : undefined;
       for (const type of typesOf(event, path)) yield { name: event.path, type: `EVENT_TYPE_${type}`, entry };
     }
   }

@@ -22,7 +22,7 @@ import {
 } from "#sdk/functions/manage.ts";
 import { tokenOf } from "#serving/access/access.ts";
 import { authorizationOf } from "#serving/access/credentials.ts";
-import { goneOf, type TaskRouteDeps, waitOf } from "../tasks/routes.ts";
+import { disconnectSignal, type TaskRouteDeps, waitOf } from "../tasks/routes.ts";
 
 const FunctionObject = Resource<FunctionResource>("A Function, as the Kubernetes API returns it.");
 const url = "/v1/namespaces/:namespace/functions/:name";
@@ -33,7 +33,7 @@ const rollout = {
   responses: { 200: { description: "The current state of the Function.", schema: FunctionObject } },
 } as const;
 
-type Work<T> = (context: ClientContext, gone: AbortSignal) => Promise<T>;
+type Work<T> = (context: ClientContext, disconnected: AbortSignal) => Promise<T>;
 type InNamespace = { readonly params: { readonly namespace: string } };
 
 /** Adds the routes that deploy, scale, roll back and delete Functions. They act with the caller's token. */
@@ -41,7 +41,7 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
   function asCaller<T>({ params: { namespace } }: InNamespace, reply: FastifyReply, work: Work<T>): Promise<T> {
     const { callers, clock, random } = deps;
     return callers.as(tokenOf(authorizationOf(reply.request.raw)), (client) =>
-      work({ client, namespace, clock, random }, goneOf(reply)),
+      work({ client, namespace, clock, random }, disconnectSignal(reply)),
     );
   }
 
@@ -51,18 +51,18 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
     reply: FastifyReply,
     work: Work<AppliedFunction>,
   ) =>
-    asCaller(request, reply, async (context, gone) => {
+    asCaller(request, reply, async (context, disconnected) => {
       const waitMs = waitOf(request.query.wait);
-      let latest = await work(context, gone);
+      let latest = await work(context, disconnected);
       if (waitMs === 0) return latest;
       const { warnings } = latest;
-      const late = new AbortController();
-      const cancel = context.clock.after(waitMs, () => late.abort());
+      const timeoutAbort = new AbortController();
+      const cancel = context.clock.after(waitMs, () => timeoutAbort.abort());
       const onChange = (current: FunctionResource) => {
         latest = current;
       };
       await awaitSettled(latest, context, {
-        signal: AbortSignal.any([late.signal, gone, deps.ending]),
+        signal: AbortSignal.any([timeoutAbort.signal, disconnected, deps.ending]),
         onChange,
       }).finally(cancel);
       return { ...latest, ...(warnings && { warnings }) };
@@ -105,8 +105,8 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
     },
     (request, reply) => {
       const { spec, ...scaling } = request.body;
-      return waiting(request, reply, (context, gone) =>
-        applyFunction(request.params.name, spec as RunSpec, scaling, context, gone),
+      return waiting(request, reply, (context, disconnected) =>
+        applyFunction(request.params.name, spec as RunSpec, scaling, context, disconnected),
       );
     },
   );
@@ -149,10 +149,11 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
       },
     },
     ({ params }, reply) =>
-      asCaller({ params }, reply, async (context, gone) => {
+      asCaller({ params }, reply, async (context, disconnected) => {
         const { status } = await context.client.of(functions).get(params);
         const works = ["Ready", "Available"].some((type) => findCondition(status?.conditions, type)?.status === "True");
-        if (status?.deployedRevision && works) return { replaced: await removeFunctionRun(params.name, context, gone) };
+        if (status?.deployedRevision && works)
+          return { replaced: await removeFunctionRun(params.name, context, disconnected) };
         throw new StatusError(
           failure(409, "Conflict", `function ${params.name} has not been rolled out yet; wait for its rollout first`),
         );
@@ -170,8 +171,8 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
       },
     },
     (request, reply) =>
-      asCaller(request, reply, async (context, gone) => {
-        await deleteFunction(request.params.name, context, gone);
+      asCaller(request, reply, async (context, disconnected) => {
+        await deleteFunction(request.params.name, context, disconnected);
         return { deleted: true };
       }),
   );

@@ -27,7 +27,7 @@ export async function listen(options: ListenerOptions & { readonly maxHeaderByte
   const { logger, pair, maxHeaderBytes } = options;
   const settings = {
     ...serverTimeouts,
-    // An upload can take any time. A request without valid credentials is answered before its body arrives.
+    // An upload can take any time. A request without valid credentials is rejected before its body arrives.
     requestTimeout: 0,
     keepAliveTimeout: keepAliveMs,
     maxHeaderSize: maxHeaderBytes,

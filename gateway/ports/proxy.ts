@@ -25,8 +25,8 @@ export const isWebSocket = ({ method, headers }: IncomingMessage): boolean =>
  */
 export async function proxy(request: IncomingMessage, response: ServerResponse, target: ProxyTarget): Promise<void> {
   try {
-    const { answer, upgraded } = await send(request, response, target);
-    const headers = responseHeaders(answer.headers);
+    const { upstreamResponse, upgraded } = await send(request, response, target);
+    const headers = responseHeaders(upstreamResponse.headers);
     if (upgraded !== undefined) {
       const lines = Object.entries({ ...headers, connection: "Upgrade", upgrade: "websocket" }).flatMap(
         ([name, values]) => [values].flat().map((value) => `${name}: ${value}\r\n`),
@@ -35,8 +35,8 @@ export async function proxy(request: IncomingMessage, response: ServerResponse, 
       caller.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join("")}\r\n`, "latin1");
       return await joinStreams(caller, upgraded);
     }
-    response.writeHead(answer.statusCode ?? 502, headers).flushHeaders();
-    await pipeline(answer, response);
+    response.writeHead(upstreamResponse.statusCode ?? 502, headers).flushHeaders();
+    await pipeline(upstreamResponse, response);
   } catch (error) {
     if (error instanceof StatusError) throw error;
     const message = `the server on port ${target.grant.port} did not send a valid HTTP response: ${errorMessage(error)}`;
@@ -44,12 +44,12 @@ export async function proxy(request: IncomingMessage, response: ServerResponse, 
   }
 }
 
-interface Answer {
-  readonly answer: IncomingMessage;
+interface UpstreamResult {
+  readonly upstreamResponse: IncomingMessage;
   readonly upgraded?: Duplex;
 }
 
-function send(request: IncomingMessage, response: ServerResponse, target: ProxyTarget): Promise<Answer> {
+function send(request: IncomingMessage, response: ServerResponse, target: ProxyTarget): Promise<UpstreamResult> {
   const { connections: agent, grant, path, headers } = target;
   const { method = "GET" } = request;
   const upgrade = isWebSocket(request) && { connection: "Upgrade", upgrade: "websocket" };
@@ -58,22 +58,22 @@ function send(request: IncomingMessage, response: ServerResponse, target: ProxyT
   return new Promise((resolve, reject) => {
     const outgoing = httpRequest(options);
     const abort = () => outgoing.destroy();
-    let isAnswered = false;
+    let hasResponse = false;
     response.once("close", abort);
     outgoing.on("error", (error) => {
       // The server may have closed an idle connection just as the request was sent.
       const isRepeatable = outgoing.reusedSocket && !hasBody && (method === "GET" || method === "HEAD");
-      if (isRepeatable && !isAnswered && !response.destroyed) resolve(send(request, response, target));
+      if (isRepeatable && !hasResponse && !response.destroyed) resolve(send(request, response, target));
       else reject(error);
     });
-    outgoing.on("response", (answer) => {
-      isAnswered = true;
-      resolve({ answer });
+    outgoing.on("response", (upstreamResponse) => {
+      hasResponse = true;
+      resolve({ upstreamResponse });
     });
-    outgoing.on("upgrade", (answer, upgraded, head) => {
+    outgoing.on("upgrade", (upstreamResponse, upgraded, head) => {
       response.off("close", abort);
       upgraded.unshift(head);
-      if (upgrade) return resolve({ answer, upgraded });
+      if (upgrade) return resolve({ upstreamResponse, upgraded });
       upgraded.destroy();
       reject(new Error("it switched protocols without being asked"));
     });

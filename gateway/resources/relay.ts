@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import type { FastifyReply } from "fastify";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
-import { goneOf, type TaskRouteDeps } from "../tasks/routes.ts";
+import { disconnectSignal, type TaskRouteDeps } from "../tasks/routes.ts";
 
 /** Proxies close connections that are idle for about a minute. */
 const heartbeatMs = 15_000;
@@ -21,7 +21,7 @@ export async function relay(
 ): Promise<void> {
   if (transport.streamBytes === undefined) throw new Error("the gateway needs an HTTP connection to the API server");
   const isWatch = request.query?.watch === "true";
-  const signal = isWatch ? AbortSignal.any([goneOf(reply), ending]) : goneOf(reply);
+  const signal = isWatch ? AbortSignal.any([disconnectSignal(reply), ending]) : disconnectSignal(reply);
   const chunks = await transport.streamBytes({ ...request, signal });
   reply.hijack();
   const { raw } = reply;

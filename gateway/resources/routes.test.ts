@@ -25,7 +25,7 @@ async function start(respond: (response: ServerResponse) => void = (response) =>
   }).listen(0, "127.0.0.1");
   await once(apiServer, "listening");
   const clock = new VirtualClock();
-  const ending = new AbortController();
+  const shutdownController = new AbortController();
   const server = `http://127.0.0.1:${(apiServer.address() as AddressInfo).port}`;
   const connectAs = (token: string) =>
     httpTransport({
@@ -40,21 +40,25 @@ async function start(respond: (response: ServerResponse) => void = (response) =>
   gateway.removeAllContentTypeParsers();
   gateway.addContentTypeParser("*", { parseAs: "buffer" }, (_, body, done) => done(null, body));
   gateway.setErrorHandler(failureSender("the gateway", defaultLimits, logger));
-  addResourceRoutes(gateway, { callers, clock, ending: ending.signal });
+  addResourceRoutes(gateway, { callers, clock, ending: shutdownController.signal });
   const { port } = new URL(await gateway.listen({ host: "127.0.0.1", port: 0 }));
   onTestFinished(async () => {
     await Promise.all([gateway.close(), callers.close()]);
     apiServer.close().closeAllConnections();
   });
   async function send(method: string, path: string, headers: object = {}, body?: string): Promise<IncomingMessage> {
-    const all = { authorization: "Bearer mine", ...(body && { "content-type": "application/json" }), ...headers };
+    const allHeaders = {
+      authorization: "Bearer mine",
+      ...(body && { "content-type": "application/json" }),
+      ...headers,
+    };
     const [response] = await once(
-      request({ host: "127.0.0.1", port, method, path, headers: all }).end(body),
+      request({ host: "127.0.0.1", port, method, path, headers: allHeaders }).end(body),
       "response",
     );
     return response;
   }
-  return { send, received, clock, ending };
+  return { send, received, clock, shutdownController };
 }
 
 test("a request reaches the API server with the caller's token and none of the caller's other headers", async () => {
@@ -99,7 +103,7 @@ test.each<[string, string, number, object?]>([
 
 test("a silent watch sends empty lines between its events, and breaks when the gateway shuts down", async () => {
   const upstream = Promise.withResolvers<ServerResponse>();
-  const { send, clock, ending } = await start((response) => {
+  const { send, clock, shutdownController } = await start((response) => {
     response.write('{"a":');
     upstream.resolve(response);
   });
@@ -115,6 +119,6 @@ test("a silent watch sends empty lines between its events, and breaks when the g
   await hasReceived('{"a":1}\n');
   await clock.advance(15_000);
   await hasReceived('{"a":1}\n\n');
-  ending.abort();
+  shutdownController.abort();
   await Promise.all([once(response, "error"), once(await upstream.promise, "close")]);
 });

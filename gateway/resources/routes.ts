@@ -52,29 +52,35 @@ const Json = (description: string) => PassedOn(Type.Object({}, { description }))
 const returning = (code: number, description: string) => ({ [code]: { description, schema: Json(description) } });
 
 function routeOf({ group, version, kind, plural }: KindRecord["resource"], verb: Verb): Route {
-  const all = { url: `/apis/${group}/${version}/namespaces/:namespace/${plural}`, params: inNamespace };
-  const one = { url: `${all.url}/:name`, params: named };
+  const collectionRoute = { url: `/apis/${group}/${version}/namespaces/:namespace/${plural}`, params: inNamespace };
+  const itemRoute = { url: `${collectionRoute.url}/:name`, params: named };
   const object = `The ${kind}, as the Kubernetes API represents it.`;
-  const about = (summary: string) => ({ operationId: `${verb}${kind}Resource`, summary });
+  const operationInfo = (summary: string) => ({ operationId: `${verb}${kind}Resource`, summary });
   switch (verb) {
     case "get":
       return {
         method: "GET",
-        ...one,
-        ...about(`Returns a ${kind}`),
+        ...itemRoute,
+        ...operationInfo(`Returns a ${kind}`),
         query: noQuery,
         responses: returning(200, object),
       };
     case "list": {
       const responses = returning(200, `A ${kind}List, or a stream of watch events.`);
-      return { method: "GET", ...all, ...about(`Lists or watches ${kind}s`), query: listQuery, responses };
+      return {
+        method: "GET",
+        ...collectionRoute,
+        ...operationInfo(`Lists or watches ${kind}s`),
+        query: listQuery,
+        responses,
+      };
     }
     case "create": {
       const responses = returning(201, object);
       return {
         method: "POST",
-        ...all,
-        ...about(`Creates a ${kind}`),
+        ...collectionRoute,
+        ...operationInfo(`Creates a ${kind}`),
         query: writeQuery,
         body: Json(object),
         responses,
@@ -83,12 +89,18 @@ function routeOf({ group, version, kind, plural }: KindRecord["resource"], verb:
     case "patch": {
       const headers = Type.Object({ "content-type": Enum([mergePatch], { description: "The type of the patch." }) });
       const input = { query: writeQuery, headers, body: Json("A JSON merge patch.") };
-      return { method: "PATCH", ...one, ...about(`Changes a ${kind}`), ...input, responses: returning(200, object) };
+      return {
+        method: "PATCH",
+        ...itemRoute,
+        ...operationInfo(`Changes a ${kind}`),
+        ...input,
+        responses: returning(200, object),
+      };
     }
     case "delete": {
       const input = { query: noQuery, body: Json("Optional DeleteOptions.") };
       const responses = returning(200, `The ${kind}, or a Status.`);
-      return { method: "DELETE", ...one, ...about(`Deletes a ${kind}`), ...input, responses };
+      return { method: "DELETE", ...itemRoute, ...operationInfo(`Deletes a ${kind}`), ...input, responses };
     }
   }
 }

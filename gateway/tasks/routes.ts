@@ -31,7 +31,7 @@ export interface TaskRouteDeps {
 }
 
 /** Proxies close connections that are idle for about a minute. */
-const longestWaitMs = 60_000;
+const maxWaitMs = 60_000;
 const heartbeatMs = 15_000;
 
 const asCallerOf =
@@ -76,18 +76,18 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
   const asCaller = asCallerOf(deps);
 
   /** Returns the Run when it meets the condition, or in its current state after the timeout. */
-  async function waited(run: Run, client: Client, waitMs: number, gone: AbortSignal): Promise<Run> {
+  async function waitForRun(run: Run, client: Client, waitMs: number, disconnected: AbortSignal): Promise<Run> {
     if (waitMs === 0) return run;
     const { name, namespace } = run.metadata;
-    const late = new AbortController();
-    const cancel = clock.after(waitMs, () => late.abort());
+    const timeoutAbort = new AbortController();
+    const cancel = clock.after(waitMs, () => timeoutAbort.abort());
     let latest = run;
     const options = {
       until,
       onChange: (next: Run) => {
         latest = next;
       },
-      signal: AbortSignal.any([late.signal, gone, ending]),
+      signal: AbortSignal.any([timeoutAbort.signal, disconnected, ending]),
     };
     await watchObject(runs, { name, namespace }, options, { client, clock, random }).finally(cancel);
     return latest;
@@ -111,7 +111,7 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
         const waitMs = waitOf(request.query.wait);
         const key = request.headers["idempotency-key"];
         const { object: run, isNew } = await submit(mode, request.body, key, { client, namespace });
-        const task = taskOf(await waited(run, client, waitMs, goneOf(reply)));
+        const task = taskOf(await waitForRun(run, client, waitMs, disconnectSignal(reply)));
         return reply
           .code(isNew ? 201 : 200)
           .header("location", `/v1/namespaces/${namespace}/${mode}s/${task.name}`)
@@ -126,7 +126,7 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
       asCaller(request, async (client) => {
         const { namespace, name } = request.params;
         const run = await client.of(runs).get({ namespace, name });
-        return taskOf(await waited(run, client, waitOf(request.query.wait), goneOf(reply)));
+        return taskOf(await waitForRun(run, client, waitOf(request.query.wait), disconnectSignal(reply)));
       }),
   );
 
@@ -228,7 +228,7 @@ async function sendArtifact(
   deps: { readonly client: Client; readonly clock: Clock },
 ): Promise<FastifyReply> {
   const start = resumeOffset(reply.request.headers, entry);
-  const bytes = await readArtifact(deps, entry, goneOf(reply), start).catch((error: unknown) => {
+  const bytes = await readArtifact(deps, entry, disconnectSignal(reply), start).catch((error: unknown) => {
     if (!(error instanceof ArtifactNotReadableError)) throw error;
     const causes = [{ reason: artifactNotReadable, message: error.message }];
     throw new StatusError(failure(503, "ServiceUnavailable", error.message, { causes }), 1000, { cause: error });
@@ -267,7 +267,7 @@ async function follow(
     if (text !== last) raw.write(`data: ${text}\n\n`);
     last = text;
   };
-  const signal = AbortSignal.any([goneOf(reply), ending]);
+  const signal = AbortSignal.any([disconnectSignal(reply), ending]);
   const until = ({ status }: Run) => status?.completionTime !== undefined;
   try {
     await watchObject(runs, ref, { until, onChange, signal }, { client, clock, random });
@@ -279,17 +279,17 @@ async function follow(
   }
 }
 
-export function goneOf({ raw }: FastifyReply): AbortSignal {
+export function disconnectSignal({ raw }: FastifyReply): AbortSignal {
   if (raw.destroyed) return AbortSignal.abort();
-  const gone = new AbortController();
-  raw.once("close", () => gone.abort());
-  return gone.signal;
+  const disconnected = new AbortController();
+  raw.once("close", () => disconnected.abort());
+  return disconnected.signal;
 }
 
 export function waitOf(text: string | undefined): number {
   if (text === undefined) return 0;
   const ms = parseDuration(text);
-  if (ms !== undefined && ms <= longestWaitMs) return ms;
-  const message = `wait=${text} is invalid; use a duration of at most ${formatDuration(longestWaitMs)}, and repeat the request if you need to wait longer`;
+  if (ms !== undefined && ms <= maxWaitMs) return ms;
+  const message = `wait=${text} is invalid; use a duration of at most ${formatDuration(maxWaitMs)}, and repeat the request if you need to wait longer`;
   throw new StatusError(failure(400, "BadRequest", message));
 }

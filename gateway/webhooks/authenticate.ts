@@ -56,8 +56,9 @@ const standardWebhooks: Method = ({ headers, body }, { secret, now }) => {
   const digest = createHmac("sha256", key).update(`${id}.${seconds}.`, "latin1").update(body).digest("base64");
   const signature = `v1,${digest}`;
   // While a secret is rotated, the sender lists one signature for each secret.
-  const given = String(signatures).split(" ");
-  if (!given.some((value) => value.length === signature.length && isSame(value, signature))) return mismatch;
+  const providedSignatures = String(signatures).split(" ");
+  if (!providedSignatures.some((value) => value.length === signature.length && isSame(value, signature)))
+    return mismatch;
   if (Math.abs(now - Number(seconds) * 1000) > timestampToleranceMs)
     return "webhook-timestamp differs from the current time by more than 5 minutes; check the sender's clock";
   return { authentication: "signature", signedHeaders: ["webhook-id", "webhook-timestamp"], signature };

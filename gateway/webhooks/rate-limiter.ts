@@ -58,16 +58,16 @@ export class DeliveryRateLimiter {
     this.#recentRuns.set(run, true);
   }
 
-  #take(sender: string, what: string, limit: keyof DeliveryLimits): void {
+  #take(sender: string, subject: string, limit: keyof DeliveryLimits): void {
     const perSecond = this.#limits[limit];
     const burst = perSecond * burstSeconds;
-    const bucket = `${what}/${sender}`;
+    const bucket = `${subject}/${sender}`;
     const time = this.#clock.monotonic();
     const last = this.#buckets.get(bucket) ?? { tokens: burst, time };
     const tokens = Math.min(burst, last.tokens + ((time - last.time) * perSecond) / 1000);
     if (tokens < 1) {
       const advice = `send the delivery again later, or raise the Helm value deliveryLimits.${limit}`;
-      const message = `the limit of ${perSecond} ${what} per second was exceeded; ${advice}`;
+      const message = `the limit of ${perSecond} ${subject} per second was exceeded; ${advice}`;
       throw new StatusError(failure(429, "TooManyRequests", message), 1000);
     }
     this.#buckets.set(bucket, { tokens: tokens - 1, time });

@@ -79,9 +79,9 @@ export class ErrorGrouper {
     if (result.error === undefined) return;
     this.#count++;
     const { reason, item = "" } = result.error;
-    const whole = messageOf(result).trim();
-    const key = `${reason} ${patternOf(whole, item).slice(0, maxMessageLength)}`;
-    const message = cut(whole.replace(/\s+/g, " "), maxMessageLength);
+    const fullMessage = messageOf(result).trim();
+    const key = `${reason} ${patternOf(fullMessage, item).slice(0, maxMessageLength)}`;
+    const message = cut(fullMessage.replace(/\s+/g, " "), maxMessageLength);
     if (!this.#groups.has(key) && this.#groups.size < maxCountedGroups)
       this.#groups.set(key, { reason, message, count: 0, examples: [] });
     const group = this.#groups.get(key);

@@ -49,8 +49,8 @@ test.each([undefined, "chosen"])("a lost response creates nothing twice, with th
   await client.submitTask(task, { name });
   const run = await client.submitWorkflow(workflow, { name });
   await client.suspendWorkflowRun(run.name, { wait: false });
-  const lists = [admin.of(runs), admin.of(workflowRuns), admin.of(workflowActions)].map((one) =>
-    one.list({ namespace }),
+  const lists = [admin.of(runs), admin.of(workflowRuns), admin.of(workflowActions)].map((resourceClient) =>
+    resourceClient.list({ namespace }),
   );
   expect((await Promise.all(lists)).map(({ items }) => items.length)).toEqual([1, 1, 1]);
 });

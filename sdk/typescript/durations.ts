@@ -28,6 +28,6 @@ export function specDuration(name: string, seconds: number | undefined, field: s
   if (ms === undefined) return field;
   if (field !== undefined) throw new TypeError(`${name}Seconds cannot be combined with ${name}; set only one of them`);
   // The Python SDK writes the same text, so that an idempotency key matches in both languages.
-  const whole = Math.ceil(Number(ms.toFixed(3)));
-  return whole % 1000 === 0 ? `${whole / 1000}s` : `${whole}ms`;
+  const wholeMs = Math.ceil(Number(ms.toFixed(3)));
+  return wholeMs % 1000 === 0 ? `${wholeMs / 1000}s` : `${wholeMs}ms`;
 }

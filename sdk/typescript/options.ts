@@ -12,8 +12,9 @@ export const unknownOptions = (options: object, known: readonly string[]): strin
 
 /** JavaScript callers get no type errors, and a misspelled option would otherwise have no effect. @throws TypeError */
 export function rejectUnknownOptions(options: object, known: readonly string[]): void {
-  const [stray] = unknownOptions(options, known);
-  if (stray !== undefined) throw new TypeError(`unknown option "${stray}"; the options are ${known.join(", ")}`);
+  const [unexpected] = unknownOptions(options, known);
+  if (unexpected !== undefined)
+    throw new TypeError(`unknown option "${unexpected}"; the options are ${known.join(", ")}`);
 }
 
 /** Returns the selector for a list. @throws TypeError if a label would change the meaning of the selector */

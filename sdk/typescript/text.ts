@@ -23,7 +23,7 @@ export function paint(text: string, style: Paint): string {
  * Escapes terminal control characters, so that values from programs cannot move the cursor, change colors or hide other lines.
  */
 export function printable(text: string): string {
-  return text.replace(steering, writtenOut);
+  return text.replace(controlCharacters, escapeCharacter);
 }
 
 /**
@@ -32,20 +32,20 @@ export function printable(text: string): string {
  * @param color whether to also keep the colors of {@link paint}
  */
 export function printableLines(text: string, color: boolean): string {
-  return text.replace(color ? colorOrSteering : steering, (found) =>
-    found === "\n" || found === "\t" || found.length > 1 ? found : writtenOut(found),
+  return text.replace(color ? colorOrControl : controlCharacters, (found) =>
+    found === "\n" || found === "\t" || found.length > 1 ? found : escapeCharacter(found),
   );
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-const steering = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
+const controlCharacters = /[\u0000-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
 
-const colorOrSteering = new RegExp(
-  `\\u001b\\[(?:0|${Object.values(codes).filter(Boolean).join("|")})m|${steering.source}`,
+const colorOrControl = new RegExp(
+  `\\u001b\\[(?:0|${Object.values(codes).filter(Boolean).join("|")})m|${controlCharacters.source}`,
   "g",
 );
 
-function writtenOut(character: string): string {
+function escapeCharacter(character: string): string {
   return escapes.get(character) ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 

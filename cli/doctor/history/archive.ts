@@ -7,7 +7,7 @@ import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { humanDuration } from "#util/human-duration.ts";
 import { parseTime } from "#util/time.ts";
-import { type Finding, fine } from "../finding.ts";
+import { type Finding, ok } from "../finding.ts";
 import { ifVisible } from "./if-visible.ts";
 import { logsPerWork } from "./inventory.ts";
 import { logFindings } from "./logs.ts";
@@ -27,7 +27,7 @@ export async function archiveFindings(context: ClientContext, runtimes: readonly
   // Names can repeat in the archive.
   const logs = started.slice(0, logsPerWork).map(({ metadata }) => metadata.uid);
   return [
-    fine(`the archive reaches back ${humanDuration(context.clock.now() - finishedAt)}`),
+    ok(`the archive reaches back ${humanDuration(context.clock.now() - finishedAt)}`),
     ...(await logFindings(context, [{ finishedAt, logs }], runtimes, "archived runs")),
   ];
 }

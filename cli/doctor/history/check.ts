@@ -4,7 +4,7 @@ import { labels } from "#api/labels.ts";
 import { isForbidden } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { type Check, type CheckContext, type Finding, fine } from "../finding.ts";
+import { type Check, type CheckContext, type Finding, ok } from "../finding.ts";
 import { deployments } from "../platform.ts";
 import { allRuntimes } from "../work.ts";
 import { archiveFindings } from "./archive.ts";
@@ -18,18 +18,20 @@ const maxNamespaces = 5;
 
 export const history: Check = async (context) => {
   const limits = await readLimits(context);
-  const own = context.only ?? context.namespace;
+  const currentNamespace = context.only ?? context.namespace;
   const runtimes =
-    (await ifVisible(allRuntimes(context))) ?? (await ifVisible(allRuntimes({ ...context, only: own }))) ?? [];
+    (await ifVisible(allRuntimes(context))) ??
+    (await ifVisible(allRuntimes({ ...context, only: currentNamespace }))) ??
+    [];
   const byNamespace = Map.groupBy(runtimes, ({ metadata }) => metadata.namespace ?? "");
-  const namespaces = byNamespace.size === 0 ? [own] : [...byNamespace.keys()];
+  const namespaces = byNamespace.size === 0 ? [currentNamespace] : [...byNamespace.keys()];
   const findings: Finding[] = [];
   for (const namespace of namespaces.slice(0, maxNamespaces)) {
     const found = await namespaceFindings({ ...context, namespace }, limits, byNamespace.get(namespace) ?? []);
     findings.push(...found.map((finding) => ({ ...finding, text: `${namespace}: ${finding.text}` })));
   }
   if (namespaces.length > maxNamespaces)
-    findings.push(fine(`checked ${maxNamespaces} of ${namespaces.length} namespaces; to check another one, pass -n`));
+    findings.push(ok(`checked ${maxNamespaces} of ${namespaces.length} namespaces; to check another one, pass -n`));
   return findings;
 };
 

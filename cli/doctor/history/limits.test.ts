@@ -43,8 +43,8 @@ test.each([
   [[], "and there is no retention"],
   [undefined, "you need permission to list Deployments"],
 ])("runs with a TTL do not count toward the limits %j", (args, text) => {
-  const [reach, limit] = report(args, [finished(9), finished(1, { hasTtl: true, objects: 500 })]);
-  expect(reach).toBe("ok | runs reach back 9d (2 finished, 1 with a TTL)");
+  const [coverage, limit] = report(args, [finished(9), finished(1, { hasTtl: true, objects: 500 })]);
+  expect(coverage).toBe("ok | runs reach back 9d (2 finished, 1 with a TTL)");
   expect(limit).toMatch(new RegExp(`^ok \\| finished runs without a TTL use 2 objects.*${text}$`));
 });
 

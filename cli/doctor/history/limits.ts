@@ -3,7 +3,7 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import { parseDuration } from "#util/duration.ts";
 import { humanDuration } from "#util/human-duration.ts";
 import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
-import { type Finding, fine, warning } from "../finding.ts";
+import { type Finding, ok, warning } from "../finding.ts";
 import type { Inventory, StoredWork } from "./inventory.ts";
 
 /** The Helm values that limit the history, as the controller has received them. */
@@ -31,15 +31,15 @@ export function limitsOf(controllerArgs: readonly string[]): Limits {
 export function limitFindings(inventory: Inventory, limits: Limits | undefined, now: number): Finding[] {
   const { work } = inventory;
   const [oldest] = work;
-  if (oldest === undefined) return [fine("no finished runs are in the cluster")];
+  if (oldest === undefined) return [ok("no finished runs are in the cluster")];
   const withTtl = work.filter(({ hasTtl }) => hasTtl).length;
   const ttls = withTtl === 0 ? "" : `, ${withTtl} with a TTL`;
-  const reach = `runs reach back ${humanDuration(now - oldest.finishedAt)} (${work.length} finished${ttls})`;
+  const coverage = `runs reach back ${humanDuration(now - oldest.finishedAt)} (${work.length} finished${ttls})`;
   const counted = work.filter(({ hasTtl }) => !hasTtl);
-  const findings = [fine(reach), retentionFinding(counted, limits, now), ...scheduleFindings(inventory, limits)];
+  const findings = [ok(coverage), retentionFinding(counted, limits, now), ...scheduleFindings(inventory, limits)];
   if (limits?.clusterRetention !== undefined)
     findings.push(
-      fine(`archived WorkflowRuns leave the cluster after archive.clusterRetention=${limits.clusterRetention}`),
+      ok(`archived WorkflowRuns leave the cluster after archive.clusterRetention=${limits.clusterRetention}`),
     );
   return findings;
 }
@@ -47,16 +47,16 @@ export function limitFindings(inventory: Inventory, limits: Limits | undefined, 
 function retentionFinding(counted: readonly StoredWork[], limits: Limits | undefined, now: number): Finding {
   const usage = `finished runs without a TTL use ${objectsIn(counted)} objects`;
   if (limits === undefined)
-    return fine(`${usage}; to compare this with the retention, you need permission to list Deployments`);
+    return ok(`${usage}; to compare this with the retention, you need permission to list Deployments`);
   const { maxAge, maxObjects, keepsLatestRuns } = limits;
   const fullAt = maxObjects === undefined ? undefined : timeOfLimit(counted, maxObjects);
   if (fullAt === undefined) {
-    if (maxAge !== undefined) return fine(`${usage}, and are kept for retention.maxAge=${maxAge}`);
-    if (maxObjects !== undefined) return fine(`${usage}, which is below retention.maxObjects=${maxObjects}`);
-    return fine(`${usage}, and there is no retention`);
+    if (maxAge !== undefined) return ok(`${usage}, and are kept for retention.maxAge=${maxAge}`);
+    if (maxObjects !== undefined) return ok(`${usage}, which is below retention.maxObjects=${maxObjects}`);
+    return ok(`${usage}, and there is no retention`);
   }
   const text = `the runs of the last ${humanDuration(now - fullAt)} fill retention.maxObjects=${maxObjects}`;
-  if (maxAge === undefined || now - fullAt >= (parseDuration(maxAge) ?? 0)) return fine(text);
+  if (maxAge === undefined || now - fullAt >= (parseDuration(maxAge) ?? 0)) return ok(text);
   const advice = `Raise retention.maxObjects, or set ttlSecondsAfterFinished for ${largestUser(counted)}.`;
   return warning(
     `${text}, so runs are deleted before retention.maxAge=${maxAge}`,
@@ -92,8 +92,7 @@ function scheduleFindings({ work, workflows }: Inventory, limits: Limits | undef
     (workflow) => workflow.spec.ttlSecondsAfterFinished === undefined && limitsIn(workflow).includes(undefined),
   );
   const findings: Finding[] = [];
-  if (limited.length > 0)
-    findings.push(fine(`explicit history limits delete the scheduled runs of ${namesOf(limited)}`));
+  if (limited.length > 0) findings.push(ok(`explicit history limits delete the scheduled runs of ${namesOf(limited)}`));
   if (defaulted.length > 0 && limits?.keepsLatestRuns === false)
     findings.push(
       warning(

@@ -6,7 +6,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { createLogs } from "#sdk/logs/logs.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { humanDuration } from "#util/human-duration.ts";
-import { type Finding, fine, warning } from "../finding.ts";
+import { type Finding, ok, warning } from "../finding.ts";
 import type { StoredWork } from "./inventory.ts";
 
 type Sample = Pick<StoredWork, "finishedAt" | "logs">;
@@ -36,10 +36,10 @@ export async function logFindings(
   const unstored =
     withoutStore.length === 0 ? "" : `; the logs of ${withoutStore.join(", ")} last only as long as their Pods`;
   const sample = samples[first];
-  const reach = sample && humanDuration(context.clock.now() - sample.finishedAt);
-  if (first === 0) return [fine(`the logs of ${subject} reach back ${reach}${unstored}`)];
-  const text = reach
-    ? `the logs of ${subject} reach back only about ${reach}`
+  const oldestLogAge = sample && humanDuration(context.clock.now() - sample.finishedAt);
+  if (first === 0) return [ok(`the logs of ${subject} reach back ${oldestLogAge}${unstored}`)];
+  const text = oldestLogAge
+    ? `the logs of ${subject} reach back only about ${oldestLogAge}`
     : `the oldest logs of ${subject} are missing`;
   const advice = unstored
     ? "Give each Runtime an artifact store, with an artifactStore.logBudgetBytes above 0."

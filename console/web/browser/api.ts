@@ -1,13 +1,13 @@
-import { intentHeader, type Refusal, tokenExpiredReason } from "#console/protocol.ts";
+import { type ErrorResponse, intentHeader, tokenExpiredReason } from "#console/protocol.ts";
 
 /** The console server or the cluster rejected a request. */
-export class RefusedError extends Error {
-  override readonly name = "RefusedError";
-  readonly refusal: Refusal;
+export class ApiError extends Error {
+  override readonly name = "ApiError";
+  readonly response: ErrorResponse;
 
-  constructor(refusal: Refusal) {
-    super(refusal.message ?? `the request failed with status ${refusal.code}`);
-    this.refusal = refusal;
+  constructor(response: ErrorResponse) {
+    super(response.message ?? `the request failed with status ${response.code}`);
+    this.response = response;
   }
 }
 
@@ -20,19 +20,19 @@ export function onUnauthorized(handler: () => Promise<void>): void {
   checkLogin = handler;
 }
 
-/** Sends a request to the console's server, and retries it once after a 401 if that is safe. @throws RefusedError */
-export async function ask<T>(method: Method, path: string, body?: unknown): Promise<T> {
+/** Sends a request to the console's server, and retries it once after a 401 if that is safe. @throws ApiError */
+export async function apiRequest<T>(method: Method, path: string, body?: unknown): Promise<T> {
   try {
     return await send<T>(method, path, body);
   } catch (error) {
-    if (!(error instanceof RefusedError) || error.refusal.code !== 401) throw error;
+    if (!(error instanceof ApiError) || error.response.code !== 401) throw error;
     await checkLogin();
-    if (method !== "GET" && error.refusal.reason !== tokenExpiredReason) throw error;
+    if (method !== "GET" && error.response.reason !== tokenExpiredReason) throw error;
     return send<T>(method, path, body);
   }
 }
 
-/** Sends one request. @throws RefusedError */
+/** Sends one request. @throws ApiError */
 export async function send<T>(method: Method, path: string, body?: unknown): Promise<T> {
   const response = await fetch(path, {
     method,
@@ -42,12 +42,12 @@ export async function send<T>(method: Method, path: string, body?: unknown): Pro
   const text = await response.text();
   if (response.ok)
     return (response.headers.get("content-type")?.startsWith("application/json") ? JSON.parse(text) : text) as T;
-  throw new RefusedError(refusalIn(text, response.status));
+  throw new ApiError(parseErrorResponse(text, response.status));
 }
 
-function refusalIn(text: string, code: number): Refusal {
+function parseErrorResponse(text: string, code: number): ErrorResponse {
   try {
-    return JSON.parse(text) as Refusal;
+    return JSON.parse(text) as ErrorResponse;
   } catch {
     const message = `the console returned status ${code}`;
     return { apiVersion: "v1", kind: "Status", metadata: {}, status: "Failure", code, message };

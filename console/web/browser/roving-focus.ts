@@ -23,21 +23,21 @@ export function useRovingFocus<T extends HTMLElement = HTMLElement>(): {
   const ref = useRef<T>(null);
   const items = () => [...(ref.current?.querySelectorAll<HTMLElement>("a[href], button") ?? [])];
   const setTabStop = () => {
-    const all = items();
+    const elements = items();
     const stop =
-      all.find((item) => item === document.activeElement) ??
-      all.findLast((item) => item.hasAttribute("aria-current")) ??
-      all[0];
-    for (const item of all) item.tabIndex = item === stop ? 0 : -1;
+      elements.find((item) => item === document.activeElement) ??
+      elements.findLast((item) => item.hasAttribute("aria-current")) ??
+      elements[0];
+    for (const item of elements) item.tabIndex = item === stop ? 0 : -1;
   };
   useLayoutEffect(setTabStop);
   const onKeyDown = (event: KeyboardEvent) => {
     const step = steps[event.key];
     if (step === undefined || event.altKey || event.ctrlKey || event.metaKey) return;
     event.preventDefault();
-    const all = items();
-    const index = all.indexOf(event.target as HTMLElement);
-    all[Math.max(0, Math.min(all.length - 1, index + step))]?.focus();
+    const elements = items();
+    const index = elements.indexOf(event.target as HTMLElement);
+    elements[Math.max(0, Math.min(elements.length - 1, index + step))]?.focus();
   };
   return { ref, onKeyDown, onFocusIn: setTabStop };
 }

@@ -12,7 +12,7 @@ const rowSteps: Readonly<Record<string, number>> = {
 const linkSteps: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowLeft: -1 };
 
 /** The row from which the user followed a link, and its distance from the top of the window. */
-interface LeftAt {
+interface SavedPosition {
   readonly row: string;
   readonly top: number;
 }
@@ -37,8 +37,8 @@ export function useTableFocus(
   keys: readonly string[],
   isComplete: boolean,
 ): TableFocus {
-  const leftAt = useRef(history.state as LeftAt | null);
-  const [activeKey, setActiveKey] = useState(leftAt.current?.row);
+  const savedPosition = useRef(history.state as SavedPosition | null);
+  const [activeKey, setActiveKey] = useState(savedPosition.current?.row);
   const isMoving = useRef(false);
   // If this update removes the focused row, the focus moves to the row that takes over the Tab stop.
   const hadFocus = body.current?.contains(document.activeElement) ?? false;
@@ -52,11 +52,11 @@ export function useTableFocus(
     for (const item of body.current?.querySelectorAll<HTMLElement>("a, [data-key]") ?? []) {
       item.tabIndex = item === stop ? 0 : -1;
     }
-    if (isComplete && leftAt.current !== null && leftAt.current.row === keys[active]) {
-      scrollBy(0, row.getBoundingClientRect().top - leftAt.current.top);
+    if (isComplete && savedPosition.current !== null && savedPosition.current.row === keys[active]) {
+      scrollBy(0, row.getBoundingClientRect().top - savedPosition.current.top);
       stop.focus({ preventScroll: true });
     } else if (hadFocus && document.activeElement === document.body) stop.focus({ preventScroll: true });
-    if (isComplete) leftAt.current = null;
+    if (isComplete) savedPosition.current = null;
     if (isMoving.current) stop.focus();
     isMoving.current = false;
   });

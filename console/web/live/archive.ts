@@ -1,7 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { after, now } from "../browser/clock.ts";
 import { withQuery } from "../model/paths.ts";
 import { type Objects, useObjects } from "./objects.ts";
@@ -40,28 +40,28 @@ export function useWorkflowRuns(
   const paths = selectors.map((fieldSelector) =>
     withQuery(pathTo("archive"), { namespace, fieldSelector, limit: String(limit) }),
   );
-  const hasDeparture = useDepartures(live.objects);
+  const hasRemoval = useRemovals(live.objects);
   useEffect(() => {
-    let isOver = false;
+    let isCancelled = false;
     let expiresAt = 0;
     const check = () => {
-      if (hasDeparture.current || now() >= expiresAt) void read();
+      if (hasRemoval.current || now() >= expiresAt) void read();
       else cancel = after(refreshMs, check);
     };
     const read = async () => {
-      hasDeparture.current = false;
-      const next = await Promise.all(paths.map((path) => ask<ArchivedRuns>("GET", path))).then(
+      hasRemoval.current = false;
+      const next = await Promise.all(paths.map((path) => apiRequest<ArchivedRuns>("GET", path))).then(
         (pages) => ({ items: pages.flatMap(({ items }) => items), hasMore: pages.some(({ hasMore }) => hasMore) }),
         (error: unknown) => ({ items: [], hasMore: false, error: errorMessage(error) }),
       );
-      if (isOver) return;
+      if (isCancelled) return;
       setArchive(next);
       expiresAt = "error" in next ? 0 : now() + maxAgeMs;
       cancel = after(refreshMs, check);
     };
     let cancel = after(archive === undefined ? 0 : typingMs, read);
     return () => {
-      isOver = true;
+      isCancelled = true;
       cancel();
     };
   }, [paths.join(" ")]);
@@ -74,14 +74,14 @@ export function useWorkflowRuns(
 }
 
 /** Returns a flag that is set whenever a run leaves the cluster. The caller resets it. */
-function useDepartures(runs: ReadonlyMap<string, WorkflowRun>): { current: boolean } {
-  const hasDeparture = useRef(false);
+function useRemovals(runs: ReadonlyMap<string, WorkflowRun>): { current: boolean } {
+  const hasRemoval = useRef(false);
   const previous = useRef(runs);
   useEffect(() => {
     for (const [key, { metadata }] of previous.current) {
-      if (runs.get(key)?.metadata.uid !== metadata.uid) hasDeparture.current = true;
+      if (runs.get(key)?.metadata.uid !== metadata.uid) hasRemoval.current = true;
     }
     previous.current = runs;
   }, [runs]);
-  return hasDeparture;
+  return hasRemoval;
 }

@@ -12,22 +12,22 @@ import { after, now } from "../browser/clock.ts";
 import { checkSession, session } from "./session.ts";
 
 /** The delay before reconnecting, in milliseconds. It doubles from the first value up to the maximum. */
-const firstPauseMs = 250;
-const longestPauseMs = 10_000;
+const initialBackoffMs = 250;
+const maxBackoffMs = 10_000;
 
 /** The pause before a topic is requested again after a temporary error, in milliseconds. */
 const retryMs = 5000;
 
 interface Topic {
   /** Returns the current request. A log resumes where it was interrupted. */
-  ask(): { readonly watch: Selection } | { readonly log: LogTopic };
+  request(): { readonly watch: Selection } | { readonly log: LogTopic };
   onMessage(serverMessage: ServerMessage): void;
   /** Called after a reconnect, when the server sends everything again. */
-  again(): void;
+  onResubscribe(): void;
 }
 
 /** The server sends a heartbeat every few seconds. After this much silence the connection is considered lost, in milliseconds. */
-const silenceMs = 30_000;
+const heartbeatTimeoutMs = 30_000;
 
 export interface Outage {
   /** What the page cannot reach. */
@@ -55,28 +55,28 @@ export function follow(topic: Topic): () => void {
   const id = ++lastId;
   topics.set(id, topic);
   if (socket === undefined) connect();
-  else if (socket.readyState === WebSocket.OPEN) send({ id, ...topic.ask() });
+  else if (socket.readyState === WebSocket.OPEN) send({ id, ...topic.request() });
   return () => {
     if (topics.delete(id) && socket?.readyState === WebSocket.OPEN) send({ id, end: true });
   };
 }
 
 // A connection belongs to the user who was logged in when it was opened.
-session.subscribe((who) => {
-  if (who !== null) return;
+session.subscribe((sessionInfo) => {
+  if (sessionInfo !== null) return;
   const last = socket;
   topics.clear();
   socket = undefined;
   last?.close();
 });
 
-const send = (ask: Ask) => socket?.send(JSON.stringify(ask));
+const send = (message: Ask) => socket?.send(JSON.stringify(message));
 
 function resume(id: number): void {
   const topic = topics.get(id);
   if (topic === undefined) return;
-  topic.again();
-  send({ id, ...topic.ask() });
+  topic.onResubscribe();
+  send({ id, ...topic.request() });
 }
 
 /** A connection keeps the token that it was opened with, so a refreshed token needs a new connection. */
@@ -92,10 +92,10 @@ function connect(): void {
   const next = new WebSocket(`${location.origin.replace(/^http/, "ws")}/api/live`);
   socket = next;
   let wasOpen = false;
-  let cancelSilence = () => {};
+  let cancelHeartbeatTimeout = () => {};
   const expectHeartbeat = () => {
-    cancelSilence();
-    cancelSilence = after(silenceMs, () => {
+    cancelHeartbeatTimeout();
+    cancelHeartbeatTimeout = after(heartbeatTimeoutMs, () => {
       next.close();
       // The close event would wait for a handshake with a server that does not respond.
       onClose();
@@ -124,7 +124,7 @@ function connect(): void {
   };
   next.onclose = ({ code }) => onClose(code);
   const onClose = (code?: number) => {
-    cancelSilence();
+    cancelHeartbeatTimeout();
     if (socket !== next) return;
     if (code === loginExpiredCode) return void reconnect(next);
     socket = undefined;
@@ -133,7 +133,7 @@ function connect(): void {
     reportOutage("console");
     // If the server rejects the connection, the login may no longer be valid.
     if (!wasOpen) void checkSession();
-    const pauseMs = exponentialDelay(failures, firstPauseMs, longestPauseMs);
-    after(pauseMs, () => socket === undefined && topics.size > 0 && connect());
+    const backoffMs = exponentialDelay(failures, initialBackoffMs, maxBackoffMs);
+    after(backoffMs, () => socket === undefined && topics.size > 0 && connect());
   };
 }

@@ -47,8 +47,8 @@ export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): Live
 
   // All runs of one Workflow have the same plan, so the first run stands for the others.
   const planPaths = useRef(new Map<string, string>()).current;
-  for (const one of [run, ...called])
-    if (!planPaths.has(planKey(one))) planPaths.set(planKey(one), pathTo("plan", namespace, lookupName(one)));
+  for (const member of [run, ...called])
+    if (!planPaths.has(planKey(member))) planPaths.set(planKey(member), pathTo("plan", namespace, lookupName(member)));
   const plans = useFetched<PlannedJob[]>([...planPaths.values()]);
   const inputsPath = `${pathTo("inputs", namespace, lookupName(run))}?attempt=${run.status?.attempt ?? 1}`;
   const inputs = useFetched<Record<string, unknown>>([inputsPath]).get(inputsPath);

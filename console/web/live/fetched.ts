@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, RefusedError } from "../browser/api.ts";
+import { ApiError, apiRequest } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 
 export interface Fetched<T> {
@@ -32,7 +32,7 @@ export function useFetched<T>(paths: readonly string[]): ReadonlyMap<string, Fet
         state.active--;
         setResults((before) => new Map(before).set(path, result));
       };
-      ask<T>("GET", path).then(
+      apiRequest<T>("GET", path).then(
         (value) => done({ value }),
         (error: unknown) => {
           done({ error: errorMessage(error) });
@@ -48,5 +48,4 @@ export function useFetched<T>(paths: readonly string[]): ReadonlyMap<string, Fet
   return results;
 }
 
-const isTemporary = (error: unknown) =>
-  !(error instanceof RefusedError) || [429, 502, 503].includes(error.refusal.code);
+const isTemporary = (error: unknown) => !(error instanceof ApiError) || [429, 502, 503].includes(error.response.code);

@@ -7,11 +7,11 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { RunResults } from "#console/job-results.ts";
 import { maxResultRuns } from "#console/result-limits.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, pathTo, RefusedError } from "../browser/api.ts";
+import { ApiError, apiRequest, pathTo } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 
 /** Runs that appear within this many milliseconds share a request. */
-const gatherMs = 20;
+const batchDelayMs = 20;
 /** The minimum time between two loads of a run that has not finished. */
 const refreshMs = 2000;
 /** The pause after a temporary error. */
@@ -35,7 +35,7 @@ export function useJobResults(runs: readonly WorkflowRun[]): ReadonlyMap<string,
   useEffect(() => {
     const subscription = [...runs];
     subscriptions.add(subscription);
-    after(gatherMs, loadOutdated);
+    after(batchDelayMs, loadOutdated);
     return () => void subscriptions.delete(subscription);
   }, [runs.map((run) => `${run.metadata.uid} ${versionOf(run)}`).join()]);
   return results.value;
@@ -65,9 +65,12 @@ function nextBatch(): WorkflowRun[] {
 async function request(batch: readonly WorkflowRun[]): Promise<readonly RunResults[]> {
   const query = new URLSearchParams(batch.map((run) => ["run", lookupName(run)]));
   try {
-    return await ask<RunResults[]>("GET", `${pathTo("job-results", batch[0]?.metadata.namespace ?? "")}?${query}`);
+    return await apiRequest<RunResults[]>(
+      "GET",
+      `${pathTo("job-results", batch[0]?.metadata.namespace ?? "")}?${query}`,
+    );
   } catch (cause) {
-    const error = { code: cause instanceof RefusedError ? cause.refusal.code : 503, message: errorMessage(cause) };
+    const error = { code: cause instanceof ApiError ? cause.response.code : 503, message: errorMessage(cause) };
     return batch.map(() => ({ jobs: [], failures: [], error }));
   }
 }
@@ -99,14 +102,14 @@ function pause(uid: string, ms: number): void {
   paused.add(uid);
   after(ms, () => {
     paused.delete(uid);
-    after(gatherMs, loadOutdated);
+    after(batchDelayMs, loadOutdated);
   });
 }
 
 function dropHidden(cached: Map<string, RunResults>): void {
-  const shown = shownRuns();
+  const visibleRuns = shownRuns();
   for (const uid of cached.keys()) {
-    if (shown.has(uid)) continue;
+    if (visibleRuns.has(uid)) continue;
     cached.delete(uid);
     loadedVersions.delete(uid);
   }

@@ -14,17 +14,17 @@ export interface Log {
 }
 
 /** Lines that arrive within this many milliseconds are shown together. */
-const gatherMs = 100;
+const batchDelayMs = 100;
 
-const nothing: Log = { content: new LogDocument(), version: 0, ended: false };
+const emptyLog: Log = { content: new LogDocument(), version: 0, ended: false };
 
 /** Follows a Run's log from its first line, or the recent log of a Function. */
 export function useLog(topic: LogTopic | undefined): Log {
   const key = JSON.stringify(topic);
-  const [state, setState] = useState<{ readonly key: string | undefined; readonly log: Log }>({ key, log: nothing });
+  const [state, setState] = useState<{ readonly key: string | undefined; readonly log: Log }>({ key, log: emptyLog });
   useEffect(() => {
     if (key === undefined) return;
-    const asked = JSON.parse(key) as LogTopic;
+    const requestedTopic = JSON.parse(key) as LogTopic;
     let content = new LogDocument();
     let cursor: string | undefined;
     let version = 0;
@@ -36,11 +36,11 @@ export function useLog(topic: LogTopic | undefined): Log {
       const { end = false, error } = last;
       setState({ key, log: { content, version, ended: end, ...(error !== undefined && { error }) } });
     };
-    const leave = follow({
-      ask: () => ({ log: { ...asked, ...(cursor !== undefined && { cursor }) } }),
-      again() {
+    const unsubscribe = follow({
+      request: () => ({ log: { ...requestedTopic, ...(cursor !== undefined && { cursor }) } }),
+      onResubscribe() {
         // The server sends the recent records of a Function again.
-        if (asked.ofFunction) content = new LogDocument();
+        if (requestedTopic.ofFunction) content = new LogDocument();
         else if (last.error === undefined) return;
         last = {};
         publish();
@@ -49,17 +49,17 @@ export function useLog(topic: LogTopic | undefined): Log {
         const { log = [] } = serverMessage;
         for (const record of log) content.read(record);
         if (serverMessage.end) content.finish();
-        if (!asked.ofFunction) cursor = log.at(-1)?.cursor ?? cursor;
+        if (!requestedTopic.ofFunction) cursor = log.at(-1)?.cursor ?? cursor;
         last = serverMessage;
         // Show the first lines immediately. Later lines are batched, because nobody reads as fast as a program prints.
         if (version === 0) publish();
-        else cancel ??= after(gatherMs, publish);
+        else cancel ??= after(batchDelayMs, publish);
       },
     });
     return () => {
       cancel?.();
-      leave();
+      unsubscribe();
     };
   }, [key]);
-  return state.key === key ? state.log : nothing;
+  return state.key === key ? state.log : emptyLog;
 }

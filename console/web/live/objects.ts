@@ -14,7 +14,7 @@ export interface Objects<T extends KubeObject> {
 }
 
 /** Parts of a long list that arrive within this many milliseconds are shown together. */
-const gatherMs = 1000;
+const batchDelayMs = 1000;
 
 const none = { objects: new Map<string, never>(), synced: false } as const;
 
@@ -39,9 +39,9 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
       cancel = undefined;
       setState({ key, value: { objects: new Map(objects), synced, ...(error !== undefined && { error }) } });
     };
-    const leave = follow({
-      ask: () => ({ watch: selected }),
-      again: () => {
+    const unsubscribe = follow({
+      request: () => ({ watch: selected }),
+      onResubscribe: () => {
         relisted = new Set();
       },
       onMessage(serverMessage: ServerMessage) {
@@ -50,7 +50,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
           objects.set(`${namespace}/${name}`, object);
           relisted?.add(`${namespace}/${name}`);
         }
-        for (const gone of serverMessage.gone ?? []) objects.delete(gone);
+        for (const deletedKey of serverMessage.gone ?? []) objects.delete(deletedKey);
         if (serverMessage.synced) {
           if (relisted !== undefined)
             for (const old of [...objects.keys()]) if (!relisted.has(old)) objects.delete(old);
@@ -61,23 +61,23 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
         // Show the start of a long list immediately and the rest in one batch, because each part would move all rows.
         const isFirst = objects.size === (serverMessage.set ?? []).length;
         if (synced || isFirst || error !== undefined) publish();
-        else cancel ??= after(gatherMs, publish);
+        else cancel ??= after(batchDelayMs, publish);
       },
     });
     return () => {
       cancel?.();
-      leave();
+      unsubscribe();
     };
   }, [key]);
   // Do not show objects that were received for a different selection.
   return state.key === key ? state.value : none;
 }
 
-/** Watches one object. `gone` is set once the object is known not to exist. */
+/** Watches one object. `isMissing` is set once the object is known not to exist. */
 export function useObject<T extends KubeObject>(
   selection: Selection & { readonly name: string },
-): { readonly object?: T; readonly gone: boolean; readonly error?: ApiStatus } {
+): { readonly object?: T; readonly isMissing: boolean; readonly error?: ApiStatus } {
   const { objects, synced, error } = useObjects<T>(selection);
   const [object] = objects.values();
-  return { gone: synced && object === undefined, ...(object && { object }), ...(error && { error }) };
+  return { isMissing: synced && object === undefined, ...(object && { object }), ...(error && { error }) };
 }

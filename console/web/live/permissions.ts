@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Permissions } from "#console/protocol.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 
 const none: Permissions = { act: false, start: false };
 
@@ -11,14 +11,14 @@ const none: Permissions = { act: false, start: false };
 export function usePermissions(namespace: string): Permissions {
   const [permissions, setPermissions] = useState(none);
   useEffect(() => {
-    let isOver = false;
+    let isCancelled = false;
     setPermissions(none);
-    ask<Permissions>("GET", pathTo("rights", namespace)).then(
-      (answer) => !isOver && setPermissions(answer),
+    apiRequest<Permissions>("GET", pathTo("rights", namespace)).then(
+      (response) => !isCancelled && setPermissions(response),
       () => {},
     );
     return () => {
-      isOver = true;
+      isCancelled = true;
     };
   }, [namespace]);
   return permissions;

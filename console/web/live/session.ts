@@ -1,7 +1,7 @@
 import { signal } from "@preact/signals";
 import { type OverflowCookies, refreshPath, type SessionInfo, tokenExpiredReason } from "#console/protocol.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { onUnauthorized, RefusedError, send } from "../browser/api.ts";
+import { ApiError, onUnauthorized, send } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { loginHandover, logouts, storeCookies, withLoginLock } from "../browser/login-storage.ts";
 
@@ -37,7 +37,7 @@ async function check(): Promise<void> {
     if (info.refreshInMs !== undefined) cancelCheck = after(Math.max(info.refreshInMs, refreshPauseMs), checkSession);
   } catch (error) {
     if (isUnauthorized(error)) endSession(expiryMessage());
-    else if (error instanceof RefusedError && error.refusal.code === 413) endSession(ssoErrors["too-large"]);
+    else if (error instanceof ApiError && error.response.code === 413) endSession(ssoErrors["too-large"]);
     else {
       // An outage of the console, the cluster or the identity provider does not log anyone out.
       sessionError.value = errorMessage(error);
@@ -50,7 +50,7 @@ async function check(): Promise<void> {
 async function currentSession(): Promise<SessionInfo> {
   const read = () => send<SessionInfo>("GET", "/api/session");
   const info = await read().catch((error: unknown) => {
-    if (isUnauthorized(error) && error.refusal.reason === tokenExpiredReason) return undefined;
+    if (isUnauthorized(error) && error.response.reason === tokenExpiredReason) return undefined;
     throw error;
   });
   if (info !== undefined && info.refreshInMs !== 0) return info;
@@ -65,22 +65,21 @@ async function currentSession(): Promise<SessionInfo> {
   return read();
 }
 
-const isUnauthorized = (error: unknown): error is RefusedError =>
-  error instanceof RefusedError && error.refusal.code === 401;
+const isUnauthorized = (error: unknown): error is ApiError => error instanceof ApiError && error.response.code === 401;
 
 const expiryMessage = (): string =>
   session.value?.own
     ? "The console was restarted, or your login has expired."
     : "Your login has expired. Log in again to continue on this page.";
 
-function endSession(why: string | undefined): void {
+function endSession(reason: string | undefined): void {
   cancelCheck();
-  if (session.value) logoutMessage.value = why;
+  if (session.value) logoutMessage.value = reason;
   sessionError.value = undefined;
   session.value = null;
 }
 
-/** @throws RefusedError if the token is invalid */
+/** @throws ApiError if the token is invalid */
 export async function logIn(token: string): Promise<void> {
   await withLoginLock(async () => {
     const overflow = await send<OverflowCookies | "">("POST", "/api/session", { token });
@@ -107,7 +106,7 @@ const ssoErrors: Readonly<Record<string, string>> = {
 };
 
 /** `krt console` prints a link with its key in the URL fragment, which browsers never send to a server. */
-export async function begin(): Promise<void> {
+export async function initSession(): Promise<void> {
   const handover = loginHandover();
   if (handover !== undefined) {
     const stored = withLoginLock(() => storeCookies(handover));

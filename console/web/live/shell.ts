@@ -12,8 +12,8 @@ const program = "if command -v bash > /dev/null; then exec bash; else exec sh; f
 const inputChunkBytes = 16 * 1024;
 
 /** The pauses before reconnecting double from the first to the longest, in milliseconds. */
-const firstPauseMs = 250;
-const longestPauseMs = 5000;
+const initialBackoffMs = 250;
+const maxBackoffMs = 5000;
 
 /** About two minutes of attempts. */
 const maxFailures = 28;
@@ -110,7 +110,7 @@ export class Shell {
     }
     // The server also closes the connection when the token expires, and the next connection needs the refreshed token.
     void checkSession();
-    const pauseMs = exponentialDelay(this.#failures, firstPauseMs, longestPauseMs);
-    this.#disconnect = after(pauseMs, () => this.#connect());
+    const backoffMs = exponentialDelay(this.#failures, initialBackoffMs, maxBackoffMs);
+    this.#disconnect = after(backoffMs, () => this.#connect());
   }
 }

@@ -20,10 +20,10 @@ test("colors and styles become classes, and the rest of the 256-color palette be
 test.each([
   ["a window title", `a${code}]0;title\u0007b`, "ab"],
   ["a hyperlink", `${code}]8;;https://x.test${code}\\link${code}]8;;${code}\\`, "link"],
-  ["moves of the cursor", `a${code}[2J${code}[1;1Hb`, "ab"],
+  ["cursor movements", `a${code}[2J${code}[1;1Hb`, "ab"],
   ["other control characters", "a\u0000\u0008b\tc", "ab\tc"],
   ["an overwritten line", "10%\r50%\r100%", "100%"],
-  ["the end of a line of Windows", "text\r", "text"],
+  ["a Windows line ending", "text\r", "text"],
 ])("%s leaves only text", (_, line, text) => {
   expect(plainText(line)).toBe(text);
 });

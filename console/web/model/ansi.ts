@@ -16,7 +16,7 @@ const bell = String.fromCharCode(0x07);
  * Control characters and escape sequences other than colors (ECMA-48). They control a terminal, and have no meaning on this
  * page.
  */
-const steering = new RegExp(
+const controlSequence = new RegExp(
   [
     String.raw`${escapeCode}\[[0-?]*[ -\/]*[@-ln-~]`,
     String.raw`${escapeCode}\][^${bell}${escapeCode}]*(?:${bell}|${escapeCode}\\)?`,
@@ -36,7 +36,7 @@ export function piecesOf(line: string): readonly Piece[] {
   // Fast path for most lines. Logs are long, and a search covers all of their lines.
   if (!special.test(line)) return [{ text: line, classes: "" }];
   const last = line.replace(/\r+$/, "");
-  const text = last.slice(last.lastIndexOf("\r") + 1).replace(steering, "");
+  const text = last.slice(last.lastIndexOf("\r") + 1).replace(controlSequence, "");
   if (!text.includes("\u001b")) return [{ text, classes: "" }];
   return createAnsiSequenceParser().parse(text).map(pieceOf);
 }

@@ -25,11 +25,11 @@ export function parseCsv(text: string, isPartial: boolean): CsvTable {
     if (rows.length > maxRows + 1) break;
     row = [];
   }
-  const shown = rows.slice(0, maxRows + 1);
+  const visibleRows = rows.slice(0, maxRows + 1);
   return {
-    rows: shown.map((cells) => cells.slice(0, maxColumns)),
-    hasMoreRows: isPartial || rows.length > shown.length,
-    hasMoreColumns: shown.some((cells) => cells.length > maxColumns),
+    rows: visibleRows.map((cells) => cells.slice(0, maxColumns)),
+    hasMoreRows: isPartial || rows.length > visibleRows.length,
+    hasMoreColumns: visibleRows.some((cells) => cells.length > maxColumns),
   };
 }
 

@@ -44,10 +44,12 @@ export function jobsOf(planned: readonly PlannedJob[], statuses: Readonly<Record
   const ids = new Set([...known.keys(), ...Object.keys(statuses).filter((id) => !isInstance(id))]);
   return [...ids].map((id) => {
     const status = statuses[id];
-    const instances = Array.from({ length: status?.instances ?? 0 }, (_, index) => `${id}.${index}`).flatMap((each) => {
-      const instance = statuses[each];
-      return instance === undefined ? [] : [[each, instance] as const];
-    });
+    const instances = Array.from({ length: status?.instances ?? 0 }, (_, index) => `${id}.${index}`).flatMap(
+      (instanceId) => {
+        const instance = statuses[instanceId];
+        return instance === undefined ? [] : [[instanceId, instance] as const];
+      },
+    );
     return { id, status, instances, steps: known.get(id)?.steps ?? [] };
   });
 }

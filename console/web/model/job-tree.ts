@@ -10,8 +10,8 @@ import { matrixValues } from "#sdk/workflows/failures.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
-import { lookOf } from "./phases.ts";
-import { type ShownStep, shownSteps, stepsOfRuns } from "./steps.ts";
+import { phaseStyleOf } from "./phases.ts";
+import { type DisplayStep, displaySteps, stepsOfRuns } from "./steps.ts";
 import { fillTitle, valueText } from "./titles.ts";
 
 /** What the page knows about a WorkflowRun in addition to the object. */
@@ -51,7 +51,7 @@ export interface JobNode {
   readonly outputs: readonly string[];
   /** When the job, its run or a calling run times out, in milliseconds since the epoch. Infinite without a timeout. */
   readonly timesOutAt: number;
-  readonly steps: readonly ShownStep[];
+  readonly steps: readonly DisplayStep[];
   /** The WorkflowRun that the job calls. */
   readonly called: WorkflowRun | undefined;
   readonly children: readonly JobNode[];
@@ -88,8 +88,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const path = caller === undefined ? id : `${caller.path}/${id}`;
   const attempt = pins.get(path) ?? attemptUntil(latest, scope.until);
   const isPinned = attempt !== (latest.attempt ?? 1);
-  const isOfJob = ({ metadata: { labels: own = {} } }: KubeObject) =>
-    own[labels.workflowRunUID] === owner.metadata.uid && own[labels.job] === id;
+  const isOfJob = ({ metadata: { labels: objectLabels = {} } }: KubeObject) =>
+    objectLabels[labels.workflowRunUID] === owner.metadata.uid && objectLabels[labels.job] === id;
   const isOfAttempt = (child: KubeObject) => isOfJob(child) && attemptOf(child) === attempt;
   const status = isPinned ? earlierStatus(latest, attempt, [...family.called.values().filter(isOfJob)]) : latest;
   const until = isPinned ? status.completionTime : undefined;
@@ -102,7 +102,7 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const timesOutAt = Math.min(
     timeoutOf(status, planned?.timeout),
     timeoutOf(owner.status, owner.spec.timeout ?? planned?.workflowTimeout),
-    caller?.timesOutAt ?? never,
+    caller?.timesOutAt ?? noDeadline,
   );
   const position = { path, timesOutAt, label, attempts, isEarlier: isPinned || caller?.isEarlier === true };
 
@@ -113,9 +113,9 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const kind = instances.length > 0 ? "matrix" : callsWorkflow ? "workflow" : "steps";
   const steps = isPinned
     ? stepsOfRuns(family.stepRuns?.filter(isOfAttempt) ?? [], planned)
-    : shownSteps(status, planned);
+    : displaySteps(status, planned);
   // The values in an evaluated title are data, even if they look like expressions. In an Action, `inputs` are the Action's inputs.
-  const hasStoredTitle = ({ path: stepPath }: ShownStep) =>
+  const hasStoredTitle = ({ path: stepPath }: DisplayStep) =>
     status.steps?.some(({ name: outer, title: stored, steps: inner = [] }) =>
       outer === stepPath ? stored : inner.some((one) => `${outer}/${one.name}` === stepPath && one.title),
     );
@@ -137,20 +137,20 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   };
 }
 
-const never = Number.POSITIVE_INFINITY;
+const noDeadline = Number.POSITIVE_INFINITY;
 
 const timeoutOf = (times: JobTimes | undefined, timeout: string | undefined): number =>
-  deadlineOf(times ?? {}, parseDuration(timeout)) ?? never;
+  deadlineOf(times ?? {}, parseDuration(timeout)) ?? noDeadline;
 
 function namesOf(
   id: string,
   { matrix, instances }: JobStatus,
-  written: string | undefined,
+  declaredTitle: string | undefined,
   fill: (title: string) => string,
 ) {
   const [jobId = id] = id.split(".");
-  const usesMatrix = written?.includes("matrix.") === true;
-  const name = written === undefined || (usesMatrix && instances !== undefined) ? jobId : fill(written);
+  const usesMatrix = declaredTitle?.includes("matrix.") === true;
+  const name = declaredTitle === undefined || (usesMatrix && instances !== undefined) ? jobId : fill(declaredTitle);
   const values = matrixValues(matrix);
   if (values === "") return { title: id === jobId ? name : id, name: id === jobId ? name : id };
   // A name that uses the matrix already identifies the instance, unless a part of the name is not known.
@@ -170,10 +170,10 @@ function attemptUntil(
   { attempts = [], attempt: number = 1, completionTime }: JobStatus,
   until: string | undefined,
 ): number {
-  const ended = [...attempts, { number, completionTime }].findLast(
-    (one) => (parseTime(one.completionTime) ?? never) <= (parseTime(until) ?? never),
+  const endedAttempt = [...attempts, { number, completionTime }].findLast(
+    (one) => (parseTime(one.completionTime) ?? noDeadline) <= (parseTime(until) ?? noDeadline),
   );
-  return ended?.number ?? number;
+  return endedAttempt?.number ?? number;
 }
 
 /** The status keeps only the outcome of an earlier attempt. */
@@ -198,4 +198,6 @@ const urgency = ["bad", "paused", "running", "ending", "waiting", "left", "skipp
 
 /** Sorts by the latest attempt, so that switching to an earlier attempt does not move the instance. */
 const failuresFirst = (instances: readonly JobNode[]) =>
-  instances.toSorted((a, b) => urgency.indexOf(lookOf(a.latest.phase)) - urgency.indexOf(lookOf(b.latest.phase)));
+  instances.toSorted(
+    (a, b) => urgency.indexOf(phaseStyleOf(a.latest.phase)) - urgency.indexOf(phaseStyleOf(b.latest.phase)),
+  );

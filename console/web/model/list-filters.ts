@@ -7,7 +7,8 @@ import { valueText } from "./titles.ts";
 
 /** Sorts the newest objects first. Creation times have whole seconds, so the name keeps the order of a burst stable. */
 export function newestFirst({ metadata: a }: KubeObject, { metadata: b }: KubeObject): number {
-  const [timeA = "", timeB = ""] = [a.creationTimestamp, b.creationTimestamp];
+  const timeA = a.creationTimestamp ?? "";
+  const timeB = b.creationTimestamp ?? "";
   if (timeA !== timeB) return timeA < timeB ? 1 : -1;
   return a.name < b.name ? -1 : Number(a.name > b.name);
 }
@@ -35,14 +36,18 @@ export function archiveSelectors(query: Readonly<Record<string, string>>): strin
   const { q = "", phase = "", from = "", to = "", input = "", workflow, waiting } = query;
   const days = dayRange(from, to);
   const reason = phase === "Stopped" || phase === "Terminated" ? phase : undefined;
-  const ended = reason ? "Failed" : phase || undefined;
-  if (typeof days === "string" || waiting || (ended !== undefined && ended !== "Succeeded" && ended !== "Failed"))
+  const finalPhase = reason ? "Failed" : phase || undefined;
+  if (
+    typeof days === "string" ||
+    waiting ||
+    (finalPhase !== undefined && finalPhase !== "Succeeded" && finalPhase !== "Failed")
+  )
     return [];
   const [since, until] = days.map((ms) => (Number.isFinite(ms) ? new Date(ms) : undefined));
   const [, name, value] = exactInput.exec(input) ?? [];
   const filters = {
     workflow: workflow || undefined,
-    phase: ended,
+    phase: finalPhase,
     since,
     until,
     inputs: name ? { [name]: value } : {},
@@ -56,8 +61,10 @@ export function archiveSelectors(query: Readonly<Record<string, string>>): strin
 export function hasInput({ spec, status }: WorkflowRun, filter: string): boolean {
   const inputs = Object.entries(status?.inputs ?? spec.inputs ?? {});
   const [, name, value] = exactInput.exec(filter) ?? [];
-  if (name !== undefined) return inputs.some(([key, given]) => key === name && valueText(given) === value);
-  return inputs.some(([key, given]) => `${key}\n${valueText(given)}`.toLowerCase().includes(filter.toLowerCase()));
+  if (name !== undefined) return inputs.some(([key, inputValue]) => key === name && valueText(inputValue) === value);
+  return inputs.some(([key, inputValue]) =>
+    `${key}\n${valueText(inputValue)}`.toLowerCase().includes(filter.toLowerCase()),
+  );
 }
 
 export interface WaitingGate {
@@ -76,12 +83,12 @@ function withCallers<T>(
   const parents = new Map(runs.map((run) => [run.metadata.uid, parentUid(run)]));
   const found = new Map<string | undefined, T[]>();
   for (const run of runs) {
-    const own = collect(run);
-    if (own.length === 0) continue;
+    const runItems = collect(run);
+    if (runItems.length === 0) continue;
     // Users can write owner references, so they may form a cycle. A Set visits each run only once.
     const family = new Set([run.metadata.uid]);
     for (const uid of family) {
-      found.set(uid, [...(found.get(uid) ?? []), ...own]);
+      found.set(uid, [...(found.get(uid) ?? []), ...runItems]);
       family.add(parents.get(uid) ?? uid);
     }
   }

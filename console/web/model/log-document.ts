@@ -5,7 +5,7 @@ import { annotationText } from "#sdk/workflows/log-report.ts";
 import { partitionPoint } from "#util/partition-point.ts";
 import { plainText } from "./ansi.ts";
 
-export interface ShownLine extends LogLine {
+export interface DisplayLine extends LogLine {
   /** The workflow command in this line, if there is one. */
   readonly command: WorkflowCommand["name"] | undefined;
   /** The text to display. It differs from `text` for a command, and can then have several lines. */
@@ -27,7 +27,7 @@ const defaultMaxCharacters = 64 * 1024 * 1024;
 /** The lines of a growing log, with their groups and errors. */
 export class LogDocument {
   /** In the order of their numbers, which have a gap if the log is too long. */
-  readonly lines: ShownLine[] = [];
+  readonly lines: DisplayLine[] = [];
   /** The number of the first `::error::` line. */
   firstError: number | undefined;
   readonly errors = new ErrorFinder();
@@ -49,7 +49,7 @@ export class LogDocument {
     return this.lines.at(-1)?.number ?? 0;
   }
 
-  lineAt(number: number): ShownLine | undefined {
+  lineAt(number: number): DisplayLine | undefined {
     const line = this.lines[this.#indexOf(number)];
     return line?.number === number ? line : undefined;
   }
@@ -89,7 +89,7 @@ export class LogDocument {
     return number > this.count ? this.lines.length : partitionPoint(this.lines, (line) => line.number < number);
   }
 
-  #put(line: ShownLine): void {
+  #put(line: DisplayLine): void {
     const index = this.#indexOf(line.number);
     const replaced = this.lines[index];
     if (index === this.#gapIndex || (replaced !== undefined && replaced.number !== line.number)) return;
@@ -112,17 +112,24 @@ export class LogDocument {
     const next = this.lines[end];
     if (first === undefined || next === undefined) return;
     const text = `${next.number - first.number} lines are omitted here: the log is too long to show in full`;
-    const notice: ShownLine = { ...first, stream: "system", text, display: text, command: undefined, group: undefined };
+    const notice: DisplayLine = {
+      ...first,
+      stream: "system",
+      text,
+      display: text,
+      command: undefined,
+      group: undefined,
+    };
     this.lines.splice(this.#gapIndex, end - this.#gapIndex, notice);
     this.#characters = this.lines.reduce((sum, line) => sum + sizeOf(line), 0);
   }
 }
 
-const sizeOf = (line: ShownLine | undefined): number => (line === undefined ? 0 : line.text.length + 1);
+const sizeOf = (line: DisplayLine | undefined): number => (line === undefined ? 0 : line.text.length + 1);
 
 /** The lines that are not folded away, and where each of them starts. */
 export interface LogLayout {
-  readonly lines: readonly ShownLine[];
+  readonly lines: readonly DisplayLine[];
   /** The first row of each line, followed by the total number of rows. A wrapped line has several rows. */
   readonly rows: readonly number[];
   /** The numbers of the lines that have a row with their attempt above them. Empty if the log has only one attempt. */
@@ -130,12 +137,18 @@ export interface LogLayout {
 }
 
 /** @param columns the number of characters after which a line wraps; infinite if lines do not wrap */
-export function layOutLog(all: readonly ShownLine[], isOpen: (group: number) => boolean, columns: number): LogLayout {
-  const lines = all.filter(({ command, group }) => command !== "endgroup" && (group === undefined || isOpen(group)));
+export function layOutLog(
+  allLines: readonly DisplayLine[],
+  isOpen: (group: number) => boolean,
+  columns: number,
+): LogLayout {
+  const lines = allLines.filter(
+    ({ command, group }) => command !== "endgroup" && (group === undefined || isOpen(group)),
+  );
   const rows = [0];
   let total = 0;
   const attemptStarts = new Set<number>();
-  let currentAttempt = all[0]?.attempt === all.at(-1)?.attempt ? all[0]?.attempt : undefined;
+  let currentAttempt = allLines[0]?.attempt === allLines.at(-1)?.attempt ? allLines[0]?.attempt : undefined;
   for (const { display, command, attempt, number } of lines) {
     if (attempt !== currentAttempt) {
       currentAttempt = attempt;

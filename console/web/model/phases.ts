@@ -4,9 +4,9 @@ import type { JobPhase, StepPhase, WorkflowRunPhase } from "#api/kinds/workflow-
 export type AnyPhase = WorkflowRunPhase | JobPhase | StepPhase | RunPhase;
 
 /** The appearance of a phase. Each has a distinct shape, because not everyone can distinguish colors. */
-export type Look = "waiting" | "running" | "paused" | "ending" | "good" | "bad" | "left" | "skipped";
+export type PhaseStyle = "waiting" | "running" | "paused" | "ending" | "good" | "bad" | "left" | "skipped";
 
-const looks: Readonly<Record<string, Look>> = {
+const phaseStyles: Readonly<Record<string, PhaseStyle>> = {
   Pending: "waiting",
   Waiting: "waiting",
   Queued: "waiting",
@@ -33,9 +33,9 @@ const looks: Readonly<Record<string, Look>> = {
   Terminated: "left",
   Skipped: "skipped",
   Released: "left",
-} satisfies Record<AnyPhase, Look> & Record<string, Look>;
+} satisfies Record<AnyPhase, PhaseStyle> & Record<string, PhaseStyle>;
 
-export const lookOf = (phase: string): Look => looks[phase] ?? "waiting";
+export const phaseStyleOf = (phase: string): PhaseStyle => phaseStyles[phase] ?? "waiting";
 
 /** Returns the word for the state of a WorkflowRun. The API stores a run that someone stopped as `Failed`, with a reason. */
 export function runOutcome(status: { readonly phase: string; readonly reason?: string } | undefined): string {

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { JobResult, RunResults } from "#console/job-results.ts";
-import { durationScale, gridRows, gridRuns, headingsOf, mostFailed, shownInstances } from "./run-grid.ts";
+import { durationScale, gridRows, gridRuns, headingsOf, mostFailed, visibleInstances } from "./run-grid.ts";
 
 function matrixRun(values: readonly unknown[], failedIndex = -1): RunResults {
   const instances = values.map(
@@ -39,9 +39,9 @@ test("instances with the same values have separate rows, and the order of keys d
 test("a matrix whose values change in each run has a limited number of rows, which include the failures", () => {
   const files = (day: number) => Array.from({ length: 200 }, (_, file) => ({ day, file }));
   const [job] = gridRows([matrixRun(files(1), 199), matrixRun(files(2))], []);
-  const shown = job === undefined ? [] : shownInstances(job, true);
-  expect(shown).toHaveLength(256);
-  expect(shown.at(-1)?.label).toBe("test (day: 1, file: 199)");
+  const visibleRows = job === undefined ? [] : visibleInstances(job, true);
+  expect(visibleRows).toHaveLength(256);
+  expect(visibleRows.at(-1)?.label).toBe("test (day: 1, file: 199)");
 });
 
 test("a matrix job that failed without a failed instance has the most failures itself", () => {

@@ -85,15 +85,15 @@ interface KeyedCell {
  */
 export function gridRows(columns: readonly (RunResults | undefined)[], order: readonly string[]): GridRow[] {
   // The latest run comes first, so it determines the order of the instances.
-  const all = columns.map(keyedCells).toReversed().flat();
-  const byJob = Map.groupBy(all, ({ cell }) => jobOf(cell.id));
+  const allCells = columns.map(keyedCells).toReversed().flat();
+  const byJob = Map.groupBy(allCells, ({ cell }) => jobOf(cell.id));
   const ids = new Set([...order.filter((id) => byJob.has(id)), ...byJob.keys()]);
   return [...ids].map((id) => {
     const byKey = Map.groupBy(byJob.get(id) ?? [], ({ key }) => key);
-    const own = byKey.get(id) ?? [];
+    const jobCells = byKey.get(id) ?? [];
     byKey.delete(id);
     const instances = [...byKey].map(([key, cells]) => instanceRow(key, cells));
-    return { key: id, label: id, title: id, ...cellsOf(own), instances };
+    return { key: id, label: id, title: id, ...cellsOf(jobCells), instances };
   });
 }
 
@@ -135,12 +135,12 @@ export const maxInstanceRows = 256;
 const mostFailuresFirst = (rows: readonly GridRow[]): GridRow[] => rows.toSorted((a, b) => b.failures - a.failures);
 
 /** Returns the instances to show. If they do not all fit, the instances with the most failures take precedence. */
-export function shownInstances({ instances }: GridRow, isExpanded: boolean): readonly GridRow[] {
+export function visibleInstances({ instances }: GridRow, isExpanded: boolean): readonly GridRow[] {
   const limit = isExpanded ? maxInstanceRows : foldedInstances;
   if (instances.length <= limit) return instances;
   const candidates = isExpanded ? instances : instances.filter(({ failures }) => failures > 0);
-  const shown = new Set(mostFailuresFirst(candidates).slice(0, limit));
-  return instances.filter((instance) => shown.has(instance));
+  const visibleRows = new Set(mostFailuresFirst(candidates).slice(0, limit));
+  return instances.filter((instance) => visibleRows.has(instance));
 }
 
 /** Returns the job or instance that failed most often. A matrix job counts only if none of its instances failed. */

@@ -5,22 +5,22 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { JobNode, Pins } from "./job-tree.ts";
 import { runPath, withQuery } from "./paths.ts";
-import type { ShownStep } from "./steps.ts";
+import type { DisplayStep } from "./steps.ts";
 
 export interface RunLinks {
   readonly overview: string;
   /** Links to a job or step. The link follows later attempts, unless an earlier attempt is shown. */
-  to(job: JobNode, step?: ShownStep): string;
+  to(job: JobNode, step?: DisplayStep): string;
   /** Links to another attempt of a job. */
-  toAttempt(job: JobNode, attempt: number, step?: ShownStep): string;
+  toAttempt(job: JobNode, attempt: number, step?: DisplayStep): string;
   /** Links to one log. The link stays valid after any retry. */
-  toLog(job: JobNode, step: ShownStep, line?: number, stepAttempt?: number): string;
+  toLog(job: JobNode, step: DisplayStep, line?: number, stepAttempt?: number): string;
 }
 
 /** @param name the name or UID by which the page was opened */
 export function linksOf({ metadata }: WorkflowRun, name = metadata.name): RunLinks {
   const { namespace = "" } = metadata;
-  const pinned = (job: JobNode, attempts: readonly number[], step?: ShownStep) =>
+  const pinned = (job: JobNode, attempts: readonly number[], step?: DisplayStep) =>
     withQuery(runPath(namespace, name, job.path, step?.path), { attempt: attempts.join(".") });
   return {
     overview: withQuery(runPath(namespace, name), { view: "overview" }),

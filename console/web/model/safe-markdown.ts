@@ -43,16 +43,19 @@ function sanitize(node: DefaultTreeAdapterTypes.ChildNode, depth: number): SafeN
   if ("value" in node) return [node.value];
   if (!("tagName" in node) || dropped.has(node.tagName) || depth > maxDepth) return [];
   const { tagName: tag, attrs, childNodes } = node;
-  const given = new Map(attrs.map(({ name, value }) => [name, value]));
+  const rawAttributes = new Map(attrs.map(({ name, value }) => [name, value]));
   const children = childNodes.flatMap((child) => sanitize(child, depth + 1));
-  if (tag === "a") return link(given.get("href"), children);
-  if (tag === "img") return image(given.get("src") ?? "", given.get("alt") || "image");
-  if (tag === "input") return given.get("type") === "checkbox" ? [given.has("checked") ? "☑" : "☐"] : [];
+  if (tag === "a") return link(rawAttributes.get("href"), children);
+  if (tag === "img") return image(rawAttributes.get("src") ?? "", rawAttributes.get("alt") || "image");
+  if (tag === "input")
+    return rawAttributes.get("type") === "checkbox" ? [rawAttributes.has("checked") ? "☑" : "☐"] : [];
   // A summary appears below a heading of level 3.
   if (/^h[1-6]$/.test(tag)) return [{ tag: tag < "h3" ? "h4" : "h5", attributes: {}, children }];
   if (!allowed.has(tag)) return children;
-  const kept = [...given].filter(([name]) => allowedAttributes.has(name));
-  return [{ tag, attributes: Object.fromEntries(kept.map(([name, value]) => [name, value || name])), children }];
+  const safeAttributes = [...rawAttributes].filter(([name]) => allowedAttributes.has(name));
+  return [
+    { tag, attributes: Object.fromEntries(safeAttributes.map(([name, value]) => [name, value || name])), children },
+  ];
 }
 
 function image(source: string, alt: string): SafeNode[] {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { chosenStep, shownSteps } from "./steps.ts";
+import { chosenStep, displaySteps } from "./steps.ts";
 
 const planned = {
   id: "build",
@@ -11,7 +11,7 @@ const planned = {
 };
 
 test("a job that has not started shows its planned steps", () => {
-  expect(shownSteps(undefined, planned).map(({ path, phase }) => `${path} ${phase}`)).toEqual([
+  expect(displaySteps(undefined, planned).map(({ path, phase }) => `${path} ${phase}`)).toEqual([
     "ask Waiting",
     "make Waiting",
   ]);
@@ -22,7 +22,7 @@ test("an Action's steps appear below the step that uses it, and the failed step 
     { name: "compile", phase: "Succeeded" as const, runName: "a" },
     { name: "link", phase: "Failed" as const, runName: "b" },
   ];
-  const steps = shownSteps(
+  const steps = displaySteps(
     {
       phase: "Failed",
       steps: [
@@ -45,7 +45,7 @@ test("an Action's steps appear below the step that uses it, and the failed step 
 });
 
 test("a waiting gate is selected even though it has no log", () => {
-  const steps = shownSteps({ phase: "Suspended", steps: [{ name: "ask", phase: "Suspended" }] }, planned);
+  const steps = displaySteps({ phase: "Suspended", steps: [{ name: "ask", phase: "Suspended" }] }, planned);
   expect(chosenStep(steps, undefined)?.path).toBe("ask");
 });
 
@@ -53,5 +53,5 @@ test("a failed job opens at the step that failed it, and not at a tolerated step
   const failed = (name: string) => ({ name, phase: "Failed" as const, runName: name });
   const action = { name: "audit", phase: "Failed" as const, continued: true, steps: [failed("scan")] };
   const steps = [{ ...failed("lint"), continued: true }, action, failed("test"), failed("report")];
-  expect(chosenStep(shownSteps({ phase: "Failed", steps }, undefined), undefined)?.path).toBe("test");
+  expect(chosenStep(displaySteps({ phase: "Failed", steps }, undefined), undefined)?.path).toBe("test");
 });

@@ -5,7 +5,7 @@ import type { PlannedJob, PlannedStep } from "#console/protocol.ts";
 import { hasFailed } from "#sdk/workflows/failures.ts";
 
 /** A step as the page lists it. The list includes the steps of Actions. */
-export interface ShownStep extends Omit<StepStatus, "steps"> {
+export interface DisplayStep extends Omit<StepStatus, "steps"> {
   /** Identifies the step within its job, e.g. `build`, or `build/compile` for a step of the Action that `build` uses. */
   readonly path: string;
   readonly title: string;
@@ -15,7 +15,7 @@ export interface ShownStep extends Omit<StepStatus, "steps"> {
 }
 
 /** Returns a job's current steps, or its planned steps if it has not started. */
-export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | undefined): readonly ShownStep[] {
+export function displaySteps(job: JobStatus | undefined, planned: PlannedJob | undefined): readonly DisplayStep[] {
   const plans = new Map(planned?.steps.map((step) => [step.name, step]));
   const steps: readonly StepStatus[] =
     job?.steps ?? [...plans.keys()].map((name) => ({ name, phase: job?.phase === "Skipped" ? "Skipped" : "Waiting" }));
@@ -30,11 +30,11 @@ export function shownSteps(job: JobStatus | undefined, planned: PlannedJob | und
         script,
         ...(answers !== undefined && { answers }),
       },
-      ...inner.map((one) => ({
-        ...one,
-        ...(step.continued && one.phase === "Failed" && { continued: step.continued }),
-        path: `${step.name}/${one.name}`,
-        title: one.title ?? one.name,
+      ...inner.map((innerStep) => ({
+        ...innerStep,
+        ...(step.continued && innerStep.phase === "Failed" && { continued: step.continued }),
+        path: `${step.name}/${innerStep.name}`,
+        title: innerStep.title ?? innerStep.name,
         chart: "step" as const,
       })),
     ];
@@ -48,7 +48,7 @@ const endedAs: Readonly<Record<string, StepStatus["phase"]>> = {
 };
 
 /** Reconstructs the steps of an earlier attempt from their Runs, because the status has only the steps of the latest attempt. */
-export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefined): readonly ShownStep[] {
+export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefined): readonly DisplayStep[] {
   const startOf = ({ status, metadata }: Run) => status?.startTime ?? metadata.creationTimestamp ?? "";
   const nameOf = ({ metadata }: Run) => metadata.labels?.[labels.step] ?? metadata.name;
   const sorted = runs.toSorted((a, b) => startOf(a).localeCompare(startOf(b)));
@@ -71,11 +71,12 @@ export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefine
   });
 }
 
-const isInteresting = (step: ShownStep) => hasFailed(step) || ["Running", "Suspended", "Stopping"].includes(step.phase);
+const isInteresting = (step: DisplayStep) =>
+  hasFailed(step) || ["Running", "Suspended", "Stopping"].includes(step.phase);
 
 /** Returns the step that the URL names. Otherwise returns a failed or running step, preferably one with a log. */
-export function chosenStep(steps: readonly ShownStep[], path: string | undefined): ShownStep | undefined {
-  const withLog = ({ runName }: ShownStep) => runName !== undefined;
+export function chosenStep(steps: readonly DisplayStep[], path: string | undefined): DisplayStep | undefined {
+  const withLog = ({ runName }: DisplayStep) => runName !== undefined;
   return (
     steps.find((one) => one.path === path) ??
     steps.find((one) => isInteresting(one) && withLog(one)) ??

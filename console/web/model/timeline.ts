@@ -3,7 +3,7 @@
 import { hasEnded } from "#api/workflows/phases.ts";
 import { parseTime } from "#util/time.ts";
 import type { JobNode } from "./job-tree.ts";
-import type { ShownStep } from "./steps.ts";
+import type { DisplayStep } from "./steps.ts";
 
 /** Times are in milliseconds since the epoch. */
 export interface Span {
@@ -15,7 +15,7 @@ export interface Span {
 
 export interface TimelineRow {
   readonly job: JobNode;
-  readonly step?: ShownStep;
+  readonly step?: DisplayStep;
   readonly depth: number;
   readonly spans: readonly Span[];
   readonly isCritical: boolean;
@@ -45,7 +45,8 @@ function endOf({ status }: JobNode, now: number): number {
 function rowsOf(jobs: readonly JobNode[], frame: Frame): TimelineRow[] {
   const { now, depth } = frame;
   const needed = (job: JobNode) => jobs.filter(({ id }) => job.needs?.includes(id));
-  const last = (among: readonly JobNode[]) => among.toSorted((a, b) => endOf(a, now) - endOf(b, now) || 0).at(-1);
+  const last = (candidates: readonly JobNode[]) =>
+    candidates.toSorted((a, b) => endOf(a, now) - endOf(b, now) || 0).at(-1);
   // Without its dependencies, the time before a job would wrongly count as waiting.
   const hasRun = (job: JobNode) =>
     job.needs !== undefined && job.status.phase !== "Skipped" && endOf(job, now) > frame.start;
@@ -58,13 +59,13 @@ function rowsOf(jobs: readonly JobNode[], frame: Frame): TimelineRow[] {
     const isCritical = frame.isCritical && critical.has(job);
     const ready = Math.max(frame.start, ...needed(job).map((need) => endOf(need, now)));
     const inner = { start: ready, now, depth: depth + 1, isCritical };
-    const inside = job.kind === "steps" ? stepRows(job, inner) : rowsOf(job.children, inner);
+    const childRows = job.kind === "steps" ? stepRows(job, inner) : rowsOf(job.children, inner);
     const started = parseTime(job.status.startTime);
-    const isOpaque = job.kind === "workflow" && inside.length === 0 && started !== undefined;
+    const isOpaque = job.kind === "workflow" && childRows.length === 0 && started !== undefined;
     const running: Span[] = isOpaque
       ? [{ kind: "running", start: started, end: endOf(job, now) }]
-      : inside.flatMap(({ spans }) => spans.filter(({ kind }) => kind === "running"));
-    return [{ job, depth, isCritical, spans: fillGaps(running, ready, endOf(job, now)) }, ...inside];
+      : childRows.flatMap(({ spans }) => spans.filter(({ kind }) => kind === "running"));
+    return [{ job, depth, isCritical, spans: fillGaps(running, ready, endOf(job, now)) }, ...childRows];
   });
 }
 

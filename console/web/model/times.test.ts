@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { ago, lasted, span } from "./times.ts";
+import { ago, elapsedText, span } from "./times.ts";
 
 test.each([
   [12, "12ms"],
@@ -14,9 +14,9 @@ test.each([
 test("a duration ends now or at completion, and is empty before the start", () => {
   const startTime = "2026-01-01T00:00:00Z";
   const now = Date.parse("2026-01-01T00:01:00Z");
-  expect(lasted({ startTime }, now)).toBe("1m 0s");
-  expect(lasted({ startTime, completionTime: "2026-01-01T00:00:05Z" }, now)).toBe("5s");
-  expect(lasted({}, now)).toBe("");
+  expect(elapsedText({ startTime }, now)).toBe("1m 0s");
+  expect(elapsedText({ startTime, completionTime: "2026-01-01T00:00:05Z" }, now)).toBe("5s");
+  expect(elapsedText({}, now)).toBe("");
   expect(ago(startTime, now)).toBe("1m");
   expect(ago(startTime, Date.parse(startTime) - 5000)).toBe("1s");
 });

@@ -2,7 +2,7 @@ import { type JobTimes, runningMsOf } from "#api/workflows/job-times.ts";
 import { parseTime } from "#util/time.ts";
 
 /** Formats the running time until the end, or until now: `3s`, `2m 5s`, `1h 12m`. Empty before the start. */
-export function lasted(times: JobTimes, now: number): string {
+export function elapsedText(times: JobTimes, now: number): string {
   const ms = runningMsOf(times, now);
   return ms === undefined ? "" : span(ms);
 }

@@ -17,48 +17,48 @@ export interface Verb {
   /** Whether the user can choose to keep the finished steps of the failed jobs. */
   readonly offersFailedStep?: true;
   /** A description of the action's effect. */
-  readonly meaning: string;
+  readonly description: string;
   /** Whether the action stops running work. */
-  readonly ends?: true;
+  readonly isDestructive?: true;
 }
 
 const suspend: Verb = {
   label: "Suspend",
   action: "Suspend",
-  meaning: "Running steps continue, but no new steps start until you resume the run.",
+  description: "Running steps continue, but no new steps start until you resume the run.",
 };
 const resume: Verb = {
   label: "Resume",
   action: "Resume",
-  meaning: "The run continues, and the gates that are waiting now open with their default values.",
+  description: "The run continues, and the gates that are waiting now open with their default values.",
 };
 const stop: Verb = {
   label: "Stop",
   action: "Stop",
-  meaning: "Running steps are cancelled and the remaining steps do not start. Cleanup jobs and steps still run.",
-  ends: true,
+  description: "Running steps are cancelled and the remaining steps do not start. Cleanup jobs and steps still run.",
+  isDestructive: true,
 };
 const terminate: Verb = {
   label: "Terminate",
   action: "Terminate",
-  meaning: "All steps are cancelled immediately, and no cleanup jobs or steps run.",
-  ends: true,
+  description: "All steps are cancelled immediately, and no cleanup jobs or steps run.",
+  isDestructive: true,
 };
 const retry: Verb = {
   label: "Retry",
   offersFailedStep: true,
   action: "Retry",
-  meaning: "Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them.",
+  description: "Jobs that failed, were cancelled or never ran get another attempt, as do the jobs that depend on them.",
 };
 const retryAllItems: Verb = {
   ...retry,
-  meaning: `${retry.meaning} A batch job runs all of its items again. To keep the items that succeeded, use "Retry failed items".`,
+  description: `${retry.description} A batch job runs all of its items again. To keep the items that succeeded, use "Retry failed items".`,
 };
 const rerunAll: Verb = {
   label: "Re-run all jobs",
   action: "Retry",
   parameters: { retry: rerunParameters() },
-  meaning: "All jobs run again with the same inputs, including the jobs that succeeded.",
+  description: "All jobs run again with the same inputs, including the jobs that succeeded.",
 };
 
 /** Returns the name of the WorkflowRun that called this run, or created this Batch. */
@@ -103,7 +103,7 @@ export function rerunVerb(run: WorkflowRun, { path, id }: Pick<JobNode, "path" |
     label: top === path ? "Re-run job" : `Re-run ${top}`,
     action: "Retry",
     parameters: { retry: rerunParameters(top) },
-    meaning: `${subject} runs again with the same inputs, as do the jobs that depend on it. Cleanup jobs, such as those with "if: always()", also run again.`,
+    description: `${subject} runs again with the same inputs, as do the jobs that depend on it. Cleanup jobs, such as those with "if: always()", also run again.`,
   };
 }
 
@@ -120,7 +120,7 @@ export function skipVerb(run: WorkflowRun, job: JobNode, top: JobNode): Verb | u
     parameters: { skip: { nodeFieldSelector: jobSelector(top.id) } },
     // An empty output of an instance would hide the outputs of the other instances.
     outputs: { names: top.outputs, omitsEmpty: isMatrix || top.latest.matrix !== undefined },
-    meaning: `The run continues as if ${skipped} had succeeded without artifacts, and records your name. Use this if the work was done in another way, or is not needed.`,
+    description: `The run continues as if ${skipped} had succeeded without artifacts, and records your name. Use this if the work was done in another way, or is not needed.`,
   };
 }
 
@@ -128,15 +128,15 @@ export const rejectVerb = (nodeFieldSelector: string): Verb => ({
   label: "Reject",
   action: "Stop",
   parameters: { stop: { nodeFieldSelector } },
-  meaning: "The gate fails, and so does its job. Other jobs continue, unless they depend on this job.",
-  ends: true,
+  description: "The gate fails, and so does its job. Other jobs continue, unless they depend on this job.",
+  isDestructive: true,
 });
 
 export const approveWithDefaultsVerb = (nodeFieldSelector: string): Verb => ({
   label: "Approve with defaults",
   action: "Resume",
   parameters: { resume: { nodeFieldSelector } },
-  meaning:
+  description:
     "The gate opens with its default values, which this page cannot show. If a value has no default, the gate keeps waiting.",
 });
 
@@ -144,5 +144,5 @@ export const approveWithDefaultsVerb = (nodeFieldSelector: string): Verb => ({
 export const onlyFailedItems = (verb: Verb): Verb => ({
   ...verb,
   parameters: { retry: { ...verb.parameters?.retry, failedItems: true } },
-  meaning: `Only the failed and unfinished items run again, unless the Batch was cancelled. ${verb.meaning}`,
+  description: `Only the failed and unfinished items run again, unless the Batch was cancelled. ${verb.description}`,
 });

@@ -7,7 +7,7 @@ import type { Batch } from "#api/kinds/batch.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { BatchPermissions, ItemErrors } from "#console/protocol.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { type Fetched, useFetched } from "../live/fetched.ts";
 import { useObject } from "../live/objects.ts";
 import { usePermissions } from "../live/permissions.ts";
@@ -20,7 +20,7 @@ import { FailedItems } from "../parts/item-errors.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { Ago } from "../parts/time.tsx";
-import { Why } from "../parts/why.tsx";
+import { StatusReason } from "../parts/why.tsx";
 import { BatchProgress, count, phaseOf } from "./batches.tsx";
 
 /** The live page of one Batch. */
@@ -60,7 +60,7 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
-            <Why
+            <StatusReason
               of={status}
               subject={{ ...batch, kind: "Batch" }}
               omitAdvice={/FailedIndexes/.test(status?.reason ?? "")}
@@ -71,7 +71,7 @@ export function BatchPage({ namespace, name }: { readonly namespace: string; rea
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
-              charts={[["Batch", { chart: "batch", state: phaseOf(batch), timeline: timelineOf("Batch", batch) }]]}
+              statecharts={[["Batch", { chart: "batch", state: phaseOf(batch), timeline: timelineOf("Batch", batch) }]]}
               commands={["results", "suspend", "cancel", ...(owner === undefined ? ["retry"] : [])].map(
                 (verb) => `krt batch ${verb} ${name} -n ${namespace}`,
               )}
@@ -91,14 +91,14 @@ function BatchActions({ of: batch }: { readonly of: Batch }) {
   const consequence = owner === undefined ? "" : ` This Batch is a job of ${owner}, so this attempt of the job fails.`;
   const cancel: ConfirmedAction = {
     label: "Cancel Batch",
-    meaning: `Running items are killed, and no more items start. The recorded results are kept.${consequence}`,
-    ends: true,
-    perform: () => ask("POST", pathTo("batches", namespace, name, "cancel")),
+    description: `Running items are killed, and no more items start. The recorded results are kept.${consequence}`,
+    isDestructive: true,
+    perform: () => apiRequest("POST", pathTo("batches", namespace, name, "cancel")),
   };
   const retry: ConfirmedAction = {
     label: "Retry",
-    meaning: "The items that failed or did not finish run again. The results of the other items are kept.",
-    perform: () => ask("POST", pathTo("batches", namespace, name, "retry")),
+    description: "The items that failed or did not finish run again. The results of the other items are kept.",
+    perform: () => apiRequest("POST", pathTo("batches", namespace, name, "retry")),
   };
   const isDone = isBatchDone(batch);
   const applies = isDone ? phaseOf(batch) !== "Succeeded" : !batch.spec.cancel;
@@ -109,8 +109,8 @@ function BatchActions({ of: batch }: { readonly of: Batch }) {
 function RetryJob({ namespace, batch, owner, job }: Readonly<Record<"namespace" | "batch" | "owner" | "job", string>>) {
   const { route } = useLocation();
   const { act } = usePermissions(namespace);
-  const { object: run, gone } = useObject<WorkflowRun>({ resource: "workflowruns", namespace, name: owner });
-  if (!act || (run === undefined && !gone)) return null;
+  const { object: run, isMissing } = useObject<WorkflowRun>({ resource: "workflowruns", namespace, name: owner });
+  if (!act || (run === undefined && !isMissing)) return null;
   const isReplaced = run !== undefined && run.status?.jobs?.[job]?.batchName !== batch;
   const rerun = run && !isReplaced ? rerunVerb(run, { id: job, path: job }) : undefined;
   const verbs = rerun ? [{ ...onlyFailedItems(rerun), label: "Retry" }] : [];
@@ -134,11 +134,11 @@ function BatchErrors({ of: batch }: { readonly of: Batch }) {
   const version = isBatchDone(batch) ? "done" : Math.floor(Math.log2(failed));
   const path = `${pathTo("item-errors", namespace, name)}?version=${version}`;
   // The previous groups stay while the next ones load, so that a group that you have opened does not close.
-  const shown = useRef<Fetched<ItemErrors>>({});
-  shown.current = useFetched<ItemErrors>([path]).get(path) ?? shown.current;
-  const { error } = shown.current;
+  const lastFetched = useRef<Fetched<ItemErrors>>({});
+  lastFetched.current = useFetched<ItemErrors>([path]).get(path) ?? lastFetched.current;
+  const { error } = lastFetched.current;
   const errors = error
     ? { error: `${error}. The failed indexes are ${failedIndexes.replaceAll(",", ", ")}.` }
-    : shown.current;
+    : lastFetched.current;
   return <FailedItems namespace={namespace} batch={name} errors={errors} failed={failed} />;
 }

@@ -20,14 +20,14 @@ import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
-import { Why } from "../parts/why.tsx";
+import { StatusReason } from "../parts/why.tsx";
 import { phaseOf, readyOf } from "./functions.tsx";
 
 /** The live page of one Function. */
 export function FunctionPage({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const { query, url, route } = useLocation();
   const permissionsPath = pathTo("rights", namespace, "functions", name);
-  const may = useFetched<FunctionPermissions>([permissionsPath]).get(permissionsPath)?.value;
+  const permissions = useFetched<FunctionPermissions>([permissionsPath]).get(permissionsPath)?.value;
   return (
     <ObjectPage<FunctionResource> resource="functions" namespace={namespace} name={name}>
       {(current) => {
@@ -49,13 +49,15 @@ export function FunctionPage({ namespace, name }: { readonly namespace: string; 
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
-            <Why of={status} />
+            <StatusReason of={status} />
             <CallMetrics key={`metrics ${metadata.uid}`} namespace={namespace} name={name} />
             <Replicas of={current} />
-            <Revisions of={current} mayRollBack={may?.rollback === true} />
+            <Revisions of={current} mayRollBack={permissions?.rollback === true} />
             <Conditions of={current} />
-            {may?.call === true && <FunctionCall key={`call ${metadata.uid}`} namespace={namespace} name={name} />}
-            {may?.call === false && (
+            {permissions?.call === true && (
+              <FunctionCall key={`call ${metadata.uid}`} namespace={namespace} name={name} />
+            )}
+            {permissions?.call === false && (
               <p class="dim">
                 Ask your cluster administrator for the verb call on runs.kruntimes.io to test this function.
               </p>
@@ -72,7 +74,7 @@ export function FunctionPage({ namespace, name }: { readonly namespace: string; 
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
-              charts={[
+              statecharts={[
                 ["Function", { chart: "function", state: phaseOf(current), timeline: timelineOf("Function", current) }],
               ]}
               commands={[

@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { Logins } from "#console/protocol.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask } from "../browser/api.ts";
+import { apiRequest } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import { useTitle } from "../browser/page.ts";
 import { checkSession, logIn, logoutMessage } from "../live/session.ts";
@@ -14,7 +14,7 @@ export function Login() {
   useEffect(() => {
     let cancel = () => {};
     const load = () =>
-      ask<Logins>("GET", "/api/logins").then(setLogins, (failure: unknown) => {
+      apiRequest<Logins>("GET", "/api/logins").then(setLogins, (failure: unknown) => {
         setError(errorMessage(failure));
         cancel = after(pollMs, load);
       });

@@ -22,19 +22,19 @@ import { SessionTerminal } from "../parts/session-terminal.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { Usage } from "../parts/usage.tsx";
 import { Outputs } from "../parts/values.tsx";
-import { Why } from "../parts/why.tsx";
+import { StatusReason } from "../parts/why.tsx";
 
 /** The live page of one Run. */
 export function RunPage({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const { query, url, route } = useLocation();
   const permissionsPath = pathTo("rights", namespace, "runs", name);
-  const may = useFetched<RunPermissions>([permissionsPath]).get(permissionsPath)?.value;
+  const permissions = useFetched<RunPermissions>([permissionsPath]).get(permissionsPath)?.value;
   return (
     <ObjectPage<Run>
       resource="runs"
       namespace={namespace}
       name={name}
-      whenGone={<ToFunction namespace={namespace} name={name} />}
+      notFound={<ToFunction namespace={namespace} name={name} />}
     >
       {(run) => {
         const { metadata, spec, status } = run;
@@ -45,7 +45,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
           <>
             <div class="head">
               <h1>{name}</h1>
-              {may?.cancel && <CancelRun key={metadata.uid} run={run} />}
+              {permissions?.cancel && <CancelRun key={metadata.uid} run={run} />}
             </div>
             <p class="facts">
               <Phase phase={state} />
@@ -72,8 +72,10 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
                 created <Ago time={metadata.creationTimestamp} />
               </span>
             </p>
-            <Why of={status} />
-            {may !== undefined && functionName === undefined && <Tools key={metadata.uid} run={run} may={may} />}
+            <StatusReason of={status} />
+            {permissions !== undefined && functionName === undefined && (
+              <Tools key={metadata.uid} run={run} permissions={permissions} />
+            )}
             <Outputs of={status?.outputs} />
             <Artifacts
               resource="runs"
@@ -93,7 +95,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
-              charts={[["Run", { chart: "run", state, timeline: timelineOf("Run", run) }]]}
+              statecharts={[["Run", { chart: "run", state, timeline: timelineOf("Run", run) }]]}
               commands={[
                 `krt logs ${name} -n ${namespace} --follow`,
                 `krt describe ${name} -n ${namespace}`,
@@ -118,17 +120,24 @@ function ToFunction({ namespace, name }: { readonly namespace: string; readonly 
 }
 
 /** The terminal and files of a session, or the test call of a function. */
-function Tools({ run: { metadata, spec, status }, may }: { readonly run: Run; readonly may: RunPermissions }) {
+function Tools({
+  run: { metadata, spec, status },
+  permissions,
+}: {
+  readonly run: Run;
+  readonly permissions: RunPermissions;
+}) {
   const target = { namespace: metadata.namespace ?? "", name: metadata.name };
   const isReady = status?.phase === "Ready";
-  const denied = (what: string) =>
-    isTerminal(status?.phase) ? null : <p class="dim">Ask your cluster administrator for {what}.</p>;
+  const denied = (operation: string) =>
+    isTerminal(status?.phase) ? null : <p class="dim">Ask your cluster administrator for {operation}.</p>;
   if (spec.mode?.function !== undefined) {
-    if (!may.call) return denied("the verb call on runs.kruntimes.io to test this function");
+    if (!permissions.call) return denied("the verb call on runs.kruntimes.io to test this function");
     return isReady ? <FunctionCall {...target} /> : null;
   }
   if (spec.mode?.session === undefined) return null;
-  if (!may.connect) return denied("get and create on runs.sessions.kruntimes.io/session to work in this session");
+  if (!permissions.connect)
+    return denied("get and create on runs.sessions.kruntimes.io/session to work in this session");
   return (
     <>
       <SessionTerminal {...target} isReady={isReady} />

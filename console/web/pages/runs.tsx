@@ -19,9 +19,9 @@ export const runColumns: readonly Column<Run>[] = [
   {
     title: "Workflow run",
     wide: true,
-    cell: ({ metadata: { namespace = "", labels: all } }) => {
-      const owner = all?.[labels.workflowRun];
-      return owner === undefined ? null : <a href={runPath(namespace, owner, all?.[labels.job])}>{owner}</a>;
+    cell: ({ metadata: { namespace = "", labels: runLabels } }) => {
+      const owner = runLabels?.[labels.workflowRun];
+      return owner === undefined ? null : <a href={runPath(namespace, owner, runLabels?.[labels.job])}>{owner}</a>;
     },
   },
   { title: "Duration", wide: true, cell: ({ status }) => <Duration of={status} /> },

@@ -18,7 +18,7 @@ interface RuntimePageProps {
 }
 
 /** Selects unfinished Runs, in a form that a field selector can express. */
-const notOver = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
+const unfinishedSelector = ["Succeeded", "Failed", "Timeout", "Cancelled"].map((phase) => `status.phase!=${phase}`);
 
 /** The page of one Runtime. It shows the Pods with their Runs, and the queue. */
 export function RuntimePage({ namespace, name }: RuntimePageProps) {
@@ -51,7 +51,7 @@ export function RuntimePage({ namespace, name }: RuntimePageProps) {
             namespace={namespace}
             name={name}
             version={runtime.metadata.resourceVersion}
-            charts={[]}
+            statecharts={[]}
             commands={[
               `krt runtime get ${name} -n ${namespace}`,
               `krt list --runtime ${name} -n ${namespace}`,
@@ -77,11 +77,11 @@ function ScalingRange({ runtime }: { readonly runtime: Runtime }) {
 
 function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: number }) {
   const pods = useObjects<Pod>({ resource: "pods", namespace, labelSelector: `${labels.runtime}=${name}` });
-  const fieldSelector = [`spec.runtime=${name}`, ...notOver].join(",");
+  const fieldSelector = [`spec.runtime=${name}`, ...unfinishedSelector].join(",");
   const runs = useObjects<Run>({ resource: "runs", namespace, fieldSelector });
-  const all = [...runs.objects.values()];
-  const queue = all.filter(({ status }) => status?.assignedPod === undefined);
-  const byPod = Map.groupBy(all, ({ status }) => status?.assignedPod ?? "");
+  const activeRuns = [...runs.objects.values()];
+  const queue = activeRuns.filter(({ status }) => status?.assignedPod === undefined);
+  const byPod = Map.groupBy(activeRuns, ({ status }) => status?.assignedPod ?? "");
   const columns: readonly Column<Pod>[] = [
     { title: "Pod", main: true, cell: ({ metadata }) => metadata.name },
     { title: "State", cell: stateOf },
@@ -105,7 +105,7 @@ function Work({ namespace, name, slots }: RuntimePageProps & { readonly slots: n
       <h2>Active Runs</h2>
       <Table
         columns={runColumns}
-        rows={all.filter(({ status }) => status?.assignedPod !== undefined)}
+        rows={activeRuns.filter(({ status }) => status?.assignedPod !== undefined)}
         empty={runs.synced ? "No Runs are active." : "Loading…"}
       />
       <h2>Queue</h2>

@@ -13,10 +13,10 @@ import { jobsOf, layOutJobs } from "../model/job-graph.ts";
 import { flatten, type JobNode, jobTree, planKey } from "../model/job-tree.ts";
 import { runPath, withQuery } from "../model/paths.ts";
 import { linksOf, pinsIn } from "../model/run-links.ts";
-import { chosenStep, type ShownStep } from "../model/steps.ts";
+import { chosenStep, type DisplayStep } from "../model/steps.ts";
 import { Activity } from "../parts/activity.tsx";
 import { Artifacts } from "../parts/artifacts.tsx";
-import type { ChartProps } from "../parts/chart.tsx";
+import type { StatechartProps } from "../parts/chart.tsx";
 import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ArchiveError, ErrorMessage } from "../parts/error-message.tsx";
 import { FailedStepArtifacts } from "../parts/failed-step-artifacts.tsx";
@@ -61,7 +61,7 @@ function RunDetails({
   step: stepPath,
 }: WorkflowRunPageProps & { readonly run: WorkflowRun }) {
   const { query, url, route } = useLocation();
-  const may = usePermissions(namespace);
+  const permissions = usePermissions(namespace);
   const family = useFamily(run, query.attempt === undefined ? undefined : jobPath?.split("/").at(-1));
   const links = linksOf(run, name);
   const latest = useMemo(() => jobTree(run, family), [family]);
@@ -121,7 +121,7 @@ function RunDetails({
         run={run}
         called={[...family.called.values()]}
         inputs={family.inputs}
-        may={may}
+        permissions={permissions}
         isExplained={isFailureListed || (hasGates && suspended !== true)}
         onAction={showLatestAttempt}
       />
@@ -143,7 +143,7 @@ function RunDetails({
         jobs={jobs}
         inputs={family.inputs}
         summaries={{ steps: beforeGates, limit, onReadAll: readAll, reports, links }}
-        mayAct={may.act}
+        mayAct={permissions.act}
         isLoading={!family.isLoaded}
       />
       <Failures failures={failures} jobs={jobs} reports={reports} itemErrors={itemErrors} links={links} />
@@ -160,7 +160,7 @@ function RunDetails({
             itemErrors={itemErrors}
             isLoading={!family.isLoaded || family.stepRuns === undefined}
             links={links}
-            may={may}
+            permissions={permissions}
             onAction={showLatestAttempt}
           />
         ) : (
@@ -190,7 +190,7 @@ function RunDetails({
         namespace={namespace}
         name={name}
         version={run.metadata.resourceVersion}
-        charts={chartsOf(run, job, step)}
+        statecharts={statechartsOf(run, job, step)}
         commands={[
           `krt workflow watch ${name} -n ${namespace}`,
           `krt logs workflowrun/${name} -n ${namespace} --follow`,
@@ -207,11 +207,11 @@ function selectedJob(
   path: string | undefined,
   view: string | undefined,
 ): JobNode | undefined {
-  const all = flatten(tree);
+  const allJobs = flatten(tree);
   // The jobs of a called Workflow disappear when the calling job is skipped.
   const isSkippedCaller = (job: JobNode) => job.status.phase === "Skipped" && path?.startsWith(`${job.path}/`);
-  if (path !== undefined) return all.find((job) => job.path === path) ?? all.find(isSkippedCaller);
-  return all.length === 1 && view !== "overview" ? all[0] : undefined;
+  if (path !== undefined) return allJobs.find((job) => job.path === path) ?? allJobs.find(isSkippedCaller);
+  return allJobs.length === 1 && view !== "overview" ? allJobs[0] : undefined;
 }
 
 const finishedSteps = (jobs: readonly JobNode[]): FinishedStep[] =>
@@ -250,14 +250,15 @@ function Graph({
   return <JobGraph graph={graph} selected={undefined} href={(id) => runPath(namespace, name, id)} />;
 }
 
-const jobCharts = { steps: "job", matrix: "job-matrix", workflow: "job-workflow" } as const;
+const jobStatecharts = { steps: "job", matrix: "job-matrix", workflow: "job-workflow" } as const;
 
-function chartsOf(run: WorkflowRun, job?: JobNode, step?: ShownStep): [string, ChartProps][] {
+function statechartsOf(run: WorkflowRun, job?: JobNode, step?: DisplayStep): [string, StatechartProps][] {
   const timeline = timelineOf("WorkflowRun", run);
-  const charts: [string, ChartProps][] = [
+  const statecharts: [string, StatechartProps][] = [
     ["workflow run", { chart: "workflow-run", state: run.status?.phase ?? "Pending", timeline }],
   ];
-  if (job !== undefined) charts.push([`job ${job.id}`, { chart: jobCharts[job.kind], state: job.status.phase }]);
-  if (step !== undefined) charts.push([`step ${step.path}`, { chart: step.chart, state: step.phase }]);
-  return charts;
+  if (job !== undefined)
+    statecharts.push([`job ${job.id}`, { chart: jobStatecharts[job.kind], state: job.status.phase }]);
+  if (step !== undefined) statecharts.push([`step ${step.path}`, { chart: step.chart, state: step.phase }]);
+  return statecharts;
 }

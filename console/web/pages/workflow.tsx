@@ -102,7 +102,7 @@ function WorkflowDetails({ workflow }: { readonly workflow: Workflow }) {
         namespace={namespace}
         name={name}
         version={resourceVersion}
-        charts={[]}
+        statecharts={[]}
         commands={[
           `krt workflow run ${name} -n ${namespace} --follow`,
           `kubectl get workflows.kruntimes.io ${name} -n ${namespace} -o yaml`,
@@ -153,9 +153,9 @@ interface RecentRunsProps extends WorkflowPageProps {
 
 function RecentRuns({ namespace, name, list, runs }: RecentRunsProps) {
   const { objects, synced, error } = list;
-  const all = useMemo(() => [...objects.values()], [objects]);
-  const gates = useMemo(() => waitingGates(all), [all]);
-  const waits = useMemo(() => otherWaits(all), [all]);
+  const allRuns = useMemo(() => [...objects.values()], [objects]);
+  const gates = useMemo(() => waitingGates(allRuns), [allRuns]);
+  const waits = useMemo(() => otherWaits(allRuns), [allRuns]);
   return (
     <section aria-label="Recent runs">
       <div class="head">
@@ -164,7 +164,7 @@ function RecentRuns({ namespace, name, list, runs }: RecentRunsProps) {
       </div>
       {error === undefined ? (
         <Table
-          columns={workflowRunColumns(gates, waits, retriedRuns(all)).filter(({ title }) => title !== "Workflow")}
+          columns={workflowRunColumns(gates, waits, retriedRuns(allRuns)).filter(({ title }) => title !== "Workflow")}
           rows={synced ? runs.toSorted(newestFirst).slice(0, recentCount) : []}
           isComplete={synced}
           empty={synced ? "This Workflow has no runs." : "Loading…"}

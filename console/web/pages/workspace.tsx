@@ -9,7 +9,7 @@ import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
-import { Why } from "../parts/why.tsx";
+import { StatusReason } from "../parts/why.tsx";
 import { runColumns } from "./runs.tsx";
 
 interface WorkspacePageProps {
@@ -39,7 +39,7 @@ export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
                 </span>
               )}
             </p>
-            <Why of={status} />
+            <StatusReason of={status} />
             <h2>Runs that use this workspace</h2>
             <Holders namespace={namespace} name={name} runtime={spec.runtime} />
             <DetailTabs
@@ -47,7 +47,7 @@ export function WorkspacePage({ namespace, name }: WorkspacePageProps) {
               namespace={namespace}
               name={name}
               version={metadata.resourceVersion}
-              charts={[
+              statecharts={[
                 [
                   "workspace",
                   { chart: "persistent-workspace", state, timeline: timelineOf("PersistentWorkspace", workspace) },

@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import type { Verb } from "../model/verbs.ts";
 import { type ConfirmedAction, ConfirmedActions } from "./confirmed-actions.tsx";
 import { Field } from "./field.tsx";
@@ -21,7 +21,7 @@ interface Props {
 /** Buttons that create WorkflowActions after a confirmation. */
 export function Actions({ run, verbs, subject = run.metadata.name, reason, onDone, children }: Props) {
   const post = async (route: string, body: unknown) =>
-    (await ask<{ message?: string }>("POST", pathTo(route, run.metadata.namespace ?? "", lookupName(run)), body))
+    (await apiRequest<{ message?: string }>("POST", pathTo(route, run.metadata.namespace ?? "", lookupName(run)), body))
       .message ?? "";
   const actions = verbs.map(
     (verb): ConfirmedAction => ({

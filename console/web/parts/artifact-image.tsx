@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import { maxImagePixels } from "#console/previews.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask } from "../browser/api.ts";
+import { apiRequest } from "../browser/api.ts";
 import { type ArtifactSource, previewUrl } from "../model/artifact-source.ts";
 
 interface Props {
@@ -25,7 +25,7 @@ function CheckedImage({ url, alt }: { readonly url: string; readonly alt: string
   };
   // The event does not include the server's message.
   const explain = () =>
-    ask("GET", url).then(
+    apiRequest("GET", url).then(
       () => setProblem("the browser could not read it as an image"),
       (error: unknown) => setProblem(errorMessage(error)),
     );

@@ -107,7 +107,9 @@ function Text({ url, isTable, isPartial }: TextProps) {
 function CsvTable({ text, isPartial }: { readonly text: string; readonly isPartial: boolean }) {
   const { rows, hasMoreRows, hasMoreColumns } = useMemo(() => parseCsv(text, isPartial), [text, isPartial]);
   const [header = [], ...body] = rows;
-  const shown = [hasMoreRows && `${body.length} rows`, hasMoreColumns && `${maxColumns} columns`].filter(Boolean);
+  const visibleCounts = [hasMoreRows && `${body.length} rows`, hasMoreColumns && `${maxColumns} columns`].filter(
+    Boolean,
+  );
   return (
     <>
       <div class="scrolled" ref={scrollable}>
@@ -130,7 +132,7 @@ function CsvTable({ text, isPartial }: { readonly text: string; readonly isParti
           </tbody>
         </table>
       </div>
-      {shown.length > 0 && <Omitted shown={shown.join(" and ")} />}
+      {visibleCounts.length > 0 && <Omitted shown={visibleCounts.join(" and ")} />}
     </>
   );
 }
@@ -140,6 +142,6 @@ function Pending({ of }: { readonly of: Fetched<unknown> | undefined }) {
   return <p class="notice bad">Cannot show the preview: {of.error}</p>;
 }
 
-function Omitted({ shown }: { readonly shown: string }) {
-  return <p class="dim">This preview shows the first {shown}. Download the artifact to see the rest.</p>;
+function Omitted({ shown: visibleCounts }: { readonly shown: string }) {
+  return <p class="dim">This preview shows the first {visibleCounts}. Download the artifact to see the rest.</p>;
 }

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { type ConfirmedAction, ConfirmedActions } from "./confirmed-actions.tsx";
 
 /** A button that cancels a Run after a confirmation. */
@@ -11,10 +11,10 @@ export function CancelRun({ run: { metadata, spec, status } }: { readonly run: R
   const consequence = owner === undefined ? "" : ` This Run is a step of ${owner}, so that step does not succeed.`;
   const cancel: ConfirmedAction = {
     label: "Cancel Run",
-    meaning: `The Run's programs are stopped, and the Run is not retried.${consequence}`,
-    ends: true,
+    description: `The Run's programs are stopped, and the Run is not retried.${consequence}`,
+    isDestructive: true,
     asksForReason: true,
-    perform: (message) => ask("POST", pathTo("cancel", namespace, name), { message }),
+    perform: (message) => apiRequest("POST", pathTo("cancel", namespace, name), { message }),
   };
   const isActive = !isTerminal(status?.phase);
   const isCancelling = spec.termination?.mode === "Immediate";

@@ -11,7 +11,7 @@ interface Props {
 }
 
 /** The history of an object as a timeline. Selecting an entry highlights it in the diagram. */
-export function ChartHistory({ steps, dropped, selected, onSelect }: Props) {
+export function StatechartHistory({ steps, dropped, selected, onSelect }: Props) {
   return (
     <ol class="chart-history" aria-label="History">
       {steps.map((step) => (

@@ -5,11 +5,11 @@ import type { StatechartModel } from "#machines/lib/describe.ts";
 import { type CreateElement, type Diagram, drawDiagram } from "#machines/lib/diagram.ts";
 import type { Writer } from "#machines/lib/meta.ts";
 import { outgoingTransitions } from "#machines/lib/reach.ts";
-import { ask } from "../browser/api.ts";
+import { apiRequest } from "../browser/api.ts";
 import { type HistoryStep, historySteps } from "../model/chart.ts";
-import { ChartHistory } from "./chart-history.tsx";
+import { StatechartHistory } from "./chart-history.tsx";
 
-export interface ChartProps {
+export interface StatechartProps {
   /** Name of the statechart, e.g. `workflow-run`. */
   readonly chart: string;
   readonly state: string;
@@ -25,17 +25,22 @@ const writerNames: Readonly<Record<Writer, string>> = {
 };
 
 /** The statechart of an object, with its current state, its history and its possible next states. */
-export function Chart(props: ChartProps) {
-  const charts = useCharts();
-  if (charts === undefined) return <p class="dim empty">Loading…</p>;
-  if (charts instanceof Error) return <p role="alert">Could not load the statechart: {charts.message}</p>;
-  const model = charts.models[props.chart];
-  const diagram = charts.diagrams[props.chart];
+export function Statechart(props: StatechartProps) {
+  const statecharts = useStatecharts();
+  if (statecharts === undefined) return <p class="dim empty">Loading…</p>;
+  if (statecharts instanceof Error) return <p role="alert">Could not load the statechart: {statecharts.message}</p>;
+  const model = statecharts.models[props.chart];
+  const diagram = statecharts.diagrams[props.chart];
   if (model === undefined || diagram === undefined) return <p role="alert">Unknown statechart {props.chart}.</p>;
-  return <LoadedChart key={props.chart} {...props} model={model} diagram={diagram} />;
+  return <LoadedStatechart key={props.chart} {...props} model={model} diagram={diagram} />;
 }
 
-function LoadedChart({ state, timeline, model, diagram }: ChartProps & { model: StatechartModel; diagram: Diagram }) {
+function LoadedStatechart({
+  state,
+  timeline,
+  model,
+  diagram,
+}: StatechartProps & { model: StatechartModel; diagram: Diagram }) {
   const steps = timeline === undefined ? [] : historySteps(model, timeline);
   // Steps are selected by value, because their positions shift when old entries are dropped.
   const [selection, setSelection] = useState<readonly HistoryStep[]>([]);
@@ -73,7 +78,7 @@ function LoadedChart({ state, timeline, model, diagram }: ChartProps & { model: 
         {timeline === undefined ? (
           <p class="dim">Jobs and steps do not record a history, so the diagram only marks the current state.</p>
         ) : (
-          <ChartHistory steps={steps} dropped={timeline.dropped} selected={selected} onSelect={selectStep} />
+          <StatechartHistory steps={steps} dropped={timeline.dropped} selected={selected} onSelect={selectStep} />
         )}
         <NextStates model={model} state={state} />
       </div>
@@ -119,22 +124,23 @@ function NextStates({ model, state }: { readonly model: StatechartModel; readonl
   );
 }
 
-interface Charts {
+interface Statecharts {
   readonly models: Readonly<Record<string, StatechartModel>>;
   readonly diagrams: Readonly<Record<string, Diagram>>;
 }
 
-let charts: Promise<Charts> | undefined;
+let statecharts: Promise<Statecharts> | undefined;
 
 /** Loads the statecharts when a statechart tab is first opened, so that they do not slow down the first page. */
-function useCharts(): Charts | Error | undefined {
-  const [found, setFound] = useState<Charts | Error>();
+function useStatecharts(): Statecharts | Error | undefined {
+  const [found, setFound] = useState<Statecharts | Error>();
   useEffect(() => {
-    charts ??= Promise.all([ask<Charts["models"]>("GET", "/api/charts"), import("../model/diagrams.gen.ts")]).then(
-      ([models, { diagrams }]) => ({ models, diagrams }),
-    );
-    charts.then(setFound, (error: Error) => {
-      charts = undefined;
+    statecharts ??= Promise.all([
+      apiRequest<Statecharts["models"]>("GET", "/api/charts"),
+      import("../model/diagrams.gen.ts"),
+    ]).then(([models, { diagrams }]) => ({ models, diagrams }));
+    statecharts.then(setFound, (error: Error) => {
+      statecharts = undefined;
       setFound(error);
     });
   }, []);

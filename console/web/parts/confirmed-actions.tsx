@@ -8,9 +8,9 @@ export interface ConfirmedAction {
   /** The text of the button. */
   readonly label: string;
   /** A description of the action's effect. */
-  readonly meaning: string;
+  readonly description: string;
   /** Whether the action stops running work. */
-  readonly ends?: true;
+  readonly isDestructive?: true;
   readonly asksForReason?: boolean;
   /** The reason that the dialog starts with. */
   readonly reason?: string | undefined;
@@ -51,7 +51,12 @@ export function ConfirmedActions({ actions, subject, onDone, children }: Props) 
       </span>
       {children}
       {actions.map((action) => (
-        <button key={action.label} type="button" class={action.ends ? "danger" : ""} onClick={() => setChosen(action)}>
+        <button
+          key={action.label}
+          type="button"
+          class={action.isDestructive ? "danger" : ""}
+          onClick={() => setChosen(action)}
+        >
           {action.label}
         </button>
       ))}
@@ -68,7 +73,7 @@ interface ConfirmProps {
 }
 
 function Confirm({ action, subject, onClose }: ConfirmProps) {
-  const { label, meaning, ends, asksForReason, fields, preview, perform } = action;
+  const { label, description, isDestructive, asksForReason, fields, preview, perform } = action;
   const dialog = useRef<HTMLDialogElement>(null);
   const result = useRef<string>(undefined);
   const [message, setMessage] = useState(action.reason ?? "");
@@ -102,7 +107,7 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
         <h2>
           {label} <small>{subject}</small>
         </h2>
-        <p>{meaning}</p>
+        <p>{description}</p>
         {asksForReason && (
           <label>
             Reason (visible to other users)
@@ -126,7 +131,7 @@ function Confirm({ action, subject, onClose }: ConfirmProps) {
           </button>
           <button
             type="submit"
-            class={ends ? "primary danger" : "primary"}
+            class={isDestructive ? "primary danger" : "primary"}
             disabled={state.busy || effect === undefined}
           >
             {state.busy ? "Waiting for the result…" : label}

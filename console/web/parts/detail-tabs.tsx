@@ -2,10 +2,10 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import type { Watchable } from "#console/protocol.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import { withQuery } from "../model/paths.ts";
-import { Chart, type ChartProps } from "./chart.tsx";
+import { Statechart, type StatechartProps } from "./chart.tsx";
 
 interface Props {
   readonly resource: Watchable;
@@ -14,16 +14,16 @@ interface Props {
   /** Increases when the object changes. */
   readonly version: string | undefined;
   /** The statecharts, keyed by subject, e.g. `Run`. */
-  readonly charts: readonly (readonly [of: string, chart: ChartProps])[];
+  readonly statecharts: readonly (readonly [of: string, chart: StatechartProps])[];
   /** The equivalent terminal commands. */
   readonly commands: readonly string[];
 }
 
 /** The tabs below a page: statecharts, the object as YAML, and commands. The URL records which tab is open. */
-export function DetailTabs({ resource, namespace, name, version, charts, commands }: Props) {
+export function DetailTabs({ resource, namespace, name, version, statecharts, commands }: Props) {
   const { url, query } = useLocation();
   const { show } = query;
-  const chart = charts.find(([of]) => show === of);
+  const statechart = statecharts.find(([subject]) => show === subject);
   const tab = (value: string, text: ComponentChildren) => (
     <a
       key={value}
@@ -37,11 +37,11 @@ export function DetailTabs({ resource, namespace, name, version, charts, command
   return (
     <section class="behind" id="behind">
       <nav aria-label="Details" {...useRovingFocus()}>
-        {charts.map(([of]) => tab(of, `Statechart of the ${of}`))}
+        {statecharts.map(([subject]) => tab(subject, `Statechart of the ${subject}`))}
         {tab("yaml", "YAML")}
         {tab("commands", "Commands")}
       </nav>
-      {chart !== undefined && <Chart {...chart[1]} />}
+      {statechart !== undefined && <Statechart {...statechart[1]} />}
       {show === "yaml" && <Yaml path={pathTo("yaml", resource, namespace, name)} version={version} />}
       {show === "commands" && commands.map((command) => <CopyableText key={command} text={command} />)}
     </section>
@@ -51,13 +51,13 @@ export function DetailTabs({ resource, namespace, name, version, charts, command
 function Yaml({ path, version }: { readonly path: string; readonly version: string | undefined }) {
   const [text, setText] = useState("");
   useEffect(() => {
-    let isOver = false;
-    ask<string>("GET", path).then(
-      (found) => !isOver && setText(found),
-      (error: Error) => !isOver && setText(`# ${error.message}`),
+    let isCancelled = false;
+    apiRequest<string>("GET", path).then(
+      (found) => !isCancelled && setText(found),
+      (error: Error) => !isCancelled && setText(`# ${error.message}`),
     );
     return () => {
-      isOver = true;
+      isCancelled = true;
     };
   }, [path, version]);
   return <CopyableText text={text} />;

@@ -4,7 +4,7 @@ import type { Reports } from "../live/reports.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { RunLinks } from "../model/run-links.ts";
 import { type ItemErrorsOf, itemCount } from "./item-errors.tsx";
-import { PhaseSign } from "./phase.tsx";
+import { PhaseIcon } from "./phase.tsx";
 
 interface Props {
   readonly failures: readonly Failure[];
@@ -29,12 +29,12 @@ export function Failures({ failures, jobs, reports, itemErrors, links }: Props) 
           if (job === undefined) return null;
           const step = job.steps.find(({ path }) => path === failure.steps.join("/"));
           const causes = causesOf(failure, reports(failure.log)?.value);
-          const kept = causes.filter(({ label }, index) => index < maxCauses || label !== undefined);
-          const hidden = causes.length - kept.length;
+          const visibleCauses = causes.filter(({ label }, index) => index < maxCauses || label !== undefined);
+          const hidden = causes.length - visibleCauses.length;
           const groups = itemErrors(job.status)?.value?.groups.slice(0, maxCauses) ?? [];
           const shown = [
             ...groups.map(({ message, count }) => ({ text: message, line: undefined, label: itemCount(count) })),
-            ...kept,
+            ...visibleCauses,
           ];
           return (
             <li key={`${job.path} ${step?.path}`}>
@@ -44,7 +44,7 @@ export function Failures({ failures, jobs, reports, itemErrors, links }: Props) 
                   href={step && failure.log ? links.toLog(job, step, line) : links.to(job, step)}
                   title={text}
                 >
-                  {index === 0 && <PhaseSign phase="Failed" silent />}
+                  {index === 0 && <PhaseIcon phase="Failed" silent />}
                   {label && <span class="origin">{label}</span>}
                   <code>{text}</code>
                   {index === 0 && <span class="where">{step ? `${job.label} › ${step.title}` : job.label}</span>}

@@ -1,7 +1,7 @@
 import { useState } from "preact/hooks";
 import type { TestCall, TestCallResult } from "#console/protocol.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { sizeOf } from "../model/sizes.ts";
 import { span } from "../model/times.ts";
 
@@ -16,7 +16,7 @@ export function FunctionCall({ namespace, name }: { readonly namespace: string; 
     const call: TestCall = { body: String(form.get("body")), contentType: String(form.get("contentType")) };
     setResult("pending");
     setResult(
-      await ask<TestCallResult>("POST", pathTo("calls", namespace, name), call).catch((error: unknown) => ({
+      await apiRequest<TestCallResult>("POST", pathTo("calls", namespace, name), call).catch((error: unknown) => ({
         durationMs: 0,
         failure: { message: errorMessage(error) },
       })),

@@ -1,7 +1,7 @@
 import { useEffect, useState } from "preact/hooks";
 import type { FunctionMetrics } from "#api/functions/api.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { after } from "../browser/clock.ts";
 import type { Fetched } from "../live/fetched.ts";
 
@@ -14,20 +14,20 @@ const milliseconds = (ms: number | undefined): string =>
 export function CallMetrics({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const [{ value, error }, setFetched] = useState<Fetched<FunctionMetrics>>({});
   useEffect(() => {
-    let isOver = false;
+    let isCancelled = false;
     let cancel: (() => void) | undefined;
     const refresh = async () => {
-      const fetched = await ask<FunctionMetrics>("GET", pathTo("metrics", namespace, name)).then(
+      const fetched = await apiRequest<FunctionMetrics>("GET", pathTo("metrics", namespace, name)).then(
         (metrics) => ({ value: metrics }),
         (thrown: unknown) => ({ error: errorMessage(thrown) }),
       );
-      if (isOver) return;
+      if (isCancelled) return;
       setFetched(fetched);
       cancel = after(refreshMs, refresh);
     };
     void refresh();
     return () => {
-      isOver = true;
+      isCancelled = true;
       cancel?.();
     };
   }, [namespace, name]);

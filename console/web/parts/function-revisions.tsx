@@ -2,7 +2,7 @@ import { useRef, useState } from "preact/hooks";
 import type { FunctionResource, FunctionRevision } from "#api/kinds/function.ts";
 import { revisionState } from "#sdk/functions/summary.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { Phase } from "./phase.tsx";
 import { type Column, Rows } from "./table.tsx";
 import { Ago } from "./time.tsx";
@@ -23,7 +23,7 @@ export function Revisions({ of, mayRollBack }: { readonly of: FunctionResource; 
     event.preventDefault();
     setState({ ...state, busy: true });
     try {
-      await ask("POST", pathTo("rollback", namespace, name), { revision: state.revision });
+      await apiRequest("POST", pathTo("rollback", namespace, name), { revision: state.revision });
       dialog.current?.close();
       // The button that opened the dialog is about to disappear.
       section.current?.focus();

@@ -31,20 +31,20 @@ export function GateReview({ job, jobs, summaries, isOpenByDefault, isLoading }:
   const isEarlier = (one: { readonly job: JobNode }) => earlier.has(one.job);
   const steps = summaries.steps.filter(isEarlier);
   const limit = summaries.steps.slice(0, summaries.limit).filter(isEarlier).length;
-  const written = steps.slice(0, limit).flatMap((one) => {
-    const text = reports(one.log)?.value?.summary;
-    return text === undefined ? [] : [{ ...one, text }];
+  const stepSummaries = steps.slice(0, limit).flatMap((finishedStep) => {
+    const text = reports(finishedStep.log)?.value?.summary;
+    return text === undefined ? [] : [{ ...finishedStep, text }];
   });
   const producers = [...earlier].filter(({ status }) => Object.keys(status.artifacts ?? {}).length > 0);
   const unread = <UnreadReports {...summaries} steps={steps} limit={limit} />;
-  if (written.length === 0 && producers.length === 0) return unread;
+  if (stepSummaries.length === 0 && producers.length === 0) return unread;
 
   const hasReports = (producer: JobNode) =>
     steps.slice(0, limit).every((one) => one.job !== producer || reports(one.log) !== undefined);
   const isInSummary = (producer: JobNode, name: string) =>
-    written.some((one) => one.job === producer && one.text.includes(name));
-  const previewed = (own: readonly JobNode[]) =>
-    own
+    stepSummaries.some((one) => one.job === producer && one.text.includes(name));
+  const previewed = (ownerJobs: readonly JobNode[]) =>
+    ownerJobs
       .filter(hasReports)
       .flatMap((one) => artifactsOfJob(one).filter(({ ref }) => imageTypeOf(ref.name) && !isInSummary(one, ref.name)))
       .slice(0, maxPreviewed)
@@ -55,7 +55,7 @@ export function GateReview({ job, jobs, summaries, isOpenByDefault, isLoading }:
       <summary>Results of earlier jobs</summary>
       {isOpen && (
         <div class="results" ref={scrollable}>
-          {written.map(({ job, step, log, text }) => (
+          {stepSummaries.map(({ job, step, log, text }) => (
             <div key={log.runName}>
               <h3>
                 <a href={links.to(job, step)}>
@@ -66,7 +66,7 @@ export function GateReview({ job, jobs, summaries, isOpenByDefault, isLoading }:
             </div>
           ))}
           {unread}
-          {[...Map.groupBy(producers, ({ owner }) => owner)].map(([owner, own]) => (
+          {[...Map.groupBy(producers, ({ owner }) => owner)].map(([owner, ownerJobs]) => (
             <Artifacts
               key={owner.metadata.uid}
               title={`Artifacts of ${jobs.find(({ called }) => called === owner)?.label ?? "earlier jobs"}`}
@@ -74,8 +74,8 @@ export function GateReview({ job, jobs, summaries, isOpenByDefault, isLoading }:
               namespace={owner.metadata.namespace ?? ""}
               name={lookupName(owner)}
               holder={owner}
-              artifacts={own.flatMap(artifactsOfJob).map(({ path, ref }) => [path, ref] as const)}
-              previewed={previewed(own)}
+              artifacts={ownerJobs.flatMap(artifactsOfJob).map(({ path, ref }) => [path, ref] as const)}
+              previewed={previewed(ownerJobs)}
             />
           ))}
         </div>

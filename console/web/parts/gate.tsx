@@ -2,10 +2,10 @@ import { useId, useState } from "preact/hooks";
 import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { type Approval, useApprovals } from "../live/approvals.ts";
 import type { JobNode } from "../model/job-tree.ts";
-import type { ShownStep } from "../model/steps.ts";
+import type { DisplayStep } from "../model/steps.ts";
 import { approveWithDefaultsVerb, rejectVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Field } from "./field.tsx";
@@ -53,7 +53,7 @@ export function Gates(shared: GatesProps) {
 
 interface Props {
   readonly job: JobNode;
-  readonly step: ShownStep;
+  readonly step: DisplayStep;
   /** All jobs of the run, and of the Workflows that it calls. */
   readonly jobs: readonly JobNode[];
   readonly inputs: Readonly<Record<string, unknown>>;
@@ -79,8 +79,8 @@ function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, i
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const open = async (event: SubmitEvent) => {
     event.preventDefault();
-    const given = new FormData(event.currentTarget as HTMLFormElement);
-    const values = Object.keys(answers).map((each) => [each, String(given.get(each) ?? "")] as const);
+    const formData = new FormData(event.currentTarget as HTMLFormElement);
+    const values = Object.keys(answers).map((each) => [each, String(formData.get(each) ?? "")] as const);
     const resume = {
       nodeFieldSelector,
       ...(values.length > 0 && { outputParameters: Object.fromEntries(values) }),
@@ -88,7 +88,7 @@ function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, i
     };
     setState({ busy: true });
     try {
-      await ask("POST", pathTo("actions", namespace, name), { action: "Resume", parameters: { resume } });
+      await apiRequest("POST", pathTo("actions", namespace, name), { action: "Resume", parameters: { resume } });
     } catch (error) {
       setState({ busy: false, error: errorMessage(error) });
     }
@@ -119,10 +119,10 @@ function Gate({ job, step, jobs, inputs, summaries, approval, isFirst, mayAct, i
       <GateReview job={job} jobs={jobs} summaries={summaries} isOpenByDefault={isFirst} isLoading={isLoading} />
       <div class="fields decision">
         <form id={formId} class="fields" onSubmit={open}>
-          {Object.entries(answers).map(([each, { options, description, default: preset }]) => (
+          {Object.entries(answers).map(([outputName, { options, description, default: preset }]) => (
             <Field
-              key={each}
-              name={each}
+              key={outputName}
+              name={outputName}
               description={description}
               options={options}
               preset={preset ?? ""}

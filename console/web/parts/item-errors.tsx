@@ -43,10 +43,10 @@ export function FailedItems({ namespace, batch, errors: { value, error }, failed
           <summary>
             <strong>{itemCount(count)}</strong> <code>{message}</code>
           </summary>
-          {examples.map(({ index, item, message: own, stderr }) => (
+          {examples.map(({ index, item, message: exampleMessage, stderr }) => (
             <div key={index}>
               <span class="dim">Item {index}:</span> <code>{item}</code>
-              <pre>{stderr.trim() === "" ? own : stderr}</pre>
+              <pre>{stderr.trim() === "" ? exampleMessage : stderr}</pre>
             </div>
           ))}
         </details>

@@ -3,9 +3,9 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { GraphJob, PlacedGraph, PlacedJob } from "../model/job-graph.ts";
-import { lookOf } from "../model/phases.ts";
+import { phaseStyleOf } from "../model/phases.ts";
 import { fillTitle } from "../model/titles.ts";
-import { PhaseSign } from "./phase.tsx";
+import { PhaseIcon } from "./phase.tsx";
 import { Duration } from "./time.tsx";
 import { ZoomPane } from "./zoom-pane.tsx";
 
@@ -32,9 +32,9 @@ export function JobGraph({ graph, selected, href }: Props) {
 
 /** The dependencies, and the frames around the jobs that share them. */
 export function Edges({ graph }: Pick<Props, "graph">) {
-  const ended = new Set(graph.jobs.filter(({ status }) => hasEnded(status?.phase)).map(({ id }) => id));
+  const endedIds = new Set(graph.jobs.filter(({ status }) => hasEnded(status?.phase)).map(({ id }) => id));
   const isDone = (from: string) =>
-    (graph.groups.find(({ ids }) => ids[0] === from)?.ids ?? [from]).every((id) => ended.has(id));
+    (graph.groups.find(({ ids }) => ids[0] === from)?.ids ?? [from]).every((id) => endedIds.has(id));
   return (
     <svg width={graph.width} height={graph.height} aria-hidden="true">
       {graph.groups.map(({ ids, x, y, width, height }) => (
@@ -53,22 +53,22 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
   const isSelected = selected === id || instances.some(([instance]) => instance === selected);
   return (
     <div
-      class={`job ${lookOf(phase)}${isSelected ? " selected" : ""}`}
+      class={`job ${phaseStyleOf(phase)}${isSelected ? " selected" : ""}`}
       style={{ left: `${x}px`, top: `${y}px`, width: `${width}px`, height: `${height}px` }}
     >
       <a href={href(id)} {...(isSelected && { "aria-current": "true" as const })}>
-        <PhaseSign phase={phase} />
+        <PhaseIcon phase={phase} />
         <span class="name">{id}</span>
         <Duration of={status} />
         <small>{detailOf(job)}</small>
       </a>
       {instances.length > 0 && (
         <div class="instances">
-          {instances.map(([instance, each]) => (
+          {instances.map(([instance, instanceStatus]) => (
             <span
               key={instance}
-              class={lookOf(shownPhase(each))}
-              title={`${instance} ${shownPhase(each)}\n${matrixValues(each.matrix)}`}
+              class={phaseStyleOf(shownPhase(instanceStatus))}
+              title={`${instance} ${shownPhase(instanceStatus)}\n${matrixValues(instanceStatus.matrix)}`}
             />
           ))}
         </div>
@@ -80,19 +80,19 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
 /** Summarizes a job's progress in a few words. */
 function detailOf({ status, instances, steps }: GraphJob): string {
   if (instances.length > 0) {
-    const ended = instances.filter(([, { phase }]) => hasEnded(phase)).length;
+    const endedCount = instances.filter(([, { phase }]) => hasEnded(phase)).length;
     const failed = instances.filter(([, { phase }]) => phase === "Failed").length;
     if (failed > 0) return `${failed} of ${instances.length} instances failed`;
-    return `${ended} of ${instances.length} instances`;
+    return `${endedCount} of ${instances.length} instances`;
   }
   if (status?.batchName !== undefined) return "runs a Batch";
   if (status?.workflowRunName !== undefined) return "calls a Workflow";
   if (status?.phase === "Skipped") return "skipped";
-  const all = status?.steps ?? [];
-  const current = all.find((step) => step.phase === "Running" || step.phase === "Suspended" || hasFailed(step));
+  const allSteps = status?.steps ?? [];
+  const current = allSteps.find((step) => step.phase === "Running" || step.phase === "Suspended" || hasFailed(step));
   if (current !== undefined)
     return fillTitle(steps.find(({ name }) => name === current.name)?.title ?? current.name, {});
-  const count = Math.max(all.length, steps.length);
+  const count = Math.max(allSteps.length, steps.length);
   if (count === 0) return "";
   return count === 1 ? "1 step" : `${count} steps`;
 }

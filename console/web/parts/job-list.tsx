@@ -4,14 +4,14 @@ import { useRovingFocus } from "../browser/roving-focus.ts";
 import { failuresFirst } from "../model/job-graph.ts";
 import { flatten, type JobNode } from "../model/job-tree.ts";
 import type { RunLinks } from "../model/run-links.ts";
-import type { ShownStep } from "../model/steps.ts";
-import { PhaseSign } from "./phase.tsx";
+import type { DisplayStep } from "../model/steps.ts";
+import { PhaseIcon } from "./phase.tsx";
 import { Duration } from "./time.tsx";
 
 interface Props {
   readonly jobs: readonly JobNode[];
   readonly selected: JobNode | undefined;
-  readonly step: ShownStep | undefined;
+  readonly step: DisplayStep | undefined;
   readonly links: RunLinks;
 }
 
@@ -51,7 +51,7 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
   return (
     <li>
       <a href={links.to(job)} title={job.label} {...(job === selected && { "aria-current": "page" as const })}>
-        <PhaseSign phase={shownPhase(job.status)} />
+        <PhaseIcon phase={shownPhase(job.status)} />
         <span class="name">{job.title}</span>
         {job.status !== job.latest && <small>attempt {job.status.attempt}</small>}
         <Duration of={job.status} />
@@ -62,17 +62,21 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
           {folded.length > 0 && (
             <li>
               <a href={links.to(job)} class="dim">
-                <PhaseSign phase="Succeeded" silent />
+                <PhaseIcon phase="Succeeded" silent />
                 {folded.length} succeeded
               </a>
             </li>
           )}
-          {steps.map((one) => (
-            <li key={one.path} class={one.path === one.name ? "step" : "step inner"}>
-              <a href={links.to(job, one)} title={one.title} {...(one === step && { "aria-current": "step" as const })}>
-                <PhaseSign phase={shownPhase(job.status, one)} />
-                <span class="name">{one.title}</span>
-                {shownPhase(job.status, one) !== "Queued" && <Duration of={one} />}
+          {steps.map((jobStep) => (
+            <li key={jobStep.path} class={jobStep.path === jobStep.name ? "step" : "step inner"}>
+              <a
+                href={links.to(job, jobStep)}
+                title={jobStep.title}
+                {...(jobStep === step && { "aria-current": "step" as const })}
+              >
+                <PhaseIcon phase={shownPhase(job.status, jobStep)} />
+                <span class="name">{jobStep.title}</span>
+                {shownPhase(job.status, jobStep) !== "Queued" && <Duration of={jobStep} />}
               </a>
             </li>
           ))}

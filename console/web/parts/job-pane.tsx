@@ -12,13 +12,13 @@ import { useStepRun } from "../live/step-run.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import { objectPath, runPath } from "../model/paths.ts";
 import { numberIn, type RunLinks } from "../model/run-links.ts";
-import type { ShownStep } from "../model/steps.ts";
+import type { DisplayStep } from "../model/steps.ts";
 import { span } from "../model/times.ts";
 import { rerunVerb, skipVerb } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { FailedItems, type ItemErrorsOf } from "./item-errors.tsx";
 import { LogView } from "./log-view.tsx";
-import { Phase, PhaseSign } from "./phase.tsx";
+import { Phase, PhaseIcon } from "./phase.tsx";
 import { StepSummary } from "./step-summary.tsx";
 import { Duration } from "./time.tsx";
 import { Usage } from "./usage.tsx";
@@ -29,22 +29,22 @@ interface Props {
   readonly job: JobNode;
   /** The job itself, or the top-level job that called its Workflow. */
   readonly top: JobNode;
-  readonly step: ShownStep | undefined;
+  readonly step: DisplayStep | undefined;
   readonly summary: string | undefined;
   readonly itemErrors: ItemErrorsOf;
   /** Whether the steps or the called run may still be on their way. */
   readonly isLoading: boolean;
   readonly links: RunLinks;
-  readonly may: Permissions;
+  readonly permissions: Permissions;
   readonly onAction: () => void;
 }
 
 /** One job: the log of one of its steps, the instances of its matrix, or the jobs of the Workflow that it calls. */
-export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, links, may, onAction }: Props) {
+export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, links, permissions, onAction }: Props) {
   const { namespace = "" } = run.metadata;
   const { workflowRunName, batchName, outputs, cannotMove } = job.status;
   const waitedMs = isInQueue(job.status) ? 0 : queuedMsOf(job.status, 0);
-  const skip = may.start && !isLoading ? skipVerb(run, job, top) : undefined;
+  const skip = permissions.start && !isLoading ? skipVerb(run, job, top) : undefined;
   const verbs = [skip, rerunVerb(run, job)].filter((verb) => verb !== undefined);
   const stepRun = useStepRun(namespace, step?.runName, isFromArchive(run));
   // The plan does not include the steps of Actions.
@@ -76,7 +76,7 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
         {workflowRunName !== undefined && <a href={runPath(namespace, workflowRunName)}>{workflowRunName}</a>}
         {batchName !== undefined && <a href={objectPath("batches", namespace, batchName)}>view Batch</a>}
         {job.kind !== "matrix" && <JobAttempts job={job} step={step} links={links} />}
-        {may.act && <Actions run={run} verbs={verbs} subject={job.label} onDone={onAction} />}
+        {permissions.act && <Actions run={run} verbs={verbs} subject={job.label} onDone={onAction} />}
       </header>
       {isInQueue(job.status) && (
         <p class="notice">This job is waiting for a Pod with free capacity. Its timeout is paused.</p>
@@ -131,7 +131,7 @@ function AttemptSwitcher({ label, choices, shown }: { label: string; choices: re
       <span class="dim">{label}</span>
       {choices.map(({ number, phase, href }) => (
         <a key={number} href={href} {...(number === shown && { "aria-current": "true" as const })}>
-          <PhaseSign phase={phase} /> {number}
+          <PhaseIcon phase={phase} /> {number}
         </a>
       ))}
     </nav>
@@ -141,15 +141,15 @@ function AttemptSwitcher({ label, choices, shown }: { label: string; choices: re
 function JobAttempts({ job, step, links }: Pick<Props, "job" | "step" | "links">) {
   const { attempts = [], attempt = 1, phase } = job.latest;
   // The step stays selected, unless it belongs to an Action, whose steps have other paths in an earlier attempt.
-  const kept = step?.path === step?.name ? step : undefined;
-  const choices = [...attempts, { number: attempt, phase }].map((one) => ({
-    ...one,
-    href: links.toAttempt(job, one.number, kept),
+  const topLevelStep = step?.path === step?.name ? step : undefined;
+  const choices = [...attempts, { number: attempt, phase }].map((jobAttempt) => ({
+    ...jobAttempt,
+    href: links.toAttempt(job, jobAttempt.number, topLevelStep),
   }));
   return <AttemptSwitcher label="Attempt" choices={choices} shown={job.status.attempt ?? 1} />;
 }
 
-function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly step: ShownStep }) {
+function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly step: DisplayStep }) {
   const { query, route } = useLocation();
   const { runName, phase, reason, message, attempt: last = 1 } = step;
   if (runName === undefined || isUnconfirmed(step)) {
@@ -180,7 +180,7 @@ function StepLog({ job, step, links }: Pick<Props, "job" | "links"> & { readonly
   );
 }
 
-function whyNoLog(step: ShownStep, job: JobNode): string {
+function whyNoLog(step: DisplayStep, job: JobNode): string {
   const { phase, chart } = step;
   const message = stepMessage(step);
   if (phase === "Suspended") return "This gate is waiting. Its form is at the top of the page.";

@@ -1,6 +1,6 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { runPath } from "../model/paths.ts";
-import { PhaseSign } from "./phase.tsx";
+import { PhaseIcon } from "./phase.tsx";
 
 const phases = { Succeeded: "Succeeded", Failed: "Failed", TimedOut: "Failed", Stopped: "Cancelled" } as const;
 
@@ -10,7 +10,7 @@ export function LastResult({ metadata, status }: Pick<Workflow, "metadata" | "st
   const { name, result } = status.lastRun;
   return (
     <a href={runPath(metadata.namespace ?? "", name)}>
-      <PhaseSign phase={phases[result]} silent /> {result}
+      <PhaseIcon phase={phases[result]} silent /> {result}
     </a>
   );
 }

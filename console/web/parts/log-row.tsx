@@ -1,5 +1,5 @@
 import { piecesOf } from "../model/ansi.ts";
-import type { ShownLine } from "../model/log-document.ts";
+import type { DisplayLine } from "../model/log-document.ts";
 
 /** The width of a timestamp and the gap after it, in characters. The stylesheet has the same value. */
 export const timestampColumns = 14;
@@ -12,7 +12,7 @@ const timeFormat = new Intl.DateTimeFormat("en-GB", {
 });
 
 interface Props {
-  readonly line: ShownLine;
+  readonly line: DisplayLine;
   /** The width of the line number and the gap after it, in characters. */
   readonly numberColumns: number;
   readonly showsTime: boolean;

@@ -1,11 +1,11 @@
 import { download } from "../browser/download.ts";
 import { showsTimestamps, wrapsLines } from "../browser/preferences.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
-import type { ShownLine } from "../model/log-document.ts";
+import type { DisplayLine } from "../model/log-document.ts";
 import { zoneAt } from "../model/times.ts";
 
 interface Props {
-  readonly lines: readonly ShownLine[];
+  readonly lines: readonly DisplayLine[];
   readonly fileName: string;
   readonly search: string;
   /** The number of lines or of search results. */

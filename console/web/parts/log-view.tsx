@@ -15,7 +15,7 @@ import { LogToolbar } from "./log-toolbar.tsx";
 const rowHeight = 24;
 
 /** The number of lines that are rendered above and below the visible lines. */
-const spareLines = 20;
+const overscanLines = 20;
 
 /** The number of rows that stay visible above a line that the log jumps to. */
 const contextRows = 4;
@@ -127,8 +127,8 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
   const count = content.count;
   const isLive = !log.ended && log.error === undefined && outage.value === undefined;
   const counted = search === "" ? `${count} line${count === 1 ? "" : "s"}` : `${hit + 1} of ${hits.length}`;
-  const first = Math.max(0, indexAt(scrollTop) - spareLines);
-  const end = Math.min(lines.length, indexAt(scrollTop + height) + spareLines);
+  const first = Math.max(0, indexAt(scrollTop) - overscanLines);
+  const end = Math.min(lines.length, indexAt(scrollTop + height) + overscanLines);
   return (
     <section class="log" aria-label="Log" onWheel={touch} onPointerDown={touch} onKeyDown={touch}>
       <LogToolbar
@@ -152,18 +152,18 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
       >
         <span class="ruler" style={{ width: `${rulerLength}ch` }} />
         <div style={{ paddingTop: `${topOf(first)}px`, paddingBottom: `${topOf(lines.length) - topOf(end)}px` }}>
-          {lines.slice(first, end).map((one) => (
-            <Fragment key={one.number}>
-              {attemptStarts.has(one.number) && <div class="attempt-start">Attempt {one.attempt}</div>}
+          {lines.slice(first, end).map((logLine) => (
+            <Fragment key={logLine.number}>
+              {attemptStarts.has(logLine.number) && <div class="attempt-start">Attempt {logLine.attempt}</div>}
               <LogRow
-                line={one}
+                line={logLine}
                 numberColumns={numberColumns}
                 showsTime={showsTimestamps.value}
-                isHit={hitSet.has(one.number)}
-                isCurrent={one.number === cursor?.number}
-                isOpen={one.command === "group" && isOpen(one.number)}
-                onLink={() => onLine(one.number)}
-                onToggle={() => toggle(one.number)}
+                isHit={hitSet.has(logLine.number)}
+                isCurrent={logLine.number === cursor?.number}
+                isOpen={logLine.command === "group" && isOpen(logLine.number)}
+                onLink={() => onLine(logLine.number)}
+                onToggle={() => toggle(logLine.number)}
               />
             </Fragment>
           ))}

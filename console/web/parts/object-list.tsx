@@ -89,8 +89,8 @@ export function FilteredList<T extends KubeObject>(props: Props<T> & { readonly 
             onChange={({ currentTarget }) => setFilter({ phase: currentTarget.value })}
           >
             <option value="">All phases</option>
-            {phases.map((one) => (
-              <option key={one}>{one}</option>
+            {phases.map((phaseName) => (
+              <option key={phaseName}>{phaseName}</option>
             ))}
           </select>
         )}

@@ -15,7 +15,7 @@ interface Props<T extends KubeObject> {
   readonly namespace: string;
   readonly name: string;
   /** Rendered in addition to the message that the object was not found. */
-  readonly whenGone?: ComponentChildren;
+  readonly notFound?: ComponentChildren;
   readonly children: (object: T) => ComponentChildren;
 }
 
@@ -23,7 +23,7 @@ interface Props<T extends KubeObject> {
 export function ObjectPage<T extends KubeObject>(props: Props<T>) {
   const { resource, namespace, name, children } = props;
   useTitle(`${name} · ${namespace}`);
-  const { object, gone, error } = useObject<T>({ resource, namespace, name });
+  const { object, isMissing, error } = useObject<T>({ resource, namespace, name });
   return (
     <main id="main">
       <p class="crumbs">
@@ -34,7 +34,7 @@ export function ObjectPage<T extends KubeObject>(props: Props<T>) {
       {error !== undefined && <ErrorMessage error={error} />}
       {object !== undefined
         ? children(object)
-        : error === undefined && (gone ? <FromArchive {...props} /> : <Loading />)}
+        : error === undefined && (isMissing ? <FromArchive {...props} /> : <Loading />)}
     </main>
   );
 }
@@ -42,7 +42,7 @@ export function ObjectPage<T extends KubeObject>(props: Props<T>) {
 const Loading = () => <p class="dim empty">Loading…</p>;
 
 /** Shows the archived copy of an object that is not in the cluster. */
-function FromArchive<T extends KubeObject>({ resource, namespace, name, whenGone, children }: Props<T>) {
+function FromArchive<T extends KubeObject>({ resource, namespace, name, notFound, children }: Props<T>) {
   const path = pathTo("archive", resource, namespace, name);
   const isArchivable = archivable.some(({ plural }) => plural === resource);
   const fetched = useFetched<T[]>(isArchivable ? [path] : []).get(path);
@@ -51,7 +51,7 @@ function FromArchive<T extends KubeObject>({ resource, namespace, name, whenGone
   if (isArchivable && fetched === undefined) return <Loading />;
   return (
     <>
-      {whenGone}
+      {notFound}
       <ArchiveError error={fetched?.error} />
       <p class="dim empty">
         {name} was not found in namespace {namespace}. It may have been deleted.

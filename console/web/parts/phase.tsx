@@ -1,5 +1,5 @@
 import { outage } from "../live/connection.ts";
-import { lookOf } from "../model/phases.ts";
+import { phaseStyleOf } from "../model/phases.ts";
 
 const shapes = {
   waiting: (
@@ -44,36 +44,37 @@ const shapes = {
 } as const;
 
 /** The icon of a phase. Its name is available to screen readers and on hover. */
-export function PhaseSign({ phase, silent = false }: { readonly phase: string; readonly silent?: boolean }) {
-  const look = lookOf(phase);
+export function PhaseIcon({ phase, silent = false }: { readonly phase: string; readonly silent?: boolean }) {
+  const style = phaseStyleOf(phase);
   return (
     <svg
-      class={`sign ${look}${look === "running" && outage.value === undefined ? " spin" : ""}`}
+      class={`sign ${style}${style === "running" && outage.value === undefined ? " spin" : ""}`}
       viewBox="0 0 16 16"
       {...(silent ? { "aria-hidden": true } : { role: "img" })}
     >
       <title>{phase}</title>
-      {shapes[look]}
+      {shapes[style]}
     </svg>
   );
 }
 
 /** The sign and the name of a phase. During an outage, a phase that may have changed since is marked as the last known phase. */
 export function Phase({ phase }: { readonly phase: string }) {
-  const look = lookOf(phase);
+  const style = phaseStyleOf(phase);
   const isFinal =
-    (look === "good" && !["Ready", "Deployed", "Serving"].includes(phase)) || ["bad", "left", "skipped"].includes(look);
+    (style === "good" && !["Ready", "Deployed", "Serving"].includes(phase)) ||
+    ["bad", "left", "skipped"].includes(style);
   if (outage.value !== undefined && !isFinal) {
     return (
       <span class="phase waiting">
-        <PhaseSign phase="Unknown" silent />
+        <PhaseIcon phase="Unknown" silent />
         Unknown (was {phase})
       </span>
     );
   }
   return (
-    <span class={`phase ${look}`}>
-      <PhaseSign phase={phase} silent />
+    <span class={`phase ${style}`}>
+      <PhaseIcon phase={phase} silent />
       {phase}
     </span>
   );

@@ -12,7 +12,7 @@ import { byScheduledTime, runCount, scheduledAt } from "../model/run-grid.ts";
 import { localTime } from "../model/times.ts";
 import { parentOf } from "../model/verbs.ts";
 import { FailureLine } from "./failure-line.tsx";
-import { PhaseSign } from "./phase.tsx";
+import { PhaseIcon } from "./phase.tsx";
 
 /** The maximum number of runs that the dialog offers. */
 const maxRuns = 100;
@@ -223,7 +223,7 @@ function Progress({ runs, onClose }: StageProps) {
     return () => removeEventListener("keydown", onKeyDown);
   }, [isDone]);
   const counts = [...Map.groupBy(results, ({ outcome }) => outcome)].map(
-    ([outcome, all]) => `${outcome}: ${all.length}.`,
+    ([outcome, group]) => `${outcome}: ${group.length}.`,
   );
   return (
     <div class="fields">
@@ -233,7 +233,7 @@ function Progress({ runs, onClose }: StageProps) {
           const result = results[index];
           return (
             <li key={run.metadata.uid}>
-              <PhaseSign phase={result === undefined ? "Waiting" : signs[result.outcome]} silent />{" "}
+              <PhaseIcon phase={result === undefined ? "Waiting" : signs[result.outcome]} silent />{" "}
               <a
                 href={runPath(
                   run.metadata.namespace ?? "",

@@ -3,7 +3,7 @@ import { isFromArchive, lookupName } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { useGridFocus } from "../browser/grid-focus.ts";
 import { runPath } from "../model/paths.ts";
-import { lookOf, runOutcome } from "../model/phases.ts";
+import { phaseStyleOf, runOutcome } from "../model/phases.ts";
 import {
   durationScale,
   failsRun,
@@ -13,10 +13,10 @@ import {
   headingsOf,
   maxInstanceRows,
   scheduledAt,
-  shownInstances,
+  visibleInstances,
 } from "../model/run-grid.ts";
 import { localTime, span } from "../model/times.ts";
-import { PhaseSign } from "./phase.tsx";
+import { PhaseIcon } from "./phase.tsx";
 
 interface Props {
   readonly runs: readonly WorkflowRun[];
@@ -75,7 +75,7 @@ function RunHeader({ run, heading, scaleMs }: RunHeaderProps) {
   return (
     <th scope="col">
       <a
-        class={lookOf(outcome)}
+        class={phaseStyleOf(outcome)}
         href={runPath(namespace, lookupName(run))}
         title={label}
         aria-label={`${label}, ${heading}`}
@@ -90,7 +90,7 @@ function RunHeader({ run, heading, scaleMs }: RunHeaderProps) {
             />
           )}
         </span>
-        <PhaseSign phase={outcome} silent />
+        <PhaseIcon phase={outcome} silent />
       </a>
     </th>
   );
@@ -99,7 +99,7 @@ function RunHeader({ run, heading, scaleMs }: RunHeaderProps) {
 function JobRows({ runs, job }: Pick<Props, "runs"> & { readonly job: GridRow }) {
   const [isExpanded, setExpanded] = useState(false);
   const total = job.instances.length;
-  const instances = shownInstances(job, isExpanded);
+  const instances = visibleInstances(job, isExpanded);
   const more = total > maxInstanceRows ? `Show ${maxInstanceRows} of ${total}` : `Show all ${total}`;
   return (
     <tbody>
@@ -160,7 +160,7 @@ function JobLink({ run, jobLabel, cell }: JobLinkProps) {
   return useMemo(
     () => (
       <a class={failsRun(cell) ? "failed" : undefined} href={href} title={label} aria-label={label} tabIndex={-1}>
-        <PhaseSign phase={phase} silent />
+        <PhaseIcon phase={phase} silent />
       </a>
     ),
     [href, label],

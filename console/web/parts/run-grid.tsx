@@ -7,7 +7,7 @@ import type { RunResults } from "#console/job-results.ts";
 import { useJobResults } from "../live/job-results.ts";
 import { runOutcome } from "../model/phases.ts";
 import { type GridRow, gridRows, mostFailed, runCount } from "../model/run-grid.ts";
-import { PhaseSign } from "./phase.tsx";
+import { PhaseIcon } from "./phase.tsx";
 import { GridTable } from "./run-grid-table.tsx";
 
 interface Props {
@@ -100,7 +100,7 @@ function Legend({ runs, rows }: Pick<Props, "runs"> & { readonly rows: readonly 
     <p class="legend dim">
       {[...phases].sort().map((phase) => (
         <span key={phase}>
-          <PhaseSign phase={phase} silent /> {phase}
+          <PhaseIcon phase={phase} silent /> {phase}
         </span>
       ))}
       <span>Bars show the durations of the runs. A broken bar is longer than the scale.</span>

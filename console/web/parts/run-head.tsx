@@ -14,24 +14,24 @@ import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
 import { Ago, Duration } from "./time.tsx";
 import { Commit, StartedBy, TriggerFacts } from "./trigger.tsx";
-import { Why } from "./why.tsx";
+import { StatusReason } from "./why.tsx";
 
 interface Props {
   readonly run: WorkflowRun;
   /** The runs of the Workflows that the run calls. */
   readonly called: readonly WorkflowRun[];
   readonly inputs: Readonly<Record<string, unknown>>;
-  readonly may: Permissions;
+  readonly permissions: Permissions;
   /** Whether the page explains the run's state with a list of failures or gates. */
   readonly isExplained: boolean;
   readonly onAction: () => void;
 }
 
 /** The name, state and inputs of a WorkflowRun, and the actions that apply to the whole run. */
-export function RunHead({ run, called, inputs, may, isExplained, onAction }: Props) {
+export function RunHead({ run, called, inputs, permissions, isExplained, onAction }: Props) {
   const { metadata, spec, status } = run;
   const { namespace = "", name } = metadata;
-  const lack = [run, ...called].map(lackOf).find(Boolean);
+  const blocker = [run, ...called].map(lackOf).find(Boolean);
   const actor = metadata.annotations?.[annotations.actor];
   const trigger = status?.trigger;
   const isOverride = ([input]: Input) => (trigger ?? spec.github) !== undefined && input.startsWith("github_");
@@ -88,20 +88,24 @@ export function RunHead({ run, called, inputs, may, isExplained, onAction }: Pro
         <Inputs title="Inputs" inputs={Object.entries(inputs).filter((input) => !isOverride(input))} />
         <Inputs title="GitHub context" inputs={Object.entries(inputs).filter(isOverride)} isFolded />
       </div>
-      <Actions run={run} verbs={may.act ? verbsFor(run) : []} onDone={onAction}>
-        {may.start && workflow !== undefined && (
+      <Actions run={run} verbs={permissions.act ? verbsFor(run) : []} onDone={onAction}>
+        {permissions.start && workflow !== undefined && (
           <a href={withQuery(objectPath("workflows", namespace, workflow), { from: lookupName(run) })}>
             Edit inputs and run again
           </a>
         )}
       </Actions>
       {!isExplained && (
-        <Why of={{ ...status, phase }} subject={subject} omitAdvice={parent !== undefined && hasEnded(status?.phase)} />
+        <StatusReason
+          of={{ ...status, phase }}
+          subject={subject}
+          omitAdvice={parent !== undefined && hasEnded(status?.phase)}
+        />
       )}
       {parent !== undefined && status?.phase === "Failed" && (
         <p class="notice">This run is a job of another run. To run it again, retry {parent}.</p>
       )}
-      {lack !== undefined && <Why of={lack} subject={subject} />}
+      {blocker !== undefined && <StatusReason of={blocker} subject={subject} />}
     </header>
   );
 }
@@ -118,22 +122,22 @@ interface InputsProps {
 }
 
 export function Inputs({ title, inputs, isFolded = false }: InputsProps) {
-  const all = inputs.map(([name, value]) => [name, inputText(value)] as const);
-  if (all.length === 0) return null;
+  const entries = inputs.map(([name, value]) => [name, inputText(value)] as const);
+  if (entries.length === 0) return null;
   const list = (
     <ul class="inputs" aria-label={title}>
-      {all.map(([name, value]) => (
+      {entries.map(([name, value]) => (
         <li key={name}>
           <span class="dim">{name}</span> <code>{value || '""'}</code>
         </li>
       ))}
     </ul>
   );
-  if (!isFolded && all.length <= maxUnfolded && all.every(([, value]) => value.length <= 80)) return list;
+  if (!isFolded && entries.length <= maxUnfolded && entries.every(([, value]) => value.length <= 80)) return list;
   return (
     <details>
       <summary>
-        {title} ({all.length})
+        {title} ({entries.length})
       </summary>
       {list}
     </details>

@@ -1,18 +1,18 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowPermissions } from "#console/protocol.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
 import { ConfirmedActions } from "./confirmed-actions.tsx";
 import { At } from "./time.tsx";
 
 const pause = {
   label: "Pause",
-  meaning: "This schedule starts no runs until you resume it. Runs that have already started continue.",
+  description: "This schedule starts no runs until you resume it. Runs that have already started continue.",
 };
 const resume = {
   label: "Resume",
-  meaning: "This schedule starts runs again. The times that passed during the pause get no runs.",
+  description: "This schedule starts runs again. The times that passed during the pause get no runs.",
 };
 
 interface Props {
@@ -27,7 +27,7 @@ export function Schedule({ workflow: { metadata, spec }, upcoming }: Props) {
   const mayChange = useFetched<WorkflowPermissions>([path]).get(path)?.value?.change;
   const toggle = (index: number, suspend: boolean) => ({
     ...(suspend ? pause : resume),
-    perform: () => ask("POST", pathTo("workflows", namespace, name, "schedule"), { index, generation, suspend }),
+    perform: () => apiRequest("POST", pathTo("workflows", namespace, name, "schedule"), { index, generation, suspend }),
   });
   return (
     <section class="schedule" aria-label="Schedule">

@@ -2,7 +2,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import type { SessionFile, SessionResult } from "#api/sessions/api.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { withQuery } from "../model/paths.ts";
 import { sizeOf } from "../model/sizes.ts";
 import { type Column, Rows } from "./table.tsx";
@@ -52,7 +52,10 @@ function Directory({
   const latest = useRef(0);
   const load = async (before?: Listing) => {
     const request = ++latest.current;
-    const next = await ask<SessionResult>("POST", pathTo("files", namespace, name), { path, after: before?.next }).then(
+    const next = await apiRequest<SessionResult>("POST", pathTo("files", namespace, name), {
+      path,
+      after: before?.next,
+    }).then(
       (page) => ({ ...page, path, files: [...(before?.files ?? []), ...(page.files ?? [])] }),
       (error: unknown) => ({ ...before, path, error: errorMessage(error) }),
     );

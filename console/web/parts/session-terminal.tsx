@@ -15,15 +15,15 @@ export function SessionTerminal({ namespace, name, isReady }: Props) {
   useEffect(() => {
     if (!isOpen) return;
     let close: (() => void) | undefined;
-    let isOver = false;
+    let isCancelled = false;
     import("../browser/terminal.ts").then(
       ({ openTerminal }) => {
-        if (!isOver && box.current !== null) close = openTerminal(box.current, { namespace, name }, setState);
+        if (!isCancelled && box.current !== null) close = openTerminal(box.current, { namespace, name }, setState);
       },
-      () => isOver || setState({ message: "Could not load the terminal. Reload the page.", hasEnded: true }),
+      () => isCancelled || setState({ message: "Could not load the terminal. Reload the page.", hasEnded: true }),
     );
     return () => {
-      isOver = true;
+      isCancelled = true;
       close?.();
     };
   }, [isOpen, namespace, name]);

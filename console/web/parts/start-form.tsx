@@ -5,7 +5,7 @@ import type { Permissions, StartRequest } from "#console/protocol.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { truthWords } from "#workflows/yaml-words.ts";
-import { ask, pathTo } from "../browser/api.ts";
+import { apiRequest, pathTo } from "../browser/api.ts";
 import { useFetched } from "../live/fetched.ts";
 import { runPath } from "../model/paths.ts";
 import { inputText } from "../model/titles.ts";
@@ -32,10 +32,10 @@ export function StartForm({ workflow, earlier }: Props) {
   const [state, setState] = useState<{ readonly busy: boolean; readonly error?: string }>({ busy: false });
   const submit = async (event: SubmitEvent) => {
     event.preventDefault();
-    const given = new FormData(event.currentTarget as HTMLFormElement);
+    const formData = new FormData(event.currentTarget as HTMLFormElement);
     const texts = Object.entries(inputs).map(([input, { type }]) => {
       if (type === "artifact") return [input, values.get(input) ?? ""] as const;
-      const value = given.get(input);
+      const value = formData.get(input);
       return [input, type === "boolean" ? String(value !== null) : String(value ?? "")] as const;
     });
     // Omitting an input would select its default, so an emptied field is sent as an empty string.
@@ -45,7 +45,7 @@ export function StartForm({ workflow, earlier }: Props) {
     const request: StartRequest = { inputs: Object.fromEntries(sent), ...(earlier && { from: earlier.from }) };
     setState({ busy: true });
     try {
-      const started = await ask<{ name: string }>("POST", pathTo("start", namespace, name), request);
+      const started = await apiRequest<{ name: string }>("POST", pathTo("start", namespace, name), request);
       route(runPath(namespace, started.name));
     } catch (error) {
       setState({ busy: false, error: errorMessage(error) });

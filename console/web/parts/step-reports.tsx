@@ -2,12 +2,12 @@ import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { Reports, StepLog } from "../live/reports.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { RunLinks } from "../model/run-links.ts";
-import type { ShownStep } from "../model/steps.ts";
+import type { DisplayStep } from "../model/steps.ts";
 import { StepSummary } from "./step-summary.tsx";
 
 export interface FinishedStep {
   readonly job: JobNode;
-  readonly step: ShownStep;
+  readonly step: DisplayStep;
   readonly log: StepLog;
 }
 
@@ -26,13 +26,15 @@ const levels = { error: "Error", warning: "Warning", notice: "Notice" } as const
 export function StepReports(props: StepReportsProps) {
   const { steps, limit, reports, links } = props;
   const roving = useRovingFocus();
-  const read = steps.slice(0, limit).map((one) => {
-    const report = reports(one.log)?.value;
-    return { ...one, report, where: `${one.job.label} › ${one.step.title}` };
+  const read = steps.slice(0, limit).map((finishedStep) => {
+    const report = reports(finishedStep.log)?.value;
+    return { ...finishedStep, report, where: `${finishedStep.job.label} › ${finishedStep.step.title}` };
   });
   const annotations = Object.keys(levels).flatMap((level) =>
-    read.flatMap((one) =>
-      (one.report?.annotations ?? []).filter((each) => each.level === level).map((each) => ({ ...one, ...each })),
+    read.flatMap((stepReport) =>
+      (stepReport.report?.annotations ?? [])
+        .filter((each) => each.level === level)
+        .map((each) => ({ ...stepReport, ...each })),
     ),
   );
   const omitted = read.reduce((sum, { report }) => sum + (report?.omitted ?? 0), 0);

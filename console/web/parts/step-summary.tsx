@@ -6,7 +6,7 @@ import { useFetched } from "../live/fetched.ts";
 import { type ArtifactSource, findFile } from "../model/artifact-source.ts";
 import type { JobNode } from "../model/job-tree.ts";
 import type { ArtifactImageNode } from "../model/safe-markdown.ts";
-import type { ShownStep } from "../model/steps.ts";
+import type { DisplayStep } from "../model/steps.ts";
 import { ArtifactImage, MissingImage } from "./artifact-image.tsx";
 import { Markdown } from "./markdown.tsx";
 
@@ -15,7 +15,7 @@ const maxImages = 20;
 
 interface Props {
   readonly job: JobNode;
-  readonly step: ShownStep;
+  readonly step: DisplayStep;
   readonly text: string;
 }
 

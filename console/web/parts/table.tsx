@@ -22,7 +22,7 @@ interface Props<T> {
 
 /** The height of a row in pixels, which must match the style sheet. */
 const rowHeight = 44;
-const spare = 15;
+const overscanRows = 15;
 
 /** A table of Kubernetes objects. */
 export function Table<T extends KubeObject>(props: Props<T>) {
@@ -35,27 +35,29 @@ export function Rows<T>(props: Props<T> & { readonly keyOf: (row: T, index: numb
   const body = useRef<HTMLTableSectionElement>(null);
   const [range, setRange] = useState({ first: 0, last: 60 });
   useEffect(() => {
-    const look = () => {
+    const updateRange = () => {
       const top = -(body.current?.getBoundingClientRect().top ?? 0);
-      const first = Math.max(0, Math.floor(top / rowHeight) - spare);
+      const first = Math.max(0, Math.floor(top / rowHeight) - overscanRows);
       setRange((old) => {
-        const last = first + Math.ceil(innerHeight / rowHeight) + 2 * spare;
+        const last = first + Math.ceil(innerHeight / rowHeight) + 2 * overscanRows;
         return old.first === first && old.last === last ? old : { first, last };
       });
     };
-    look();
-    addEventListener("scroll", look, { passive: true });
-    addEventListener("resize", look);
+    updateRange();
+    addEventListener("scroll", updateRange, { passive: true });
+    addEventListener("resize", updateRange);
     return () => {
-      removeEventListener("scroll", look);
-      removeEventListener("resize", look);
+      removeEventListener("scroll", updateRange);
+      removeEventListener("resize", updateRange);
     };
   }, []);
   const keys = rows.map(keyOf);
   const { active, ...handlers } = useTableFocus(body, keys, isComplete);
   if (rows.length === 0) return <p class="dim empty">{empty}</p>;
   const visible = Array.from({ length: range.last - range.first }, (_, offset) => range.first + offset);
-  const shown = [...new Set([...visible, active])].filter((index) => index < rows.length).sort((a, b) => a - b);
+  const renderedIndexes = [...new Set([...visible, active])]
+    .filter((index) => index < rows.length)
+    .sort((a, b) => a - b);
   const gap = (key: string, count: number) =>
     count > 0 ? [<Gap key={key} rows={count} columns={columns.length} />] : [];
   return (
@@ -71,15 +73,15 @@ export function Rows<T>(props: Props<T> & { readonly keyOf: (row: T, index: numb
       </thead>
       <tbody ref={body} {...handlers}>
         {[
-          ...shown.flatMap((index, at) => [
-            ...gap(at === 0 ? "above" : "between", index - (shown[at - 1] ?? -1) - 1),
+          ...renderedIndexes.flatMap((index, at) => [
+            ...gap(at === 0 ? "above" : "between", index - (renderedIndexes[at - 1] ?? -1) - 1),
             <tr key={keys[index]} data-key={keys[index]} aria-rowindex={index + 2}>
               {columns.map((column) => (
                 <Cell key={column.title} column={column} row={rows[index] as T} />
               ))}
             </tr>,
           ]),
-          ...gap("below", rows.length - (shown.at(-1) ?? -1) - 1),
+          ...gap("below", rows.length - (renderedIndexes.at(-1) ?? -1) - 1),
         ]}
       </tbody>
     </table>

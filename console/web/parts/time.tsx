@@ -1,7 +1,7 @@
 import { isInQueue, type JobTimes, queuedMsOf } from "#api/workflows/job-times.ts";
 import { ticking } from "../browser/clock.ts";
 import { outage } from "../live/connection.ts";
-import { ago, lasted, localTime, span } from "../model/times.ts";
+import { ago, elapsedText, localTime, span } from "../model/times.ts";
 
 interface MomentProps {
   readonly time: string | undefined;
@@ -38,6 +38,6 @@ export function Duration({ of }: { readonly of: JobTimes | undefined }) {
   if (of?.startTime === undefined) return null;
   // A finished duration no longer changes, so it is not re-rendered every second.
   const now = of.completionTime === undefined ? lastKnownTime() : 0;
-  const text = isInQueue(of) ? `waiting ${span(queuedMsOf(of, now))}` : lasted(of, now);
+  const text = isInQueue(of) ? `waiting ${span(queuedMsOf(of, now))}` : elapsedText(of, now);
   return <span class="time">{text}</span>;
 }

@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { parseTime } from "#util/time.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import type { JobNode } from "../model/job-tree.ts";
-import { lookOf } from "../model/phases.ts";
+import { phaseStyleOf } from "../model/phases.ts";
 import type { RunLinks } from "../model/run-links.ts";
 import { type TimelineRow, timelineOf, totalOf } from "../model/timeline.ts";
 import { span as roughly } from "../model/times.ts";
@@ -32,8 +32,8 @@ export function Timeline({ run: { status }, jobs, links }: Props) {
   const start = parseTime(status?.startTime);
   if (start === undefined) return null;
   const end = Math.max(start + 1, parseTime(status?.completionTime) ?? lastKnownTime());
-  const all = timelineOf(jobs, start, end);
-  const rows = showsAll ? all : all.filter(isNotable);
+  const allRows = timelineOf(jobs, start, end);
+  const rows = showsAll ? allRows : allRows.filter(isNotable);
   if (rows.length === 0) return null;
   const percent = (ms: number) => `${(100 * ms) / (end - start)}%`;
   return (
@@ -70,7 +70,7 @@ export function Timeline({ run: { status }, jobs, links }: Props) {
           return (
             <a
               key={`${job.path} ${step?.path}`}
-              class={`${lookOf(phaseOf(row))}${isCritical ? " critical" : ""}`}
+              class={`${phaseStyleOf(phaseOf(row))}${isCritical ? " critical" : ""}`}
               href={links.to(job, step)}
               title={`${name}: ${description}`}
             >
@@ -82,11 +82,14 @@ export function Timeline({ run: { status }, jobs, links }: Props) {
               </span>
               <span class="track">
                 <span class="unseen">{description}</span>
-                {spans.map((one) => (
+                {spans.map((rowSpan) => (
                   <i
-                    key={one.start}
-                    class={`bar is-${one.kind}`}
-                    style={{ left: percent(one.start - start), width: percent(Math.min(one.end, end) - one.start) }}
+                    key={rowSpan.start}
+                    class={`bar is-${rowSpan.kind}`}
+                    style={{
+                      left: percent(rowSpan.start - start),
+                      width: percent(Math.min(rowSpan.end, end) - rowSpan.start),
+                    }}
                   />
                 ))}
               </span>

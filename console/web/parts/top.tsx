@@ -6,7 +6,7 @@ import { listPath } from "../model/paths.ts";
 import { views } from "../model/views.ts";
 
 /** The navigation bar. */
-export function Top({ session }: { readonly session: SessionInfo }) {
+export function TopBar({ session }: { readonly session: SessionInfo }) {
   const { path, route } = useLocation();
   const [, scope, first, second] = path.split("/");
   const namespace = scope === "ns" && first !== undefined ? decodeURIComponent(first) : undefined;
@@ -22,15 +22,19 @@ export function Top({ session }: { readonly session: SessionInfo }) {
           value={view}
           onChange={({ currentTarget }) => route(listPath(namespace, currentTarget.value))}
         >
-          {Object.entries(views).map(([each, title]) => (
-            <option key={each} value={each}>
+          {Object.entries(views).map(([viewName, title]) => (
+            <option key={viewName} value={viewName}>
               {title}
             </option>
           ))}
         </select>
         <div class="links" {...useRovingFocus<HTMLDivElement>()}>
-          {Object.entries(views).map(([each, title]) => (
-            <a key={each} href={listPath(namespace, each)} {...(each === view && { "aria-current": "page" as const })}>
+          {Object.entries(views).map(([viewName, title]) => (
+            <a
+              key={viewName}
+              href={listPath(namespace, viewName)}
+              {...(viewName === view && { "aria-current": "page" as const })}
+            >
               {title}
             </a>
           ))}

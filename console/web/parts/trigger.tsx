@@ -34,8 +34,8 @@ export function StartedBy({ run: { metadata, spec, status } }: { readonly run: W
   );
 }
 
-function originOf(own: Readonly<Record<string, string>> = {}): string | undefined {
-  if (own[labels.trigger] === "webhook") return "a webhook";
-  if (own[labels.backfill] !== undefined) return "a backfill";
-  return own[labels.schedule] === undefined ? undefined : "a schedule";
+function originOf(runLabels: Readonly<Record<string, string>> = {}): string | undefined {
+  if (runLabels[labels.trigger] === "webhook") return "a webhook";
+  if (runLabels[labels.backfill] !== undefined) return "a backfill";
+  return runLabels[labels.schedule] === undefined ? undefined : "a schedule";
 }

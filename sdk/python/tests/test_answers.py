@@ -1,4 +1,4 @@
-"""Answers that a healthy cluster does not give: of proxies, and of servers that restart."""
+"""Responses from proxies and restarting servers, which a healthy cluster does not send."""
 
 import json
 from collections.abc import Iterator
@@ -11,17 +11,17 @@ import pytest
 from kruntimes import Cluster, StatusError
 from kruntimes.endpoints import Endpoints, Server
 
-Answer = tuple[int, dict[str, str], str]
+Response = tuple[int, dict[str, str], str]
 
 
 @contextmanager
-def serving(*answers: Answer) -> Iterator[tuple[Cluster, list[str]]]:
-    asked: list[str] = []
+def serving(*responses: Response) -> Iterator[tuple[Cluster, list[str]]]:
+    paths: list[str] = []
 
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
-            code, headers, body = answers[len(asked)]
-            asked.append(self.path)
+            code, headers, body = responses[len(paths)]
+            paths.append(self.path)
             self.send_response(code)
             for header in headers.items():
                 self.send_header(*header)
@@ -35,7 +35,7 @@ def serving(*answers: Answer) -> Iterator[tuple[Cluster, list[str]]]:
         server = Server(url=f"http://127.0.0.1:{http.server_port}", verify=True, headers=dict)
         try:
             with Cluster(Endpoints(known_gateway=server, api=server, namespace="functions"), retry_timeout=0) as cluster:
-                yield cluster, asked
+                yield cluster, paths
         finally:
             http.shutdown()
 
@@ -51,8 +51,8 @@ def serving(*answers: Answer) -> Iterator[tuple[Cluster, list[str]]]:
     ],
 )
 def test_an_answer_as_a_value_and_as_items(kind: str, body: str, value: object, items: list[object]) -> None:
-    answer = (200, {"content-type": kind, "kruntimes-call-id": "1"}, body)
-    with serving(answer, answer) as (cluster, _):
+    response = (200, {"content-type": kind, "kruntimes-call-id": "1"}, body)
+    with serving(response, response) as (cluster, _):
         assert (cluster.call("f"), list(cluster.stream("f"))) == (value, items)
 
 
@@ -60,9 +60,9 @@ def test_an_answer_as_a_value_and_as_items(kind: str, body: str, value: object, 
 def test_the_page_of_a_proxy_is_no_answer(code: int) -> None:
     page = (code, {"content-type": "text/html"}, "<html>")
     with serving(page, page) as (cluster, _):
-        for ask in (cluster.call, cluster.task):
+        for method in (cluster.call, cluster.task):
             with pytest.raises(StatusError, match=str(code)):
-                ask("a")
+                method("a")
 
 
 def record(name: str) -> str:
@@ -75,12 +75,12 @@ def sent_away(code: int) -> str:
 
 def test_a_log_goes_on_where_it_was_sent_away_or_broke() -> None:
     broken = (200, {"content-length": "9999"}, record("b") + '{"str')
-    with serving((200, {}, record("a") + sent_away(429)), (503, {}, ""), broken, (200, {}, record("c"))) as (cluster, asked):
+    with serving((200, {}, record("a") + sent_away(429)), (503, {}, ""), broken, (200, {}, record("c"))) as (cluster, paths):
         assert [line.message for line in cluster.logs("a")] == ["a", "b", "c"]
-    assert [path.split("cursor=")[1] for path in asked] == ["start", "a", "a", "b"]
+    assert [path.split("cursor=")[1] for path in paths] == ["start", "a", "a", "b"]
 
 
-@pytest.mark.parametrize("answer", [(200, {}, record("a") + sent_away(403)), (503, {}, "")])
-def test_a_log_that_is_refused_or_never_answered_is_an_error(answer: Answer) -> None:
-    with serving(answer) as (cluster, _), pytest.raises(StatusError):
+@pytest.mark.parametrize("response", [(200, {}, record("a") + sent_away(403)), (503, {}, "")])
+def test_a_log_that_is_rejected_or_unavailable_is_an_error(response: Response) -> None:
+    with serving(response) as (cluster, _), pytest.raises(StatusError):
         list(cluster.logs("a"))

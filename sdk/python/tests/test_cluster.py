@@ -81,16 +81,16 @@ def test_refusals_tell_what_is_wrong(cluster: Cluster, tmp_path: Path) -> None:
 
 
 def test_a_token_and_the_address_of_the_gateway_are_enough(cluster: Cluster, tmp_path: Path) -> None:
-    place = find(None, None, None, None, None, None)
-    token = place.gateway.headers()["authorization"].removeprefix("Bearer ")
-    authority = tmp_path / "ca.crt"
-    authority.write_text(os.environ["KRUNTIMES_TEST_CA"])
-    with connect(gateway=place.gateway.url, token=token, ca=str(authority)) as other:
+    endpoints = find(None, None, None, None, None, None)
+    token = endpoints.gateway.headers()["authorization"].removeprefix("Bearer ")
+    ca_file = tmp_path / "ca.crt"
+    ca_file.write_text(os.environ["KRUNTIMES_TEST_CA"])
+    with connect(gateway=endpoints.gateway.url, token=token, ca=str(ca_file)) as other:
         assert other.call("greet", {"name": "Ada"}) == {"hello": "Ada"}
         with pytest.raises(NotConfiguredError, match="krt logs"):
             next(iter(other.logs("greet")))
-    with connect(gateway=place.gateway.url, token="wrong", ca=str(authority)) as stranger, pytest.raises(StatusError) as caught:
-        stranger.call("greet")
+    with connect(gateway=endpoints.gateway.url, token="wrong", ca=str(ca_file)) as unauthorized, pytest.raises(StatusError) as caught:
+        unauthorized.call("greet")
     assert caught.value.code == 401
 
 

@@ -26,12 +26,12 @@ echo "$KUBERNETES_EXEC_INFO" >> "$(dirname "$0")/runs"
 cat "$(dirname "$0")/$1$SUFFIX.json"
 """
 V1 = "client.authentication.k8s.io/v1"
-Seen = dict[str, list[str]]
+Observed = dict[str, list[str]]
 
 
 @dataclass
 class Case:
-    expected: Seen | None
+    expected: Observed | None
     """None if the client must fail."""
     user: dict[str, Any] = field(default_factory=lambda: {"token": "t"})
     cluster: dict[str, Any] = field(default_factory=dict)
@@ -146,10 +146,10 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Lab]:
             "absent": folder / "absent",
             **{name.replace(".", "_"): base64.b64encode((folder / name).read_bytes()).decode() for name in ("ca.crt", "ada.crt", "ada.key")},
         }
-        made = Lab(folder, values)
-        made.issue_next("token", token="issued")
-        made.issue_next("certificate", **made.certificate_of("ada"))
-        yield made
+        fixture = Lab(folder, values)
+        fixture.issue_next("token", token="issued")
+        fixture.issue_next("certificate", **fixture.certificate_of("ada"))
+        yield fixture
 
 
 @pytest.fixture(autouse=True)
@@ -163,15 +163,15 @@ def seen_by(cluster: Cluster) -> Any:
     return json.loads(cluster.get_task("a").message or "")
 
 
-def sync_python(env: dict[str, str]) -> list[Seen] | str:
+def sync_python(env: dict[str, str]) -> list[Observed] | str:
     with connect(retry_timeout_seconds=0) as cluster:
         with pytest.raises(StatusError) as rejection:
             cluster._api.socket(Request("GET", PATH), "test")
         return [seen_by(cluster), json.loads(str(rejection.value))]
 
 
-def async_python(env: dict[str, str]) -> list[Seen] | str:
-    async def main() -> list[Seen]:
+def async_python(env: dict[str, str]) -> list[Observed] | str:
+    async def main() -> list[Observed]:
         async with connect_async(retry_timeout_seconds=0) as cluster:
             with pytest.raises(StatusError) as rejection:
                 await cluster._api.socket(Request("GET", PATH), "test")
@@ -180,14 +180,14 @@ def async_python(env: dict[str, str]) -> list[Seen] | str:
     return asyncio.run(main())
 
 
-def kubectl(env: dict[str, str]) -> list[Seen] | str:
+def kubectl(env: dict[str, str]) -> list[Observed] | str:
     if shutil.which("kubectl") is None:
         pytest.skip("kubectl is not installed")
     done = subprocess.run(["kubectl", "get", "--raw", PATH], capture_output=True, text=True, stdin=subprocess.DEVNULL)
     return done.stderr if done.returncode else [json.loads(json.loads(done.stdout)["status"]["message"])] * 2
 
 
-Client = Callable[[dict[str, str]], list[Seen] | str]
+Client = Callable[[dict[str, str]], list[Observed] | str]
 """Returns what the server saw of a request and of a WebSocket, or an error message."""
 
 

@@ -40,15 +40,15 @@ def test_commands_and_files(session: Session) -> None:
 def test_a_failed_operation_leaves_the_session_open(session: Session) -> None:
     with pytest.raises(OperationError) as missing:
         session.read_file("nothing")
-    with pytest.raises(OperationError) as late:
+    with pytest.raises(OperationError) as timed_out:
         session.exec("sleep 600", timeout=0.05)
-    assert (missing.value.reason, late.value.reason, session.exec(["true"]).exit_code) == ("NotFound", "TimedOut", 0)
+    assert (missing.value.reason, timed_out.value.reason, session.exec(["true"]).exit_code) == ("NotFound", "TimedOut", 0)
 
 
 def test_a_timeout_keeps_the_output_so_far(session: Session) -> None:
-    with pytest.raises(OperationError) as late:
+    with pytest.raises(OperationError) as timed_out:
         session.exec("echo before; echo warning >&2; sleep 600", timeout=3)
-    assert (late.value.reason, late.value.stdout, late.value.stderr) == ("TimedOut", "before\n", "warning\n")
+    assert (timed_out.value.reason, timed_out.value.stdout, timed_out.value.stderr) == ("TimedOut", "before\n", "warning\n")
 
 
 def test_a_command_that_cannot_start_has_the_reason(session: Session) -> None:
@@ -64,8 +64,8 @@ def test_a_command_string_runs_in_bash_or_in_the_given_shell(session: Session) -
 def test_a_path_object_works_and_a_wrong_argument_is_named(session: Session) -> None:
     session.write_file(Path("d/a.txt"), "x")
     assert (session.read_file(Path("d/a.txt")), session.list_files(Path("d"))) == (b"x", ["a.txt"])
-    wrong: list[dict[str, Any]] = [{"timeout": "5m"}, {"env": {"A": 1}}]
-    for arguments in wrong:
+    invalid: list[dict[str, Any]] = [{"timeout": "5m"}, {"env": {"A": 1}}]
+    for arguments in invalid:
         with pytest.raises(TypeError, match=f"^{next(iter(arguments))}"):
             session.exec("true", **arguments)
 
@@ -119,12 +119,12 @@ def test_a_session_on_a_full_runtime_reports_why_and_is_cancelled_when_its_creat
         waiting.append(session)
         raise KeyboardInterrupt
 
-    with connect() as cluster, ExitStack() as held:
+    with connect() as cluster, ExitStack() as stack:
         with pytest.raises(KeyboardInterrupt):
             for _ in range(100):
-                held.enter_context(cluster.open_session("bash", on_waiting=interrupt))
+                stack.enter_context(cluster.open_session("bash", on_waiting=interrupt))
         assert waiting[0].reason == "InsufficientCapacity"
         assert cluster.wait(waiting[0].name).phase == "Cancelled"
-        with pytest.raises(SessionOpenTimeoutError) as late:
+        with pytest.raises(SessionOpenTimeoutError) as timed_out:
             cluster.open_session("bash", open_timeout=0.01)
-        assert cluster.wait(str(late.value).split()[1]).phase == "Cancelled"
+        assert cluster.wait(str(timed_out.value).split()[1]).phase == "Cancelled"

@@ -43,14 +43,14 @@ def test_an_object_is_rejected_instead_of_being_written_in_part(session: Session
 
 
 def test_an_object_in_place_of_a_name_is_explained(session: Session) -> None:
-    wrong: Any = session
+    invalid: Any = session
     with connect() as cluster:
         with pytest.raises(TypeError, match="pass the object's `name`"):
-            cluster.join_session(wrong)
+            cluster.join_session(invalid)
         with pytest.raises(TypeError, match="pass the object's `name`"):
-            cluster.open_session("bash", snapshot=wrong)
+            cluster.open_session("bash", snapshot=invalid)
         with pytest.raises(TypeError, match=r"labels\['user'\]"):
-            cluster.open_session("bash", labels={"user": wrong})
+            cluster.open_session("bash", labels={"user": invalid})
         with pytest.raises(StatusError, match="join that session"):
             cluster.open_session("bash", name=session.name)
 

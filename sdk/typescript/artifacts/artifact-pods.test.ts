@@ -11,12 +11,12 @@ const pod = (name: string, status: Pod["status"] & object): Pod => ({
 const container = (name: string, state: object) => ({ name, ready: false, restartCount: 0, state });
 
 test("an unready Pod is tried last, and only while its agent is running", () => {
-  const all = [
+  const podList = [
     pod("agent", { initContainerStatuses: [container(podContainers.agent, { running: {} })] }),
     pod("program", {
       containerStatuses: [container("runtime", { running: {} }), container(podContainers.agent, { waiting: {} })],
     }),
     pod("ready", { conditions: [{ type: "Ready", status: "True" }] }),
   ];
-  expect(agentsAmong(all).map(({ metadata }) => metadata.name)).toEqual(["ready", "agent"]);
+  expect(agentsAmong(podList).map(({ metadata }) => metadata.name)).toEqual(["ready", "agent"]);
 });

@@ -40,9 +40,9 @@ export async function readersOf(
   ref: ArtifactRef,
   { signal, skipSandboxed = false }: { readonly signal?: AbortSignal | undefined; readonly skipSandboxed?: boolean },
 ): Promise<Readers> {
-  const all = await listAll(client.of(runtimes), { namespace, signal });
-  const candidates = all.items
-    .filter(({ spec }) => holds(spec.artifactStore, ref))
+  const runtimeList = await listAll(client.of(runtimes), { namespace, signal });
+  const candidates = runtimeList.items
+    .filter(({ spec }) => storeContains(spec.artifactStore, ref))
     .map(({ metadata }) => metadata.name);
   const [name] = candidates;
   if (name === undefined) {
@@ -52,19 +52,20 @@ export async function readersOf(
   }
   const selection = { namespace, labelSelector: `${labels.runtime} in (${candidates.join(",")}),!${labels.isolation}` };
   // During a rollout, some Pods still have the Runtime's previous store.
-  const readersAmong = (some: readonly Pod[]) => agentsAmong(some).filter((pod) => holds(storeOfPod(pod), ref));
-  const living = readersAmong((await listAll(client.of(pods), { ...selection, signal })).items);
-  const namesOf = (some: readonly Pod[]) => some.map(({ metadata }) => metadata.name);
-  if (living.some(isOrdinary)) return { pods: namesOf(living.filter(isOrdinary)) };
-  if (living.length > 0 && !skipSandboxed) return { pods: namesOf(living), mayBeSandboxed: true };
+  const readersAmong = (podList: readonly Pod[]) =>
+    agentsAmong(podList).filter((pod) => storeContains(storeOfPod(pod), ref));
+  const runningReaders = readersAmong((await listAll(client.of(pods), { ...selection, signal })).items);
+  const namesOf = (podList: readonly Pod[]) => podList.map(({ metadata }) => metadata.name);
+  if (runningReaders.some(isOrdinary)) return { pods: namesOf(runningReaders.filter(isOrdinary)) };
+  if (runningReaders.length > 0 && !skipSandboxed) return { pods: namesOf(runningReaders), mayBeSandboxed: true };
 
-  const none = `no Pod of Runtime ${candidates.join(" or ")} ${living.length > 0 ? "supports port forwarding" : "is ready"}`;
-  const late = new AbortController();
-  const cancel = clock.after(readerStartMs, () => late.abort());
+  const none = `no Pod of Runtime ${candidates.join(" or ")} ${runningReaders.length > 0 ? "supports port forwarding" : "is ready"}`;
+  const timeoutAbort = new AbortController();
+  const cancel = clock.after(readerStartMs, () => timeoutAbort.abort());
   try {
-    const wish = { [annotations.readUntil]: timestamp(clock.now() + readerMs) };
-    await client.of(runtimes).patch({ namespace, name }, { metadata: { annotations: wish } });
-    const until = signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]);
+    const readerAnnotations = { [annotations.readUntil]: timestamp(clock.now() + readerMs) };
+    await client.of(runtimes).patch({ namespace, name }, { metadata: { annotations: readerAnnotations } });
+    const until = signal === undefined ? timeoutAbort.signal : AbortSignal.any([signal, timeoutAbort.signal]);
     for await (const event of await client.of(pods).watch({ ...selection, signal: until })) {
       if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
       if (readersAmong([event.object]).some(isOrdinary)) return { pods: [event.object.metadata.name] };
@@ -74,7 +75,7 @@ export async function readersOf(
       return {
         problem: `${none}, and starting a temporary Pod for the download requires permission to patch runtimes and watch pods`,
       };
-    if (!late.signal.aborted) throw error;
+    if (!timeoutAbort.signal.aborted) throw error;
   } finally {
     cancel();
   }
@@ -87,17 +88,17 @@ export async function readersOf(
 const isOrdinary = ({ spec }: Pod) => !spec.runtimeClassName;
 
 /** Returns the Pods with a running agent, regardless of their other containers. Ready Pods come first. */
-export function agentsAmong(all: readonly Pod[]): Pod[] {
+export function agentsAmong(podList: readonly Pod[]): Pod[] {
   const isReady = ({ status }: Pod) => conditionOf(status?.conditions, "Ready")?.status === "True";
   const hasAgent = ({ status }: Pod) =>
     [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(
       ({ name, state }) => name === podContainers.agent && state?.running !== undefined,
     );
-  const staying = all.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
-  return [...staying.filter(isReady), ...staying.filter((pod) => !isReady(pod) && hasAgent(pod))];
+  const activePods = podList.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
+  return [...activePods.filter(isReady), ...activePods.filter((pod) => !isReady(pod) && hasAgent(pod))];
 }
 
-function holds(artifactStore: ArtifactStoreSpec | undefined, { driver, location }: ArtifactRef): boolean {
+function storeContains(artifactStore: ArtifactStoreSpec | undefined, { driver, location }: ArtifactRef): boolean {
   return artifactStore?.driver === driver && storeDescriptors[driver].holds(artifactStore, location);
 }
 

@@ -32,7 +32,7 @@ const content = Buffer.from(Array.from({ length: 200_000 }, (_, n) => (n * 7) % 
 const digest = `sha256:${createHash("sha256").update(content).digest("hex")}`;
 
 /** Runs timers 100 times faster. */
-const hurried: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms >= 30_000 ? ms : ms / 100, fn) };
+const fastClock: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms >= 30_000 ? ms : ms / 100, fn) };
 
 let directory: string;
 let client: Client;
@@ -42,17 +42,17 @@ let artifacts: Artifacts;
 let entry: ArtifactEntry;
 let agents: Server[];
 let addPod: (name: string, spec?: object) => Promise<void>;
-/** How the agent of a Pod answers the nth request. */
+/** How the agent of a Pod responds to the nth request. */
 let respond: (socket: Socket, start: number, n: number, pod: string) => void;
-let asked: { pod: string; path: string; headers: string }[];
+let requests: { pod: string; path: string; headers: string }[];
 
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "krt-dl-"));
   agents = [];
-  asked = [];
-  respond = (socket, start) => socket.end(answer(start, content.subarray(start)));
+  requests = [];
+  respond = (socket, start) => socket.end(rawResponse(start, content.subarray(start)));
   const api = createApiServer({ crds: platformCrds(), clock: systemClock, random: systemRandom });
-  const inside = createClient(memoryTransport(api, systemClock));
+  const adminClient = createClient(memoryTransport(api, systemClock));
   const layout = nodeLayout(directory);
   listener = await listen(
     async ({ method, path, query, signal }) => {
@@ -64,16 +64,16 @@ beforeEach(async () => {
         throw error;
       }
     },
-    { upgrades: portForward({ authorized: () => true, resolve: podPort(inside, layout) }) },
+    { upgrades: portForward({ authorized: () => true, resolve: podPort(adminClient, layout) }) },
   );
   const credentials = async () => ({ headers: {} });
   const random = seededRandom(5);
-  transport = httpTransport({ server: listener.url, credentials, clock: hurried, random, logger: silentLogger });
+  transport = httpTransport({ server: listener.url, credentials, clock: fastClock, random, logger: silentLogger });
   client = createClient(transport);
-  artifacts = createArtifacts({ client, files: systemDownloadFiles, clock: hurried, random });
+  artifacts = createArtifacts({ client, files: systemDownloadFiles, clock: fastClock, random });
 
-  await inside.of(runtimes).create(bashRuntime());
-  const run = await inside.of(runs).create({
+  await adminClient.of(runtimes).create(bashRuntime());
+  const run = await adminClient.of(runs).create({
     metadata: { uid: "uid", name: "build", namespace },
     spec: { runtime: "bash", source: { inline: "exit" } },
   });
@@ -89,16 +89,16 @@ beforeEach(async () => {
     digest,
   };
   const status = { phase: "Pending" as const, artifactRefs: [ref] };
-  const stored = await inside.of(runs).update({ ...run, status }, "status");
+  const stored = await adminClient.of(runs).update({ ...run, status }, "status");
   const [first] = artifacts.ofRun(stored);
   if (first === undefined) throw new Error("the Run has no artifact");
   entry = first;
   addPod = async (name, spec = {}) => {
     const pod = readyPod(name);
-    const made = await inside.of(pods).create({ ...pod, spec: { ...pod.spec, ...spec } });
-    await inside.of(pods).update({ ...made, status: readyPod(name).status ?? {} }, "status");
-    await mkdir(layout.podDirectory(made.metadata.uid), { recursive: true });
-    await agent(layout.artifactSocket(made.metadata.uid), name);
+    const created = await adminClient.of(pods).create({ ...pod, spec: { ...pod.spec, ...spec } });
+    await adminClient.of(pods).update({ ...created, status: readyPod(name).status ?? {} }, "status");
+    await mkdir(layout.podDirectory(created.metadata.uid), { recursive: true });
+    await agent(layout.artifactSocket(created.metadata.uid), name);
   };
   await addPod("runtime-1");
 });
@@ -127,17 +127,17 @@ async function agent(path: string, pod: string): Promise<void> {
     socket.on("data", (part) => {
       head += part;
       if (!head.endsWith("\r\n\r\n")) return;
-      asked.push({ pod, path: head.split(" ")[1] ?? "", headers: head });
+      requests.push({ pod, path: head.split(" ")[1] ?? "", headers: head });
       const start = Number(/range: bytes=(\d+)-/i.exec(head)?.[1] ?? 0);
       head = "";
-      respond(socket, start, asked.length, pod);
+      respond(socket, start, requests.length, pod);
     });
   });
   agents.push(server);
   await new Promise<void>((resolve) => server.listen(path, resolve));
 }
 
-function answer(start: number, bytes: Buffer): Buffer {
+function rawResponse(start: number, bytes: Buffer): Buffer {
   const code = start === 0 ? "200 OK" : "206 Partial Content";
   const length = content.length - start;
   return Buffer.concat([Buffer.from(`HTTP/1.1 ${code}\r\ncontent-length: ${length}\r\n\r\n`), bytes]);
@@ -164,52 +164,52 @@ test("writes the complete artifact and leaves no other files", async () => {
   expect((await readFile(target())).equals(content)).toBe(true);
   expect(await files()).toEqual(["out.bin"]);
   expect(progress.at(-1)).toBe(content.length);
-  expect(asked).toHaveLength(1);
-  expect(asked[0]?.path).toMatch(/^\/runs\/[0-9a-f-]{36}\/artifacts\/dist\.bin\?run=build$/);
-  expect(asked[0]?.headers.toLowerCase()).toContain(`if-match: "${digest}"`);
+  expect(requests).toHaveLength(1);
+  expect(requests[0]?.path).toMatch(/^\/runs\/[0-9a-f-]{36}\/artifacts\/dist\.bin\?run=build$/);
+  expect(requests[0]?.headers.toLowerCase()).toContain(`if-match: "${digest}"`);
 });
 
 test("skips a Pod that still has the Runtime's previous store", async () => {
   await addPod("runtime-0", withClaim("previous"));
-  respond = (socket, start) => socket.end(answer(start, content.subarray(start, start + 45_000)));
+  respond = (socket, start) => socket.end(rawResponse(start, content.subarray(start, start + 45_000)));
   await artifacts.download(entry, target());
-  expect(new Set(asked.map(({ pod }) => pod))).toEqual(new Set(["runtime-1"]));
+  expect(new Set(requests.map(({ pod }) => pod))).toEqual(new Set(["runtime-1"]));
 });
 
 test("resumes at the right offset after repeated connection failures", async () => {
   respond = (socket, start) => {
     const bytes = content.subarray(start, start + 45_000);
-    socket.end(answer(start, bytes));
+    socket.end(rawResponse(start, bytes));
   };
   await artifacts.download(entry, target());
   expect((await readFile(target())).equals(content)).toBe(true);
-  expect(asked.length).toBe(5);
+  expect(requests.length).toBe(5);
 });
 
 test("an abandoned download resumes, even in another process", async () => {
   respond = (socket, start, n) => {
-    if (n === 1) socket.write(answer(start, content.subarray(start, 120_000)));
-    else socket.end(answer(start, content.subarray(start)));
+    if (n === 1) socket.write(rawResponse(start, content.subarray(start, 120_000)));
+    else socket.end(rawResponse(start, content.subarray(start)));
   };
-  const leaving = new AbortController();
-  const given = artifacts.download(entry, target(), {
-    signal: leaving.signal,
-    onProgress: (bytes) => bytes >= 120_000 && leaving.abort(new Error("given up")),
+  const abortController = new AbortController();
+  const download = artifacts.download(entry, target(), {
+    signal: abortController.signal,
+    onProgress: (bytes) => bytes >= 120_000 && abortController.abort(new Error("given up")),
   });
-  await expect(given).rejects.toThrow("given up");
+  await expect(download).rejects.toThrow("given up");
   expect(await files()).toEqual([`.out.bin.${digest.slice(7, 20)}.part`]);
 
-  const again = createArtifacts({ client, files: systemDownloadFiles, clock: hurried, random: seededRandom(1) });
+  const again = createArtifacts({ client, files: systemDownloadFiles, clock: fastClock, random: seededRandom(1) });
   await again.download(entry, target());
   expect((await readFile(target())).equals(content)).toBe(true);
-  expect(asked[1]?.headers.toLowerCase()).toContain("range: bytes=120000-");
+  expect(requests[1]?.headers.toLowerCase()).toContain("range: bytes=120000-");
 });
 
 test("detects corrupt bytes from an earlier attempt and fetches them again", async () => {
   await writeFile(join(directory, `.out.bin.${digest.slice(7, 20)}.part`), Buffer.alloc(50_000, 1));
   await artifacts.download(entry, target());
   expect((await readFile(target())).equals(content)).toBe(true);
-  expect(asked).toHaveLength(2);
+  expect(requests).toHaveLength(2);
 });
 
 test("restarts if an earlier attempt left more bytes than the artifact has", async () => {
@@ -223,35 +223,35 @@ test("retries an agent that is busy or briefly unavailable", async () => {
     if (n === 1) socket.end(failed(429, "busy"));
     else if (n === 2) socket.end(failed(503, "the store is down"));
     else if (n === 3) socket.destroy();
-    else socket.end(answer(start, content.subarray(start)));
+    else socket.end(rawResponse(start, content.subarray(start)));
   };
   await artifacts.download(entry, target());
-  expect(asked).toHaveLength(4);
+  expect(requests).toHaveLength(4);
 });
 
 const failures: Record<
   string,
   { prepare?: () => unknown; respond?: typeof respond; name: string; expectedMessage: string; times?: number }
 > = {
-  "other bytes than the reference describes": {
-    respond: (socket, start) => socket.end(answer(start, Buffer.alloc(content.length - start, 9))),
+  "content that does not match the reference": {
+    respond: (socket, start) => socket.end(rawResponse(start, Buffer.alloc(content.length - start, 9))),
     name: "ArtifactDamagedError",
     expectedMessage: "artifact dist.bin should be 200000 bytes",
     times: 1,
   },
-  "an artifact that is not there any more": {
+  "a deleted artifact": {
     respond: (socket) => socket.end(failed(404, "nothing is stored at x")),
     name: "StatusError",
     expectedMessage: "nothing is stored",
     times: 1,
   },
-  "an agent that never gets anything across": {
+  "an agent that never delivers any bytes": {
     respond: (socket) => socket.destroy(),
     name: "TransportError",
     expectedMessage: "",
     times: 8,
   },
-  "a file that is there": {
+  "an existing file": {
     prepare: () => writeFile(target(), "mine"),
     name: "ArtifactNotReadableError",
     expectedMessage: "out.bin already exists; choose another file, or overwrite it",
@@ -275,16 +275,16 @@ const failures: Record<
   },
 };
 
-test.each(Object.entries(failures))("refused: %s", async (_, { prepare, name, expectedMessage, times, ...rest }) => {
+test.each(Object.entries(failures))("rejected: %s", async (_, { prepare, name, expectedMessage, times, ...rest }) => {
   respond = rest.respond ?? respond;
   await prepare?.();
   await expect(artifacts.download(entry, target())).rejects.toMatchObject({
     name,
     message: expect.stringContaining(expectedMessage),
   });
-  expect(asked).toHaveLength(times ?? 0);
-  const kept = await readFile(target(), "utf8").catch(() => undefined);
-  expect(kept === undefined || kept === "mine").toBe(true);
+  expect(requests).toHaveLength(times ?? 0);
+  const fileContent = await readFile(target(), "utf8").catch(() => undefined);
+  expect(fileContent === undefined || fileContent === "mine").toBe(true);
 });
 
 test("overwrites an existing file on request", async () => {
@@ -315,7 +315,7 @@ test("a Pod with a RuntimeClass is used only if there is no other Pod", async ()
   await artifacts.download(entry, target());
   await client.of(pods).delete({ name: "runtime-1", namespace });
   await artifacts.download(entry, target(), { overwrite: true });
-  expect(asked.map(({ pod }) => pod)).toEqual(["runtime-1", "a-sandbox"]);
+  expect(requests.map(({ pod }) => pod)).toEqual(["runtime-1", "a-sandbox"]);
 });
 
 test("a temporary Pod is requested if port forwarding does not reach a Pod with a RuntimeClass", async () => {
@@ -325,5 +325,5 @@ test("a temporary Pod is requested if port forwarding does not reach a Pod with 
   await expect(artifacts.download(entry, target())).rejects.toThrow(
     "no Pod of Runtime bash supports port forwarding, and starting a temporary Pod",
   );
-  expect(asked).toHaveLength(1);
+  expect(requests).toHaveLength(1);
 });

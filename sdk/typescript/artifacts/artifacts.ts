@@ -10,7 +10,7 @@ import { type Clock, type Random, sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { type ArtifactEntry, agentPath, artifactsOfRun, artifactsOfWorkflowRun } from "./artifact-refs.ts";
 import { Download, type DownloadFiles } from "./download.ts";
-import { getOver, type HttpAnswer } from "./http-over.ts";
+import { getOver, type HttpResponse } from "./http-over.ts";
 import { forwardPort } from "./port-forward.ts";
 
 export type { ArtifactEntry } from "./artifact-refs.ts";
@@ -34,7 +34,7 @@ export interface DownloadOptions {
   readonly overwrite?: boolean;
   readonly signal?: AbortSignal | undefined;
   /** Called with the number of bytes received and the total size. */
-  readonly onProgress?: ((bytes: number, of: number) => void) | undefined;
+  readonly onProgress?: ((bytes: number, total: number) => void) | undefined;
 }
 
 /** The artifact cannot be read at the moment, or cannot be written to the requested file. The message explains what to do. */
@@ -53,29 +53,29 @@ export interface ArtifactsDeps {
 const maxEmptyAttempts = 8;
 
 /** The initial and maximum delay between retries, in milliseconds. The delay doubles each time. */
-const firstPauseMs = 200;
-const longestPauseMs = 5000;
+const initialBackoffMs = 200;
+const maxBackoffMs = 5000;
 
 export function createArtifacts(deps: ArtifactsDeps): Artifacts {
   return {
     ofRun: artifactsOfRun,
     ofWorkflowRun: artifactsOfWorkflowRun,
     async download(entry, path, options = {}) {
-      await refuseExisting(deps, path, options);
+      await rejectExisting(deps, path, options);
       const file = await deps.files.openPartial(path, entry.ref.digest.slice("sha256:".length, 20));
-      let left = () => file.close();
+      let cleanup = () => file.close();
       try {
         const download = await Download.begin(entry.ref, file);
         do await receive(deps, entry, download, options);
         while (!(await download.verify()));
-        await refuseExisting(deps, path, options);
-        left = () => file.finish(entry.ref);
+        await rejectExisting(deps, path, options);
+        cleanup = () => file.finish(entry.ref);
       } catch (error) {
         // A later attempt cannot use corrupt data.
-        if (error instanceof Error && error.name === "ArtifactDamagedError") left = () => file.discard();
+        if (error instanceof Error && error.name === "ArtifactDamagedError") cleanup = () => file.discard();
         throw error;
       } finally {
-        await left();
+        await cleanup();
       }
     },
   };
@@ -94,7 +94,7 @@ export function readArtifact(
   return open(deps, entry, start, 0, { signal });
 }
 
-async function refuseExisting({ files }: ArtifactsDeps, path: string, { overwrite }: DownloadOptions): Promise<void> {
+async function rejectExisting({ files }: ArtifactsDeps, path: string, { overwrite }: DownloadOptions): Promise<void> {
   if (overwrite || !(await files.exists(path))) return;
   throw new ArtifactNotReadableError(`${path} already exists; choose another file, or overwrite it`);
 }
@@ -115,9 +115,12 @@ async function receive(
       signal?.throwIfAborted();
       emptyAttempts = download.size > before ? 0 : emptyAttempts + 1;
       if (!isTransient(error) || emptyAttempts >= maxEmptyAttempts) throw error;
-      const asked = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
-      const pauseMs = Math.max(asked, backoff(Math.max(1, emptyAttempts), firstPauseMs, longestPauseMs, deps.random));
-      await sleep(deps.clock, pauseMs, signal);
+      const retryAfterMs = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
+      const backoffMs = Math.max(
+        retryAfterMs,
+        backoff(Math.max(1, emptyAttempts), initialBackoffMs, maxBackoffMs, deps.random),
+      );
+      await sleep(deps.clock, backoffMs, signal);
       signal?.throwIfAborted();
     }
   }
@@ -138,30 +141,32 @@ async function open(
   const { readersOf } = await import("./artifact-pods.ts"); // imported lazily, because krt does not need the stores at startup
   const headers = { "if-match": `"${ref.digest}"`, ...(start > 0 && { range: `bytes=${start}-` }) };
   const { namespace } = holder;
-  const request = async (skipSandboxed: boolean): Promise<{ readonly pod: string; readonly answer: HttpAnswer }> => {
+  const request = async (
+    skipSandboxed: boolean,
+  ): Promise<{ readonly pod: string; readonly response: HttpResponse }> => {
     const readers = await readersOf({ client, clock }, namespace, ref, { signal, skipSandboxed });
     if ("problem" in readers) throw new ArtifactNotReadableError(readers.problem);
     const pod = readers.pods[tries % readers.pods.length] ?? "";
     try {
       const connection = await forwardPort(client.transport, { namespace, name: pod }, podPorts.artifacts, signal);
-      return { pod, answer: await getOver(connection, path, headers, signal) };
+      return { pod, response: await getOver(connection, path, headers, signal) };
     } catch (error) {
       // Only an attempt shows whether a RuntimeClass supports port forwarding.
       if (readers.mayBeSandboxed && error instanceof TransportError && !signal?.aborted) return request(true);
       throw error;
     }
   };
-  const { pod, answer } = await request(false);
-  if (answer.code !== (start > 0 ? 206 : 200)) {
-    throw await refusal(`artifact ${ref.name} from Pod ${pod}`, answer, clock.now());
+  const { pod, response } = await request(false);
+  if (response.code !== (start > 0 ? 206 : 200)) {
+    throw await responseError(`artifact ${ref.name} from Pod ${pod}`, response, clock.now());
   }
-  return counted(answer.body, start, ref.sizeBytes, onProgress);
+  return counted(response.body, start, ref.sizeBytes, onProgress);
 }
 
 async function* counted(
   body: AsyncIterable<Uint8Array>,
   start: number,
-  of: number,
+  total: number,
   onProgress: DownloadOptions["onProgress"],
 ): AsyncGenerator<Uint8Array> {
   let bytes = start;
@@ -169,7 +174,7 @@ async function* counted(
     for await (const chunk of body) {
       yield chunk;
       bytes += chunk.length;
-      onProgress?.(bytes, of);
+      onProgress?.(bytes, total);
     }
   } catch (error) {
     throw new TransportError(`the connection broke: ${errorMessage(error)}`, {
@@ -179,8 +184,8 @@ async function* counted(
 }
 
 /** Converts an unsuccessful response to an error. */
-async function refusal(what: string, { code, headers, body }: HttpAnswer, now: number): Promise<Error> {
+async function responseError(subject: string, { code, headers, body }: HttpResponse, now: number): Promise<Error> {
   const retryAfter = headers["retry-after"];
   const text = (await readAll(body)).toString("utf8");
-  return statusError(what, code, text, Array.isArray(retryAfter) ? retryAfter[0] : retryAfter, now);
+  return statusError(subject, code, text, Array.isArray(retryAfter) ? retryAfter[0] : retryAfter, now);
 }

@@ -16,7 +16,7 @@ export interface PartialFile {
   /** Empties the file. */
   truncate(): Promise<void>;
   /** Syncs the file to disk under its final name, with its original attributes, and closes it. */
-  finish(was: Pick<ArtifactRef, "executable" | "modifiedAt">): Promise<void>;
+  finish(attributes: Pick<ArtifactRef, "executable" | "modifiedAt">): Promise<void>;
   /** Deletes and closes the file. */
   discard(): Promise<void>;
   /** Keeps the partial file, so that a later attempt can resume. */
@@ -31,22 +31,22 @@ export class ArtifactDamagedError extends Error {
 /** Opens an artifact's bytes from offset `start`. The stream may end early. */
 export type OpenBytes = (start: number) => Promise<AsyncIterable<Uint8Array>>;
 
-type Promised = Pick<ArtifactRef, "name" | "sizeBytes" | "digest">;
+type ExpectedArtifact = Pick<ArtifactRef, "name" | "sizeBytes" | "digest">;
 
 /** Writes one artifact to a partial file and verifies it. It resumes where an earlier attempt stopped. */
 export class Download {
-  readonly #ref: Promised;
+  readonly #ref: ExpectedArtifact;
   readonly #file: PartialFile;
   #hash: Hash = createHash("sha256");
   #size = 0;
   #resumed = false;
 
-  private constructor(ref: Promised, file: PartialFile) {
+  private constructor(ref: ExpectedArtifact, file: PartialFile) {
     this.#ref = ref;
     this.#file = file;
   }
 
-  static async begin(ref: Promised, file: PartialFile): Promise<Download> {
+  static async begin(ref: ExpectedArtifact, file: PartialFile): Promise<Download> {
     const download = new Download(ref, file);
     if ((await file.size()) > ref.sizeBytes) await file.truncate();
     for await (const bytes of file.read()) download.#count(bytes);
@@ -94,8 +94,10 @@ export class Download {
     this.#size += bytes.length;
   }
 
-  #damaged(how: string): ArtifactDamagedError {
+  #damaged(detail: string): ArtifactDamagedError {
     const { name, sizeBytes, digest } = this.#ref;
-    return new ArtifactDamagedError(`artifact ${name} should be ${sizeBytes} bytes with digest ${digest}, but ${how}`);
+    return new ArtifactDamagedError(
+      `artifact ${name} should be ${sizeBytes} bytes with digest ${digest}, but ${detail}`,
+    );
   }
 }

@@ -2,7 +2,7 @@ import { request } from "node:http";
 import type { Duplex } from "node:stream";
 import { TransportError } from "#kube/transport.ts";
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly code: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: AsyncIterable<Buffer>;
@@ -14,12 +14,12 @@ export function getOver(
   path: string,
   headers: Readonly<Record<string, string>>,
   signal?: AbortSignal,
-): Promise<HttpAnswer> {
+): Promise<HttpResponse> {
   return requestOver(connection, { method: "GET", path, headers, signal });
 }
 
 /** Like {@link getOver}, for a POST request with a JSON body. */
-export function postOver(connection: Duplex, path: string, json: string): Promise<HttpAnswer> {
+export function postOver(connection: Duplex, path: string, json: string): Promise<HttpResponse> {
   return requestOver(connection, { method: "POST", path, headers: { "content-type": "application/json" }, body: json });
 }
 
@@ -31,7 +31,7 @@ interface HttpRequest {
   readonly signal?: AbortSignal | undefined;
 }
 
-function requestOver(connection: Duplex, { method, path, headers, body, signal }: HttpRequest): Promise<HttpAnswer> {
+function requestOver(connection: Duplex, { method, path, headers, body, signal }: HttpRequest): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const outgoing = request({
       createConnection: () => connection,

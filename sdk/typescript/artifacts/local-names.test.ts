@@ -35,7 +35,7 @@ test.each([
   ["Maß", "mass"],
   ["ας", "ασ"],
   ["ſ", "s"],
-])("%j and %j can be the same file", (one, other) => {
-  expect(foldedName(one)).toBe(foldedName(other));
-  expect(foldedName(one)).not.toBe(foldedName(`${other}x`));
+])("%j and %j can be the same file", (first, second) => {
+  expect(foldedName(first)).toBe(foldedName(second));
+  expect(foldedName(first)).not.toBe(foldedName(`${second}x`));
 });

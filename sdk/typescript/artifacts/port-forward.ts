@@ -40,7 +40,7 @@ class ForwardedPort extends Duplex {
   readonly #socket: MessageSocket;
   readonly #messages: AsyncIterator<Buffer>;
   /** Each channel begins with the two-byte port number. */
-  readonly #begun = new Set<number>();
+  readonly #startedChannels = new Set<number>();
 
   constructor(socket: MessageSocket) {
     super({ allowHalfOpen: false });
@@ -61,8 +61,8 @@ class ForwardedPort extends Duplex {
       const { done, value } = await this.#messages.next();
       if (done) return undefined;
       const channel = value[0] ?? data;
-      const skip = this.#begun.has(channel) ? 1 : 3;
-      this.#begun.add(channel);
+      const skip = this.#startedChannels.has(channel) ? 1 : 3;
+      this.#startedChannels.add(channel);
       const bytes = value.subarray(skip);
       if (bytes.length === 0) continue;
       if (channel === error) throw new TransportError(`the port cannot be forwarded: ${bytes.toString("utf8")}`);

@@ -192,12 +192,12 @@ export function batchClient({ context, once, route }: ClientDeps): BatchClient {
     async waitForBatch(name, options = {}) {
       rejectUnknownOptions(options, waitOptionNames);
       const wait = (signal: AbortSignal | undefined) => waitFor(batches, name, isBatchDone, signal, context);
-      const ended = await withTimeout(options, clock, wait, async () => {
+      const finishedBatch = await withTimeout(options, clock, wait, async () => {
         const batch = await get(name);
         if (isBatchDone(batch)) return batch;
         throw new WaitTimeoutError(`Batch ${name} is still ${batch.status?.phase} after ${options.timeoutSeconds} s`);
       });
-      return batchInfoOf(ended);
+      return batchInfoOf(finishedBatch);
     },
     async *batchResults(name, options = {}) {
       rejectUnknownOptions(options, ["ordered", "indexes", "failed", "follow", "outputDir", "signal"]);

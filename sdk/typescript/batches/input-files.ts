@@ -125,8 +125,8 @@ export function findFiles(patterns: readonly string[], outputDir?: string, baseD
 /** In a list of files that are edited in place, one file from elsewhere moves the base above the output directory. */
 function checkEditInPlace({ base, paths }: FoundFiles, outputDir: string): void {
   if (isInside(outputDir, base) || !paths.some((path) => isInside(outputDir, join(base, path)))) return;
-  const taken = paths.find((path) => existsSync(join(outputDir, path)));
-  if (taken !== undefined) throw overwriteError(join(outputDir, taken), base);
+  const existingPath = paths.find((path) => existsSync(join(outputDir, path)));
+  if (existingPath !== undefined) throw overwriteError(join(outputDir, existingPath), base);
 }
 
 /** @throws BatchFilesError if a file cannot be read; the errors of {@link upload} */

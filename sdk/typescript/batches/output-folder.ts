@@ -37,9 +37,9 @@ let partials = 0;
 const folded = (path: string): string => (process.platform === "linux" ? path : foldedName(path));
 
 /** Wraps an error of the file system, and returns any other error unchanged. */
-function fileError(what: string, cause: unknown): unknown {
+function fileError(subject: string, cause: unknown): unknown {
   const isLocal = cause instanceof Error && "syscall" in cause;
-  return isLocal ? new BatchFilesError(`cannot ${what}: ${cause.message}`, { cause }) : cause;
+  return isLocal ? new BatchFilesError(`cannot ${subject}: ${cause.message}`, { cause }) : cause;
 }
 
 export class OutputFolder {
@@ -111,9 +111,9 @@ export class OutputFolder {
   }
 
   async #save(index: number, { path, digest, executable }: ItemFile, content: AsyncIterable<Buffer>): Promise<void> {
-    const what = `${JSON.stringify(path)} of item ${index}`;
+    const subject = `${JSON.stringify(path)} of item ${index}`;
     if (checkRelativePath(path) !== undefined || !path.split("/").every((name) => isLocalName(name))) {
-      throw new BatchFilesError(`cannot save ${what}, because the name is not valid on this machine`);
+      throw new BatchFilesError(`cannot save ${subject}, because the name is not valid on this machine`);
     }
     const claim = this.#claims.claim(index, folded(path), digest);
     if (claim.kind === "duplicate") return;
@@ -123,11 +123,11 @@ export class OutputFolder {
         ? "the repository metadata of an existing directory"
         : "an existing file, directory or link";
       const other = claim.kind === "taken" ? `a file of item ${claim.index}` : local;
-      if (this.#conflicts++ === 0) this.#firstConflict = `${what} conflicts with ${other}`;
+      if (this.#conflicts++ === 0) this.#firstConflict = `${subject} conflicts with ${other}`;
       // No item can use the reserved name. The number separates an item's names that differ only in case.
       const copy = claim.kind === "taken" && claim.index === index ? `-${this.#conflicts}` : "";
       target = this.#prepare(`${reservedDirectory}/item-${index}${copy}/${path}`);
-      if (target === undefined) throw new BatchFilesError(`cannot save ${what}, because it conflicts with ${other}`);
+      if (target === undefined) throw new BatchFilesError(`cannot save ${subject}, because it conflicts with ${other}`);
     }
     const partial = join(dirname(target), `${reservedDirectory}-${process.pid}-${partials++}.part`);
     const descriptor = openSync(partial, "wx", (executable ? 0o777 : 0o666) & allowedMode(target));
@@ -142,7 +142,7 @@ export class OutputFolder {
         closeSync(descriptor);
       }
       if (`sha256:${hash.digest("hex")}` !== digest)
-        throw new BatchFilesError(`${what} is damaged in the artifact store`);
+        throw new BatchFilesError(`${subject} is damaged in the artifact store`);
       renameSync(partial, target);
     } catch (error) {
       rmSync(partial, { force: true });
@@ -184,7 +184,9 @@ function contentReader({ metadata, spec }: Batch, context: ClientContext, signal
   );
   const pages = new BoundedMap<string, Buffer>(cachedPages);
   return async function* ({ segment, offset, sizeBytes }: ItemFile): AsyncGenerator<Buffer> {
-    for (let [at, end] = [offset, offset + sizeBytes]; at < end; ) {
+    const end = offset + sizeBytes;
+    let at = offset;
+    while (at < end) {
       const key = `${segment}.${Math.floor(at / filesPageBytes)}`;
       const page = pages.get(key) ?? Buffer.from((await request(key, signal)).data ?? "", "base64");
       pages.set(key, page);

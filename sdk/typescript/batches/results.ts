@@ -72,7 +72,8 @@ export async function* resultPages(
       const { lines, cursor, more, done } = await read(query, signal);
       if (lines) yield lines;
       if (done) return void (await watch?.until(isBatchDone));
-      [query, hasMore] = [{ ...query, cursor }, more];
+      query = { ...query, cursor };
+      hasMore = more;
     }
     if (watch === undefined) return;
   }
@@ -128,8 +129,8 @@ class BatchWatch implements AsyncDisposable {
   }
 
   /** @throws the signal's reason; DeletedError; StatusError */
-  async until(holds: (batch: Batch) => boolean): Promise<Batch> {
-    while (!holds(this.#latest)) {
+  async until(predicate: (batch: Batch) => boolean): Promise<Batch> {
+    while (!predicate(this.#latest)) {
       if (this.#failure !== undefined) throw this.#failure.error;
       await new Promise<void>((resolve) => {
         this.#wake = resolve;

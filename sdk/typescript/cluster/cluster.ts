@@ -9,13 +9,13 @@ import { type KruntimesClient, kruntimesClient } from "#sdk/client.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { preferGateway } from "#sdk/functions/call-routes.ts";
 import { runOrFunctionHandle } from "#sdk/functions/run-handle.ts";
-import { executedRun } from "#sdk/runs/handle.ts";
+import { runExecutionKind } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { apiServerSessions } from "#sdk/sessions/api-server-route.ts";
 import type { JoinSessionOptions } from "#sdk/sessions/client.ts";
 import type { OpenSessionOptions } from "#sdk/sessions/open.ts";
 import { connectSession, type Session } from "#sdk/sessions/session.ts";
-import { createWorkflowRun, executedWorkflowRun } from "#sdk/workflows/handle.ts";
+import { createWorkflowRun, workflowRunExecutionKind } from "#sdk/workflows/handle.ts";
 import { systemClock } from "#system/clock.ts";
 import { systemRandom } from "#system/random.ts";
 import { type ClusterChoice, currentSearchContext, openConnection } from "./connection.ts";
@@ -103,7 +103,7 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
     async createRun(spec, options = {}) {
       options.signal?.throwIfAborted();
       const { metadata } = await createRun({ metadata: metadataOf("run-", options), spec }, context);
-      return createHandle(executedRun, metadata.name, context, options.signal);
+      return createHandle(runExecutionKind, metadata.name, context, options.signal);
     },
     run: (name) => runOrFunctionHandle(name, context),
     session: (name) => connectSession(name, sessions),
@@ -117,9 +117,9 @@ export async function connect({ namespace, ...choice }: ConnectOptions = {}): Pr
           .of(archivedResource(resource))
           .get(ref.name === metadata.name ? { ...ref, name: metadata.uid } : ref, signal),
       );
-      return createHandle(executedWorkflowRun, metadata.name, { ...context, client: pinned }, options.signal);
+      return createHandle(workflowRunExecutionKind, metadata.name, { ...context, client: pinned }, options.signal);
     },
-    workflowRun: (name) => createHandle(executedWorkflowRun, name, archived),
+    workflowRun: (name) => createHandle(workflowRunExecutionKind, name, archived),
     of: (resource) => client.of(resource),
   };
 }

@@ -166,9 +166,9 @@ function accessInPod({ context }: ClusterChoice, { env, tokenDirectory, option }
 
 /** Returns the context names from all kubeconfig files in use. */
 export function contextNames(file: string | undefined, contents?: KubeconfigContents): readonly string[] {
-  return kubeconfigFiles(file, currentSearchContext()).flatMap((one) => {
+  return kubeconfigFiles(file, currentSearchContext()).flatMap((kubeconfigPath) => {
     try {
-      return [...readKubeconfig([one], contents).contexts.keys()];
+      return [...readKubeconfig([kubeconfigPath], contents).contexts.keys()];
     } catch {
       // Shell completion must not print errors about a file.
       return [];
@@ -187,16 +187,16 @@ export function kubeconfigFiles(
 ): readonly string[] {
   const named = file === undefined ? [...new Set((env.KUBECONFIG ?? "").split(delimiter).filter(Boolean))] : [file];
   // Missing files are skipped, as in kubectl, but at least one file must exist.
-  const there = named.filter((one) => existsSync(one));
-  if (named.length > 0 && there.length === 0) {
+  const existingFiles = named.filter((one) => existsSync(one));
+  if (named.length > 0 && existingFiles.length === 0) {
     throw new NoClusterError(
       `kubeconfig not found: ${named.join(", ")}`,
       `Check ${file === undefined ? "KUBECONFIG" : option("kubeconfig")}; \`krt local status\` shows the kubeconfig of a local cluster.`,
     );
   }
-  if (there.length > 0) return there;
-  const usual = join(home, ".kube/config");
-  if (existsSync(usual)) return [usual];
+  if (existingFiles.length > 0) return existingFiles;
+  const defaultFile = join(home, ".kube/config");
+  if (existsSync(defaultFile)) return [defaultFile];
   if (env.KUBERNETES_SERVICE_HOST && existsSync(`${tokenDirectory}/token`)) return [];
   throw new NoClusterError(
     "no cluster is configured",

@@ -19,7 +19,7 @@ export interface Executions {
 }
 
 /** Whether nothing is left to wait for. */
-export function isOver({ workflowRuns, runs }: Executions): boolean {
+export function isFinished({ workflowRuns, runs }: Executions): boolean {
   return (
     workflowRuns.every(({ status }) => hasEnded(status?.phase)) && runs.every(({ status }) => isTerminal(status?.phase))
   );
@@ -31,7 +31,7 @@ export class ExecutionsWatch {
   readonly #runs: Informer<Run>;
   readonly #workflowRuns: Informer<WorkflowRun>;
   readonly #runtimes: Informer<Runtime>;
-  readonly #ending = new AbortController();
+  readonly #abortController = new AbortController();
   /** The latest version of each awaited object, by UID. A deleted object keeps its last version. */
   readonly #latest: Map<string, KubeObject>;
   readonly #deleted = new Set<string>();
@@ -59,12 +59,12 @@ export class ExecutionsWatch {
     });
     this.#workflowRuns.onChange(note);
     this.#runtimes.onChange(() => onChange());
-    for (const informer of this.#informers) informer.start(this.#ending.signal);
+    for (const informer of this.#informers) informer.start(this.#abortController.signal);
     await Promise.all(this.#informers.map((informer) => informer.whenSynced()));
   }
 
   async stop(): Promise<void> {
-    this.#ending.abort();
+    this.#abortController.abort();
     await Promise.all(this.#informers.map((informer) => informer.stopped()));
   }
 
@@ -74,14 +74,16 @@ export class ExecutionsWatch {
   }
 
   /** Whether every awaited object has finished or was deleted. */
-  get isOver(): boolean {
-    return isOver(this.#select((uid) => !this.#deleted.has(uid)));
+  get isFinished(): boolean {
+    return isFinished(this.#select((uid) => !this.#deleted.has(uid)));
   }
 
   /** Returns the child WorkflowRuns that jobs created. Only these have a controller reference. */
   used(): UsedRuns {
-    const all = [...this.#workflowRuns.values()];
-    const used = all.filter(({ metadata }) => metadata.ownerReferences?.some(({ controller }) => controller === true));
+    const allWorkflowRuns = [...this.#workflowRuns.values()];
+    const used = allWorkflowRuns.filter(({ metadata }) =>
+      metadata.ownerReferences?.some(({ controller }) => controller === true),
+    );
     return new Map(used.map((run) => [run.metadata.name, run]));
   }
 

@@ -81,7 +81,7 @@ export interface Handle<T extends KubeObject & { status?: unknown }> {
 }
 
 /** The operations of a handle that differ between kinds. */
-export interface Executed<T extends KubeObject> {
+export interface ExecutionKind<T extends KubeObject> {
   readonly resource: ResourceType<T>;
   hasEnded(object: T): boolean;
   logs(name: string, context: ClientContext, options: LogOptions): AsyncIterable<OutputItem>;
@@ -95,7 +95,7 @@ export interface Executed<T extends KubeObject> {
  * @param signal cancels the object when aborted; {@link Handle.wait} throws if the cancellation fails
  */
 export function createHandle<T extends KubeObject & { status?: unknown }>(
-  kind: Executed<T>,
+  kind: ExecutionKind<T>,
   name: string,
   context: ClientContext,
   signal?: AbortSignal,
@@ -104,7 +104,7 @@ export function createHandle<T extends KubeObject & { status?: unknown }>(
   const ref: ObjectRef = { name, namespace };
   const get = () => client.of(kind.resource).get(ref);
   const cancel = async (message?: string) => void (await kind.cancel(name, message, context));
-  const cancelling = signal && cancelOn(signal, () => cancel("aborted by its creator"));
+  const cancellation = signal && cancelOn(signal, () => cancel("aborted by its creator"));
   const artifacts = async () => kind.artifacts(await get());
   return {
     name,
@@ -115,9 +115,9 @@ export function createHandle<T extends KubeObject & { status?: unknown }>(
     async wait({ signal, onChange } = {}) {
       const options = { until: kind.hasEnded, ...(signal && { signal }), ...(onChange && { onChange }) };
       const ended = watchObject(kind.resource, ref, options, context);
-      const object = await (cancelling === undefined ? ended : Promise.race([ended, cancelling.failed]));
+      const object = await (cancellation === undefined ? ended : Promise.race([ended, cancellation.failed]));
       if (object === undefined) throw signal?.reason;
-      cancelling?.release();
+      cancellation?.release();
       return object as Ended<T>;
     },
     logs: (options = {}) => kind.logs(name, context, options),
@@ -132,7 +132,7 @@ export function createHandle<T extends KubeObject & { status?: unknown }>(
 }
 
 /** What happens when the creator's signal is aborted. */
-interface Cancelling {
+interface Cancellation {
   /** Rejects when cancelling fails; never resolves. */
   readonly failed: Promise<never>;
   /** Stops listening to the signal, which may outlive the handle. */
@@ -140,7 +140,7 @@ interface Cancelling {
 }
 
 /** Cancels once the signal is aborted. */
-function cancelOn(signal: AbortSignal, cancel: () => Promise<void>): Cancelling {
+function cancelOn(signal: AbortSignal, cancel: () => Promise<void>): Cancellation {
   const { promise: failed, reject } = Promise.withResolvers<never>();
   const abort = () => void cancel().catch(reject);
   if (signal.aborted) abort();
@@ -155,8 +155,8 @@ function pick(entries: readonly ArtifactEntry[], name: string, holder: string): 
   const found = entries.filter((entry, index) => entry.name === name || names[index] === name);
   const [first] = found;
   if (first !== undefined && found.length === 1) return first;
-  const there = names.length === 0 ? "none" : names.join(", ");
+  const available = names.length === 0 ? "none" : names.join(", ");
   throw new ArtifactNotReadableError(
-    `${holder} has ${found.length === 0 ? "no artifact" : "several artifacts"} named "${name}"; available artifacts: ${there}`,
+    `${holder} has ${found.length === 0 ? "no artifact" : "several artifacts"} named "${name}"; available artifacts: ${available}`,
   );
 }

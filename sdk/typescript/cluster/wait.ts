@@ -36,12 +36,12 @@ export async function withTimeout<T>(
 ): Promise<T> {
   const ms = millisecondsOf({ timeoutSeconds }, "timeout");
   if (ms === undefined) return work(signal);
-  const late = new AbortController();
-  const cancel = clock.after(ms, () => late.abort());
+  const timeoutAbort = new AbortController();
+  const cancel = clock.after(ms, () => timeoutAbort.abort());
   try {
-    return await work(signal === undefined ? late.signal : AbortSignal.any([signal, late.signal]));
+    return await work(signal === undefined ? timeoutAbort.signal : AbortSignal.any([signal, timeoutAbort.signal]));
   } catch (error) {
-    if (!late.signal.aborted || signal?.aborted) throw error;
+    if (!timeoutAbort.signal.aborted || signal?.aborted) throw error;
     return await onTimeout();
   } finally {
     cancel();

@@ -15,7 +15,7 @@ import { kinds } from "#api/crd/kinds.ts";
 import { configMaps, secrets } from "#kube/builtin.ts";
 
 /** How an unquoted scalar is read, which depends on the type of its field. */
-type Reading =
+type ScalarMode =
   /** As the string that was typed, so `1.10`, `NO` and `0123` are unchanged. */
   | "text"
   /** As in YAML 1.2: `yes` is a string and `1.5` is a number. `3.10` is a string, because a number would lose the zero. */
@@ -24,10 +24,10 @@ type Reading =
   | "typed";
 
 /** Maps whose values are always strings, although a manifest may write them as numbers or booleans. */
-const textMaps = new Set(["env", "with", "inputs"]);
+const stringMaps = new Set(["env", "with", "inputs"]);
 
 /** Workflow fields that accept several forms, and therefore have no type in the schema. */
-const freeFields: ReadonlyMap<string, Reading> = new Map([
+const freeFormFields: ReadonlyMap<string, ScalarMode> = new Map([
   ["needs", "text"],
   ...["matrix", "on", "concurrency", "container", "services"].map((name) => [name, "any"] as const),
 ]);
@@ -36,7 +36,7 @@ const freeFields: ReadonlyMap<string, Reading> = new Map([
  * Restores the typed text of all keys, and of values in string fields. YAML 1.1, which kubectl uses, parses many intended strings as
  * numbers or booleans.
  */
-export function keepWritten(document: Document): void {
+export function preserveSourceText(document: Document): void {
   keepIn(document.contents, new Visitor(document));
 }
 
@@ -61,10 +61,10 @@ function keepIn(root: unknown, visitor: Visitor): void {
   }
 }
 
-const keyOf = ({ key }: Pair): string => (isScalar(key) ? (written(key) ?? String(key.value)) : "");
+const keyOf = ({ key }: Pair): string => (isScalar(key) ? (sourceText(key) ?? String(key.value)) : "");
 
 /** Returns the source text of an unquoted scalar that was parsed as a number or boolean, and undefined for any other scalar. */
-function written(scalar: Scalar): string | undefined {
+function sourceText(scalar: Scalar): string | undefined {
   const { value, source, type, tag } = scalar;
   if (typeof value !== "number" && typeof value !== "boolean" && typeof value !== "bigint") return undefined;
   return type === "PLAIN" && tag === undefined ? source : undefined;
@@ -98,19 +98,19 @@ class Visitor {
   value(node: unknown, schema: TSchema | undefined, name: string): void {
     const target = this.#resolve(node);
     // Values inside a field without a schema are read in the same way as that field.
-    const free = freeFields.has(name) && schema?.type === undefined ? schema : undefined;
+    const freeFormSchema = freeFormFields.has(name) && schema?.type === undefined ? schema : undefined;
     if (isSeq(target)) {
       // Nested aliases could otherwise take exponential time.
       if (this.#seen.has(target)) return;
       this.#seen.add(target);
-      for (const item of target.items) this.value(item, free ?? (schema?.items as TSchema | undefined), name);
+      for (const item of target.items) this.value(item, freeFormSchema ?? (schema?.items as TSchema | undefined), name);
       return;
     }
     if (!isMap(target)) {
-      this.#scalar(target, readingOf(schema, name));
+      this.#scalar(target, scalarModeOf(schema, name));
       return;
     }
-    if (name === "metadata" && free === undefined) {
+    if (name === "metadata" && freeFormSchema === undefined) {
       this.metadata(target);
       return;
     }
@@ -119,14 +119,19 @@ class Visitor {
       additionalProperties?: TSchema;
     };
     // `inputs` holds strings in a run, but structured declarations in a template.
-    const isTexts = textMaps.has(name) && properties === undefined && additionalProperties?.type === undefined;
-    if (isTexts) {
+    const isStringMap = stringMaps.has(name) && properties === undefined && additionalProperties?.type === undefined;
+    if (isStringMap) {
       this.texts(target);
       return;
     }
     this.#members(target, (member, value) => {
-      const own = properties !== undefined && Object.hasOwn(properties, member) ? properties[member] : undefined;
-      this.value(value, free ?? own ?? additionalProperties, free === undefined ? member : name);
+      const propertySchema =
+        properties !== undefined && Object.hasOwn(properties, member) ? properties[member] : undefined;
+      this.value(
+        value,
+        freeFormSchema ?? propertySchema ?? additionalProperties,
+        freeFormSchema === undefined ? member : name,
+      );
     });
   }
 
@@ -136,17 +141,17 @@ class Visitor {
     this.#seen.add(target);
     for (const pair of (target as YAMLMap).items) {
       const { key } = pair;
-      if (isScalar(key)) key.value = written(key) ?? key.value;
+      if (isScalar(key)) key.value = sourceText(key) ?? key.value;
       visit(keyOf(pair), pair.value, pair);
     }
   }
 
-  #scalar(node: unknown, reading: Reading): void {
+  #scalar(node: unknown, mode: ScalarMode): void {
     const target = this.#resolve(node);
-    if (!isScalar(target) || reading === "typed") return;
-    const text = written(target);
+    if (!isScalar(target) || mode === "typed") return;
+    const text = sourceText(target);
     if (text === undefined) return;
-    const value: unknown = reading === "text" ? text : parse(text, { version: "1.2", logLevel: "error" });
+    const value: unknown = mode === "text" ? text : parse(text, { version: "1.2", logLevel: "error" });
     target.value = typeof value === "number" && String(value) !== text ? text : value;
   }
 
@@ -155,10 +160,10 @@ class Visitor {
   }
 }
 
-function readingOf(schema: TSchema | undefined, name: string): Reading {
+function scalarModeOf(schema: TSchema | undefined, name: string): ScalarMode {
   if (schema === undefined) return "typed";
   if (schema.type === "string") return "text";
   // The default of an input is converted to the type of the input.
   if (schema.type === undefined && name === "default") return "text";
-  return (schema.type === undefined && freeFields.get(name)) || "typed";
+  return (schema.type === undefined && freeFormFields.get(name)) || "typed";
 }

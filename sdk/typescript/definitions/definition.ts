@@ -44,11 +44,11 @@ export const isWork = ({ resource }: Definition): boolean =>
 /** Removes the server-set fields that `kubectl get -o yaml` prints, because they describe a different or earlier object. */
 export function asNew(value: object): { readonly metadata: object } {
   const { status: _, ...content } = value as { readonly status?: unknown; readonly metadata?: object };
-  const own = Object.entries(content.metadata ?? {}).filter(([name]) => !ofServer.has(name));
-  return { ...content, metadata: Object.fromEntries(own) };
+  const userMetadata = Object.entries(content.metadata ?? {}).filter(([name]) => !serverFields.has(name));
+  return { ...content, metadata: Object.fromEntries(userMetadata) };
 }
 
-const ofServer: ReadonlySet<string> = new Set([
+const serverFields: ReadonlySet<string> = new Set([
   "uid",
   "resourceVersion",
   "generation",

@@ -6,7 +6,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
 import { decodeText } from "#util/text-file.ts";
 import { checkYamlNesting } from "#util/yaml-nesting.ts";
-import { keepWritten } from "./as-written.ts";
+import { preserveSourceText } from "./as-written.ts";
 import { asNew, type Definition, definitionKinds } from "./definition.ts";
 import { WorkflowFileError } from "./errors.ts";
 import { yamlOptions } from "./yaml-options.ts";
@@ -30,7 +30,7 @@ function contentOf(document: Document): unknown {
   // A warning means an unknown tag.
   const [error] = [...document.errors, ...document.warnings];
   if (error !== undefined) throw error;
-  keepWritten(document);
+  preserveSourceText(document);
   // This also rejects an alias inside its own anchor.
   return JSON.parse(JSON.stringify(document.toJS(), rejectInfinite));
 }

@@ -41,13 +41,13 @@ export function firstVersion(definition: Definition): Definition["object"] {
  */
 function mergedMetadata(definition: Definition, { metadata }: KubeObject): ObjectMeta {
   const content = withoutLastApplied(definition.object);
-  const { labels, annotations: given } = content.metadata;
-  const { [annotations.lastApplied]: record, ...others } = { ...metadata.annotations, ...given };
+  const { labels, annotations: declaredAnnotations } = content.metadata;
+  const { [annotations.lastApplied]: record, ...others } = { ...metadata.annotations, ...declaredAnnotations };
   const merged = record !== undefined || startsRecord(definition) ? withRecord(others, content) : others;
   return {
     ...metadata,
     ...(labels && { labels: { ...metadata.labels, ...labels } }),
-    ...((given ?? record) && { annotations: merged }),
+    ...((declaredAnnotations ?? record) && { annotations: merged }),
   };
 }
 

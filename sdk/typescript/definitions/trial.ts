@@ -41,10 +41,10 @@ export function asTrial(spec: WorkflowRunSpec | undefined, templates: readonly D
         .filter(({ resource }) => resource.kind === kind)
         .map(({ object }) => [object.metadata.name, object.spec ?? {}]),
     );
-  const { github, trial: given } = spec ?? {};
+  const { github, trial: existingTrial } = spec ?? {};
   const trial = {
-    workflows: { ...specsOf(workflows.kind), ...github?.workflows, ...given?.workflows },
-    actions: { ...specsOf(actions.kind), ...given?.actions },
+    workflows: { ...specsOf(workflows.kind), ...github?.workflows, ...existingTrial?.workflows },
+    actions: { ...specsOf(actions.kind), ...existingTrial?.actions },
   };
   if (github === undefined) return { ...spec, trial };
   const { workflows: _, ...event } = github;

@@ -63,9 +63,10 @@ function chooseRun(file: string, definitions: readonly Definition[], wanted: str
 export async function deployFile(file: string, deps: ClientDeps): Promise<Record<string, StoreResult["outcome"]>> {
   deps.route.requireApiServer("deploying a workflow file");
   const { client, namespace } = deps.context;
-  const all = await readDefinitions(file, namespace);
-  if (!all.some(isTemplate)) throw new WorkflowFileError(`${file}: there is no Workflow or Action to deploy`);
-  const definitions = all.filter((each) => !isWork(each)).map(asDeployed);
+  const allDefinitions = await readDefinitions(file, namespace);
+  if (!allDefinitions.some(isTemplate))
+    throw new WorkflowFileError(`${file}: there is no Workflow or Action to deploy`);
+  const definitions = allDefinitions.filter((each) => !isWork(each)).map(asDeployed);
   const upload = await pack(file, definitions.filter(isTemplate), deps);
   for (const definition of definitions) await createOrReplace(beforeUpload(definition), dryRunClient(client));
   const outcomes: Record<string, StoreResult["outcome"]> = {};
@@ -75,7 +76,7 @@ export async function deployFile(file: string, deps: ClientDeps): Promise<Record
   // Uploads need the Runtimes of the file, and can fail, so the templates are stored last.
   for (const definition of definitions.filter((each) => !isTemplate(each))) await store(definition);
   for (const template of await upload()) await store(template);
-  for (const work of all.filter(isWork)) outcomes[labelOf(work)] = "skipped";
+  for (const work of allDefinitions.filter(isWork)) outcomes[labelOf(work)] = "skipped";
   return outcomes;
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { framingHeader } from "#api/functions/stream.ts";
-import { answerBody, IncompleteAnswerError } from "./answer-body.ts";
+import { IncompleteResponseError, responseBody } from "./answer-body.ts";
 import { callWithValue } from "./values.ts";
 
 async function* byteByByte(text: string, error?: Error) {
@@ -8,7 +8,7 @@ async function* byteByByte(text: string, error?: Error) {
   if (error) throw error;
 }
 const read = async (headers: Record<string, string>, body: AsyncIterable<Uint8Array>) =>
-  Buffer.concat(await Array.fromAsync(answerBody("f", { code: 200, headers, body }, undefined))).toString();
+  Buffer.concat(await Array.fromAsync(responseBody("f", { code: 200, headers, body }, undefined))).toString();
 const framed = { [framingHeader]: "1" };
 
 test("frames may be split anywhere", async () => {
@@ -16,8 +16,8 @@ test("frames may be split anywhere", async () => {
 });
 
 test("a response that a proxy ends early, or that an older agent breaks off, is incomplete", async () => {
-  await expect(read(framed, byteByByte("\0\0\0\0\x02ab"))).rejects.toThrow(IncompleteAnswerError);
-  await expect(read({}, byteByByte("ab", new Error("closed")))).rejects.toThrow(IncompleteAnswerError);
+  await expect(read(framed, byteByByte("\0\0\0\0\x02ab"))).rejects.toThrow(IncompleteResponseError);
+  await expect(read({}, byteByByte("ab", new Error("closed")))).rejects.toThrow(IncompleteResponseError);
 });
 
 test("text is decoded with the charset of the response", async () => {

@@ -3,7 +3,7 @@ import { aggregatedCallPath } from "#api/functions/api.ts";
 import { failureHeader } from "#api/gateway/api.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
-import { answerOf, NotConnectedError } from "#sdk/gateway/gateway.ts";
+import { NotConnectedError, toGatewayResponse } from "#sdk/gateway/gateway.ts";
 import type { Clock } from "#system/ports.ts";
 import { type CallRoute, routeOf } from "./functions.ts";
 
@@ -35,7 +35,7 @@ export function throughApiServer(transport: Transport, clock: Clock): CallRoute 
       async function attempt(renew: boolean) {
         if (transport.exchange === undefined) throw new CallsNotServedError("this connection cannot carry calls");
         const response = await transport.exchange({ ...request, path, renew });
-        return answerOf(`${request.method} ${path}`, response, clock.now()).catch((cause: unknown) => {
+        return toGatewayResponse(`${request.method} ${path}`, response, clock.now()).catch((cause: unknown) => {
           const isMissing =
             response.headers[failureHeader] === undefined && unservedCodes.includes(response.statusCode);
           throw isMissing ? new CallsNotServedError("the API server does not serve function calls", { cause }) : cause;

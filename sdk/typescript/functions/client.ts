@@ -107,8 +107,8 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
     getFunction: async (name) => functionInfoOf(await backend.getFunction(name)),
     listFunctions: async () => (await backend.listFunctions()).map(functionInfoOf),
     deleteFunction: backend.deleteFunction,
-    async deployFunction(name, code, given = {}) {
-      const options = given instanceof AbortSignal ? { signal: given } : given;
+    async deployFunction(name, code, rawOptions = {}) {
+      const options = rawOptions instanceof AbortSignal ? { signal: rawOptions } : rawOptions;
       const { signal } = options;
       signal?.throwIfAborted();
       millisecondsOf(options, "timeout");

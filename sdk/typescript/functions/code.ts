@@ -75,10 +75,10 @@ export async function specOfCode(code: FunctionCode, reader: CodeReader): Promis
   const { from, handler = "handle", runtime, ref, gitSecret, env, parallelism, limits, ...rest } = code;
   const { callTimeout: duration, callTimeoutSeconds, ...unknown } = rest;
   const callTimeout = specDuration("callTimeout", callTimeoutSeconds, duration);
-  const [stray] = Object.keys(unknown);
-  if (stray !== undefined) {
+  const [unexpected] = Object.keys(unknown);
+  if (unexpected !== undefined) {
     throw new FunctionCodeError(
-      `${stray} is not a setting of a function's code`,
+      `${unexpected} is not a setting of a function's code`,
       "Pass the number of replicas in the options, and other fields in a RunSpec.",
     );
   }

@@ -64,9 +64,9 @@ export async function deployFunction(
   try {
     applied = await applyFunction(name, spec, { ...options, labels }, context, signal);
   } catch (error) {
-    const why = mayBeRun ? whyUnavailable(error) : undefined;
-    if (why === undefined || (await findFunction(name, context)) !== undefined) throw error;
-    return asSingleRun(why);
+    const reason = mayBeRun ? whyUnavailable(error) : undefined;
+    if (reason === undefined || (await findFunction(name, context)) !== undefined) throw error;
+    return asSingleRun(reason);
   }
   for (const warning of applied.warnings ?? []) onWarning(warning);
   const current = await rolloutBesideRun(applied, options, context);

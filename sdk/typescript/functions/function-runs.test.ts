@@ -47,18 +47,18 @@ beforeEach(async () => {
 test.each([
   [{ runtime: "bsah" }, "bsah"],
   [{ timeout: "soon" }, "spec.timeout"],
-])("an invalid function, %j, leaves the previous function in place", async (change, why) => {
+])("an invalid function, %j, leaves the previous function in place", async (change, reason) => {
   const deployed = deploy(change);
   await plane.settle();
   expect(await current()).toEqual(before);
-  expect(await deployed).toContain(why);
+  expect(await deployed).toContain(reason);
 });
 
 test("an abort neither interrupts the previous function's calls nor leaves the name without a function", async () => {
-  const leaving = new AbortController();
-  const deployed = deploy({}, leaving.signal);
+  const abortController = new AbortController();
+  const deployed = deploy({}, abortController.signal);
   await plane.settle();
-  leaving.abort(new Error("enough"));
+  abortController.abort(new Error("enough"));
   await plane.settle();
   expect((await current())?.metadata.uid).toBe(before.metadata.uid);
   await move("Finalizing", "Succeeded");

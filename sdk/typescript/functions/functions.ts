@@ -3,8 +3,8 @@
 import { locationHeader } from "#api/functions/api.ts";
 import { framingHeader, framingVersion } from "#api/functions/stream.ts";
 import { callIdHeader, callPath } from "#api/gateway/api.ts";
-import type { GatewayAnswer, GatewayRequest } from "#sdk/gateway/gateway.ts";
-import { answerBody } from "./answer-body.ts";
+import type { GatewayRequest, GatewayResponse } from "#sdk/gateway/gateway.ts";
+import { responseBody } from "./answer-body.ts";
 
 export interface CallTarget {
   readonly namespace: string;
@@ -18,7 +18,7 @@ export const routeOf = ({ http }: CallTarget): string => (http === undefined ? "
 
 /** A way to reach functions. A `Gateway` is one, and `call-routes.ts` has the others. */
 export interface CallRoute {
-  send(request: GatewayRequest, target: CallTarget): Promise<GatewayAnswer>;
+  send(request: GatewayRequest, target: CallTarget): Promise<GatewayResponse>;
 }
 
 /** Options for a function call. */
@@ -34,7 +34,7 @@ export interface CallOptions {
 }
 
 /** The response of a function. */
-export interface CallAnswer {
+export interface CallResponse {
   /** The HTTP status, which is 200 unless the handler sets it. */
   readonly code: number;
   readonly contentType: string;
@@ -53,7 +53,7 @@ export async function callFunction(
   target: CallTarget,
   input: Uint8Array,
   { id, contentType = "application/json", accept, signal }: CallOptions = {},
-): Promise<CallAnswer> {
+): Promise<CallResponse> {
   const { namespace, name, http } = target;
   const request: GatewayRequest = {
     method: http?.method ?? "POST",
@@ -67,8 +67,8 @@ export async function callFunction(
     body: input,
     signal,
   };
-  const answer = await route.send(request, target);
-  const body = answerBody(name, answer, signal);
-  const location = (answer.headers.location ?? answer.headers[locationHeader])?.toString();
-  return { code: answer.code, contentType: String(answer.headers["content-type"] ?? ""), location, body };
+  const response = await route.send(request, target);
+  const body = responseBody(name, response, signal);
+  const location = (response.headers.location ?? response.headers[locationHeader])?.toString();
+  return { code: response.code, contentType: String(response.headers["content-type"] ?? ""), location, body };
 }

@@ -125,9 +125,9 @@ export async function rollbackFunction(
   const target = rollbackTarget(before, number);
   if (target === undefined) {
     const wanted = number === undefined ? "earlier revision that was deployed" : `revision ${number}`;
-    const kept = before.status?.revisions?.map(revisionNumber).join(", ") || "none";
+    const availableRevisions = before.status?.revisions?.map(revisionNumber).join(", ") || "none";
     throw new StatusError(
-      failure(409, "NoSuchRevision", `function ${name} has no ${wanted}; available revisions: ${kept}`),
+      failure(409, "NoSuchRevision", `function ${name} has no ${wanted}; available revisions: ${availableRevisions}`),
     );
   }
   const { data } = await client.of(controllerRevisions).get({ name: target.name, namespace });

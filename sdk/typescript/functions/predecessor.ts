@@ -75,33 +75,33 @@ export async function loadBeside<T>(
   listRuns: () => Promise<readonly Run[]>,
   { clock }: ClientContext,
 ): Promise<T> {
-  const over = new AbortController();
+  const abortController = new AbortController();
   const isBlocked = ({ spec, status }: Run) =>
     spec.runtime === predecessor.spec.runtime && status?.reason === "InsufficientCapacity";
   async function freeSlot(): Promise<unknown> {
     for (;;) {
-      await sleep(clock, slotWaitMs, over.signal);
-      if (over.signal.aborted) return;
+      await sleep(clock, slotWaitMs, abortController.signal);
+      if (abortController.signal.aborted) return;
       if ((await listRuns()).some(isBlocked)) return predecessor.stop();
     }
   }
   // The code can load without this help, so an error here must not end the wait.
   const freeing = freeSlot().catch(() => {});
   return loading.finally(() => {
-    over.abort();
+    abortController.abort();
     return freeing;
   });
 }
 
 /** Restores the predecessor, and throws the error of the deployment. */
 export async function restoreAfter(error: unknown, predecessor: Predecessor, { clock }: ClientContext): Promise<never> {
-  const late = new AbortController();
-  const cancel = clock.after(restoreWaitMs, () => late.abort());
+  const timeoutAbort = new AbortController();
+  const cancel = clock.after(restoreWaitMs, () => timeoutAbort.abort());
   try {
-    await predecessor.restore(late.signal);
+    await predecessor.restore(timeoutAbort.signal);
   } catch (cause) {
     const message = `${errorMessage(error)}\nThe previous code could not be restored, so deploy it again: ${errorMessage(cause)}`;
-    if (cause !== late.signal.reason) throw new Error(message, { cause: error });
+    if (cause !== timeoutAbort.signal.reason) throw new Error(message, { cause: error });
   } finally {
     cancel();
   }

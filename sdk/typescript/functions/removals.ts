@@ -13,8 +13,8 @@ function settingsOf({ env = [], mode, source: _source, termination: _termination
 
 /** Warns about the settings of the previous deployment that the new deployment does not repeat. */
 export function removalWarnings(before: RunSpec | undefined, after: RunSpec): string[] {
-  const kept = new Set(settingsOf(after));
-  const removed = (before === undefined ? [] : settingsOf(before)).filter((setting) => !kept.has(setting));
+  const remainingSettings = new Set(settingsOf(after));
+  const removed = (before === undefined ? [] : settingsOf(before)).filter((setting) => !remainingSettings.has(setting));
   if (removed.length === 0) return [];
   return [`this deployment removes earlier settings: ${removed.join(", ")}. To keep them, deploy again with them.`];
 }

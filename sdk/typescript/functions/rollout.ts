@@ -15,18 +15,18 @@ export class FunctionNotReadyError extends Error {
 
   constructor(
     name: string,
-    why = "it has ended",
+    reason = "it has ended",
     { run, servingRevision }: { readonly run?: string | undefined; readonly servingRevision?: number | undefined } = {},
   ) {
     const serving = servingRevision === undefined ? "" : `\nRevision ${servingRevision} is still serving calls.`;
-    super(`function ${name} is not ready: ${why}${serving}`);
-    this.why = why;
+    super(`function ${name} is not ready: ${reason}${serving}`);
+    this.why = reason;
     this.run = run;
     this.servingRevision = servingRevision;
   }
 }
 
-const holds = ({ status }: FunctionResource, type: string): boolean =>
+const isConditionTrue = ({ status }: FunctionResource, type: string): boolean =>
   status?.conditions?.some((condition) => condition.type === type && condition.status === "True") === true;
 
 export const latestRevision = ({ status }: FunctionResource): FunctionRevision | undefined =>
@@ -36,7 +36,7 @@ export const latestRevision = ({ status }: FunctionResource): FunctionRevision |
 export function isSettled(current: FunctionResource): boolean {
   const { metadata, status } = current;
   if ((status?.observedGeneration ?? 0) < (metadata.generation ?? 1)) return false;
-  if (holds(current, "Ready")) return (status?.readyReplicas ?? 0) <= scalingOf(current.spec).maxReplicas;
+  if (isConditionTrue(current, "Ready")) return (status?.readyReplicas ?? 0) <= scalingOf(current.spec).maxReplicas;
   return status?.phase === "Failed" || (status?.phase === "Deployed" && status.reason === "ReplicasFailing");
 }
 
@@ -50,9 +50,9 @@ export function requireRolledOut(applied: FunctionResource, current: FunctionRes
   if (isSuperseded(applied, current)) {
     throw new FunctionNotReadyError(metadata.name, "another deployment replaced this one before it finished");
   }
-  if (holds(current, "Ready")) return;
+  if (isConditionTrue(current, "Ready")) return;
   const failure = latestRevision(current)?.failure;
-  const hasOlder = status?.deployedRevision !== status?.revision && holds(current, "Available");
+  const hasOlder = status?.deployedRevision !== status?.revision && isConditionTrue(current, "Available");
   const servingRevision = (hasOlder && status?.deployedRevision) || undefined;
   throw new FunctionNotReadyError(metadata.name, failure?.message ?? status?.message, {
     run: failure?.run,

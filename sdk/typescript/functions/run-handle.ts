@@ -9,7 +9,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { flatten } from "#sdk/logs/flatten.ts";
 import { isFunctionName, readFunctionLog } from "#sdk/logs/function-log.ts";
 import { createLogs, fromStart } from "#sdk/logs/logs.ts";
-import { executedRun } from "#sdk/runs/handle.ts";
+import { runExecutionKind } from "#sdk/runs/handle.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { emitWarning } from "#sdk/warning.ts";
 import { findFunction, ifVisible } from "./manage.ts";
@@ -49,13 +49,13 @@ const hasNeverLoaded = ({ status }: FunctionResource): boolean =>
 
 /** Returns a handle for the Run of this name or, whenever there is none, for the replicas of the Function of this name. */
 export function runOrFunctionHandle(name: string, context: ClientContext): Handle<Run> {
-  const run = createHandle(executedRun, name, context);
+  const run = createHandle(runExecutionKind, name, context);
   const orReplica = <T>(use: (handle: Handle<Run>) => Promise<T>): Promise<T> =>
     use(run).catch(async (error: unknown) => {
       const replicas = isNotFound(error) ? await ifVisible(listReplicas(name, context)) : undefined;
       const replica = representative(replicas ?? []);
       if (replica === undefined) throw error;
-      return use(createHandle(executedRun, replica.metadata.name, context));
+      return use(createHandle(runExecutionKind, replica.metadata.name, context));
     });
   return {
     ...run,
@@ -82,10 +82,14 @@ export function runOrFunctionHandle(name: string, context: ClientContext): Handl
             context,
           );
           if (failed === undefined) throw signal?.reason;
-          return await createHandle(executedRun, latestRevision(failed)?.failure?.run ?? name, context).wait(options);
-        } catch (ended) {
-          if (!(ended instanceof DeletedError) && !isNotFound(ended)) throw ended;
-          return run.wait(options).catch((missing: unknown) => Promise.reject(isNotFound(missing) ? ended : missing));
+          return await createHandle(runExecutionKind, latestRevision(failed)?.failure?.run ?? name, context).wait(
+            options,
+          );
+        } catch (endError) {
+          if (!(endError instanceof DeletedError) && !isNotFound(endError)) throw endError;
+          return run
+            .wait(options)
+            .catch((missing: unknown) => Promise.reject(isNotFound(missing) ? endError : missing));
         }
       }),
     logs({ follow = true, signal } = {}) {

@@ -30,7 +30,7 @@ export function scaled(spec: FunctionSpec, scaling: Scaling): FunctionSpec {
     throw new StatusError(failure(400, "BadRequest", message));
   }
   const before = scalingOf(spec);
-  const most = maxReplicas ?? Math.max(before.maxReplicas, minReplicas ?? 0, 1);
-  const least = minReplicas ?? Math.min(before.minReplicas, most);
-  return { ...rest, replicas: 1, autoscaling: { ...autoscaling, minReplicas: least, maxReplicas: most } };
+  const max = maxReplicas ?? Math.max(before.maxReplicas, minReplicas ?? 0, 1);
+  const min = minReplicas ?? Math.min(before.minReplicas, max);
+  return { ...rest, replicas: 1, autoscaling: { ...autoscaling, minReplicas: min, maxReplicas: max } };
 }

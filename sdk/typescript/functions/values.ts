@@ -2,7 +2,7 @@
 
 import { charsetOf, encodingOf } from "#util/charset.ts";
 import { decodeJson, encodeJson } from "#util/exact-json.ts";
-import { type CallAnswer, type CallOptions, type CallRoute, type CallTarget, callFunction } from "./functions.ts";
+import { type CallOptions, type CallResponse, type CallRoute, type CallTarget, callFunction } from "./functions.ts";
 
 /** The function's handler responded with an HTTP status of 400 or higher. */
 export class FunctionAnswerError extends Error {
@@ -31,9 +31,9 @@ async function send(route: CallRoute, target: CallTarget, input: unknown, option
   const bytes = await bytesOf(input);
   const bytesType = (input instanceof Blob && input.type) || "application/octet-stream";
   const { contentType = bytes === undefined ? "application/json" : bytesType } = options;
-  const answer = await callFunction(route, target, bytes ?? jsonOf(input), { ...options, contentType });
-  if (answer.code >= 400) throw new FunctionAnswerError(target.name, answer.code, await readValue(answer));
-  return answer;
+  const response = await callFunction(route, target, bytes ?? jsonOf(input), { ...options, contentType });
+  if (response.code >= 400) throw new FunctionAnswerError(target.name, response.code, await readValue(response));
+  return response;
 }
 
 /**
@@ -63,32 +63,33 @@ export async function* streamValues(
   input: unknown,
   options: CallOptions = {},
 ): AsyncGenerator<unknown> {
-  const answer = await send(route, target, input, options);
-  const type = mediaType(answer);
+  const response = await send(route, target, input, options);
+  const type = mediaType(response);
   if (type === "application/json") {
-    const value = await readValue(answer);
+    const value = await readValue(response);
     if (value !== undefined) yield value;
-  } else if (type === "application/x-ndjson") yield* itemsIn(answer.body);
-  else yield* type.startsWith("text/") ? textsIn(answer.body, decoderFor(answer)) : answer.body;
+  } else if (type === "application/x-ndjson") yield* itemsIn(response.body);
+  else yield* type.startsWith("text/") ? textsIn(response.body, decoderFor(response)) : response.body;
 }
 
-const mediaType = ({ contentType }: CallAnswer) => contentType.replace(/;.*/, "").trim().toLowerCase();
+const mediaType = ({ contentType }: CallResponse) => contentType.replace(/;.*/, "").trim().toLowerCase();
 
-async function readValue(answer: CallAnswer): Promise<unknown> {
-  const type = mediaType(answer);
-  if (type === "application/x-ndjson") return Array.fromAsync(itemsIn(answer.body));
-  const bytes = Buffer.concat(await Array.fromAsync(answer.body));
-  if (type === "application/json") return bytes.length === 0 ? undefined : decodeJson(decoderFor(answer).decode(bytes));
-  return type.startsWith("text/") ? decoderFor(answer).decode(bytes) : bytes;
+async function readValue(response: CallResponse): Promise<unknown> {
+  const type = mediaType(response);
+  if (type === "application/x-ndjson") return Array.fromAsync(itemsIn(response.body));
+  const bytes = Buffer.concat(await Array.fromAsync(response.body));
+  if (type === "application/json")
+    return bytes.length === 0 ? undefined : decodeJson(decoderFor(response).decode(bytes));
+  return type.startsWith("text/") ? decoderFor(response).decode(bytes) : bytes;
 }
 
-const decoderFor = ({ contentType }: CallAnswer) => new TextDecoder(encodingOf(charsetOf(contentType) ?? "utf-8"));
+const decoderFor = ({ contentType }: CallResponse) => new TextDecoder(encodingOf(charsetOf(contentType) ?? "utf-8"));
 
-async function* textsIn(body: CallAnswer["body"], decoder = new TextDecoder()): AsyncGenerator<string> {
+async function* textsIn(body: CallResponse["body"], decoder = new TextDecoder()): AsyncGenerator<string> {
   for await (const chunk of body) yield decoder.decode(chunk, { stream: true });
 }
 
-async function* itemsIn(body: CallAnswer["body"]): AsyncGenerator<unknown> {
+async function* itemsIn(body: CallResponse["body"]): AsyncGenerator<unknown> {
   let rest = "";
   for await (const text of textsIn(body)) {
     const lines = (rest + text).split("\n");

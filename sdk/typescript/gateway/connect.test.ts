@@ -11,17 +11,17 @@ import { sha256 } from "#util/hash.ts";
 import { connectGateway } from "./connect.ts";
 import { Gateway } from "./gateway.ts";
 
-type Answer = readonly [code: number, headers: OutgoingHttpHeaders, body: string];
+type Responder = readonly [code: number, headers: OutgoingHttpHeaders, body: string];
 
 /** Closes the connection without a response. */
-const hangUp: Answer = [0, {}, ""];
+const hangUp: Responder = [0, {}, ""];
 
 /** Serves the responses in order, and hangs up after the last. A `content-length` marks a truncated response. */
-async function serve(...answers: Answer[]) {
-  const asked: IncomingMessage[] = [];
+async function serve(...responders: Responder[]) {
+  const requests: IncomingMessage[] = [];
   const server = createServer((request, response) => {
-    asked.push(request);
-    const [code, headers, body] = answers.shift() ?? [];
+    requests.push(request);
+    const [code, headers, body] = responders.shift() ?? [];
     if (!code) response.destroy();
     else if (headers?.["content-length"] !== undefined)
       response.writeHead(code, headers).write(body ?? "", () => response.destroy());
@@ -31,17 +31,17 @@ async function serve(...answers: Answer[]) {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/below/`;
   const client = connectGateway({ url, token: "secret\n", namespace: "team" });
   onTestFinished(() => client.close().then(() => server.close().closeAllConnections()));
-  return { client, asked, url };
+  return { client, requests, url };
 }
 
-const ofFunction = (code: number, type: string, body: string): Answer => [
+const ofFunction = (code: number, type: string, body: string): Responder => [
   code,
   { [callIdHeader]: "1", "content-type": type },
   body,
 ];
-const task = (fields: object): Answer => [200, {}, JSON.stringify({ name: "a", ...fields })];
-const summarize = (asked: readonly IncomingMessage[]) =>
-  asked.map(({ method, url }) => `${method} ${url?.replace("/below/v1/namespaces/team", "")}`);
+const task = (fields: object): Responder => [200, {}, JSON.stringify({ name: "a", ...fields })];
+const summarize = (requests: readonly IncomingMessage[]) =>
+  requests.map(({ method, url }) => `${method} ${url?.replace("/below/v1/namespaces/team", "")}`);
 
 test.each([
   ["application/json", '{\n  "a": 1\n}', { a: 1 }, [{ a: 1 }]],
@@ -57,8 +57,8 @@ test.each([
 });
 
 test("an error response from the function is an error, not a value or an item", async () => {
-  const refusal = ofFunction(400, "application/json", '{"why":"no"}');
-  const { client } = await serve(refusal, refusal);
+  const rejection = ofFunction(400, "application/json", '{"why":"no"}');
+  const { client } = await serve(rejection, rejection);
   const error = { name: "FunctionAnswerError", code: 400, answer: { why: "no" } };
   await expect(client.callFunction("f")).rejects.toMatchObject(error);
   await expect(client.streamFunction("f").next()).rejects.toMatchObject(error);
@@ -77,9 +77,9 @@ test.each([
 });
 
 test("sends bytes unchanged, with the token and the call ID", async () => {
-  const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
+  const { client, requests } = await serve(ofFunction(200, "text/plain", ""));
   await client.callFunction("f", Buffer.from("ab"), { id: "mine", contentType: undefined });
-  expect(asked[0]?.headers).toMatchObject({
+  expect(requests[0]?.headers).toMatchObject({
     authorization: "Bearer secret",
     "content-type": "application/octet-stream",
     "content-length": "2",
@@ -88,8 +88,8 @@ test("sends bytes unchanged, with the token and the call ID", async () => {
 });
 
 test("renews a rejected token once, but does not repeat a call if the function returns 401", async () => {
-  const refusal: Answer = [401, { [failureHeader]: "Unauthorized" }, ""];
-  const { url, asked } = await serve(refusal, refusal, ofFunction(401, "text/plain", ""));
+  const rejection: Responder = [401, { [failureHeader]: "Unauthorized" }, ""];
+  const { url, requests } = await serve(rejection, rejection, ofFunction(401, "text/plain", ""));
   const gateway = new Gateway(
     { url },
     async (renew) => ({ headers: { authorization: renew ? "new" : "old" } }),
@@ -98,25 +98,25 @@ test("renews a rejected token once, but does not repeat a call if the function r
   onTestFinished(() => gateway.close());
   await expect(gateway.send({ method: "POST", path: "/" })).rejects.toMatchObject({ code: 401 });
   expect(await gateway.send({ method: "POST", path: "/" })).toMatchObject({ code: 401 });
-  expect(asked.map(({ headers }) => headers.authorization)).toEqual(["old", "new", "old"]);
+  expect(requests.map(({ headers }) => headers.authorization)).toEqual(["old", "new", "old"]);
 });
 
 test("submits a task with its key and polls until it is done", async () => {
-  const { client, asked } = await serve(task({}), task({ done: false }), task({ done: true }));
+  const { client, requests } = await serve(task({}), task({ done: false }), task({ done: true }));
   expect(await client.runTask({ runtime: "bash" }, { key: "once" })).toEqual({ name: "a", done: true });
-  expect(summarize(asked)).toEqual(["POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a?wait=10s"]);
-  expect(asked[0]?.headers["idempotency-key"]).toBe("once");
+  expect(summarize(requests)).toEqual(["POST /tasks", "GET /tasks/a?wait=10s", "GET /tasks/a?wait=10s"]);
+  expect(requests[0]?.headers["idempotency-key"]).toBe("once");
 });
 
 test("a session that never opens reports why and is cleaned up", async () => {
-  const { client, asked } = await serve(
+  const { client, requests } = await serve(
     task({}),
     [409, {}, ""],
     task({ done: true, phase: "Failed", message: "no source" }),
     task({}),
   );
   await expect(client.openSession({ runtime: "bash" })).rejects.toThrow("session a is Failed: no source");
-  expect(summarize(asked)).toEqual([
+  expect(summarize(requests)).toEqual([
     "POST /sessions",
     "GET /sessions/a/connect",
     "GET /sessions/a?wait=1s",
@@ -125,49 +125,49 @@ test("a session that never opens reports why and is cleaned up", async () => {
 });
 
 test("a value that JSON cannot represent is not sent as an empty body", async () => {
-  const { client, asked } = await serve(ofFunction(200, "text/plain", ""));
+  const { client, requests } = await serve(ofFunction(200, "text/plain", ""));
   await expect(client.callFunction("f", () => 1)).rejects.toThrow("the function cannot be sent as JSON");
-  expect(asked).toEqual([]);
+  expect(requests).toEqual([]);
 });
 
-const brokenOff = (body: string): Answer => [200, { "content-length": 99 }, body];
+const truncated = (body: string): Responder => [200, { "content-length": 99 }, body];
 
-test.each<[string, Answer]>([
+test.each<[string, Responder]>([
   ["a 429", [429, { [failureHeader]: "TooManyRequests" }, ""]],
   ["a 504 of a proxy", [504, {}, "<html>"]],
   ["a closed connection", hangUp],
-  ["a response that breaks off", brokenOff('{"na')],
+  ["a response that breaks off", truncated('{"na')],
 ])(
   "after %s, a task is submitted with the same key and polled again, but a call is not repeated",
   async (_, failed) => {
-    const { client, asked } = await serve(failed, task({}), failed, task({ done: true }), failed);
+    const { client, requests } = await serve(failed, task({}), failed, task({ done: true }), failed);
     expect(await client.runTask({ runtime: "bash" })).toMatchObject({ done: true });
     await expect(client.callFunction("f")).rejects.toThrow();
-    expect(summarize(asked)).toEqual([
+    expect(summarize(requests)).toEqual([
       "POST /tasks",
       "POST /tasks",
       "GET /tasks/a?wait=10s",
       "GET /tasks/a",
       "POST /functions/f/call",
     ]);
-    expect(asked[1]?.headers["idempotency-key"]).toBe(String(asked[0]?.headers["idempotency-key"]));
+    expect(requests[1]?.headers["idempotency-key"]).toBe(String(requests[0]?.headers["idempotency-key"]));
   },
 );
 
 test("aborting between two submissions cancels the task that the first may have created", async () => {
-  const { client, asked } = await serve([503, { "retry-after": "100" }, ""], task({}));
+  const { client, requests } = await serve([503, { "retry-after": "100" }, ""], task({}));
   const stop = new AbortController();
   const running = client.runTask({ runtime: "bash" }, { key: "once", signal: stop.signal });
-  await expect.poll(() => asked.length).toBe(1);
+  await expect.poll(() => requests.length).toBe(1);
   stop.abort(new Error("stop"));
   await expect(running).rejects.toThrow("stop");
-  expect(summarize(asked)).toEqual(["POST /tasks", `DELETE /tasks/${nameForKey("task", "once")}`]);
+  expect(summarize(requests)).toEqual(["POST /tasks", `DELETE /tasks/${nameForKey("task", "once")}`]);
 });
 
 test("closing the client ends its retries", async () => {
-  const { client, asked } = await serve([503, { "retry-after": "100" }, ""]);
+  const { client, requests } = await serve([503, { "retry-after": "100" }, ""]);
   const waiting = expect(client.wait("a")).rejects.toThrow("was closed");
-  await expect.poll(() => asked.length).toBe(1);
+  await expect.poll(() => requests.length).toBe(1);
   await client.close();
   await waiting;
 });
@@ -175,7 +175,7 @@ test("closing the client ends its retries", async () => {
 test("a download continues after a broken connection and after a response that ends early", async () => {
   const directory = await mkdtemp(`${tmpdir()}/krt-download-`);
   onTestFinished(() => rm(directory, { recursive: true }));
-  const { client } = await serve(brokenOff("ab"), [200, {}, "abcd"], [200, { etag: 'W/"other"' }, "abcdef"]);
+  const { client } = await serve(truncated("ab"), [200, {}, "abcd"], [200, { etag: 'W/"other"' }, "abcdef"]);
   const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
   await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
@@ -184,10 +184,10 @@ test("a download continues after a broken connection and after a response that e
 test("a download requests only the missing bytes, and continues for as long as it makes progress", async () => {
   const directory = await mkdtemp(`${tmpdir()}/krt-download-`);
   onTestFinished(() => rm(directory, { recursive: true }));
-  const { url, asked } = await serve([200, {}, "ab"], [206, {}, "cd"], [206, {}, "ef"]);
+  const { url, requests } = await serve([200, {}, "ab"], [206, {}, "cd"], [206, {}, "ef"]);
   await using client = connectGateway({ url, token: "secret", retryTimeoutMs: 0 });
   const artifacts = [{ name: "f", type: "File", sizeBytes: 6, digest: `sha256:${sha256("abcdef")}` }] as const;
   await client.download({ name: "a", artifacts }, "f", `${directory}/f`);
   expect(await readFile(`${directory}/f`, "utf8")).toBe("abcdef");
-  expect(asked.map(({ headers }) => headers.range)).toEqual([undefined, "bytes=2-", "bytes=4-"]);
+  expect(requests.map(({ headers }) => headers.range)).toEqual([undefined, "bytes=2-", "bytes=4-"]);
 });

@@ -19,14 +19,14 @@ const scalingIn = ({ replicas, minReplicas, maxReplicas }: Scaling): Scaling => 
 export function gatewayBackend(api: TaskApi): FunctionBackend {
   const { at } = api;
   const write = (method: GatewayRequest["method"], path: string, body: object, signal?: AbortSignal) =>
-    api.ask<AppliedFunction>({
+    api.request<AppliedFunction>({
       method,
       path,
       signal,
       headers: { "content-type": "application/json" },
       body: Buffer.from(JSON.stringify(body)),
     });
-  const getFunction = (name: string) => api.ask<FunctionResource>({ method: "GET", path: at`/functions/${name}` });
+  const getFunction = (name: string) => api.request<FunctionResource>({ method: "GET", path: at`/functions/${name}` });
 
   const awaitRollout: FunctionBackend["awaitRollout"] = (applied, options) => {
     const { name } = applied.metadata;
@@ -58,7 +58,7 @@ export function gatewayBackend(api: TaskApi): FunctionBackend {
       return write("POST", at`/functions/${name}/rollback`, { revision: number });
     },
     listFunctions: async () =>
-      (await api.ask<{ items: FunctionResource[] }>({ method: "GET", path: at`/function-resources` })).items,
-    deleteFunction: async (name) => void (await api.ask({ method: "DELETE", path: at`/functions/${name}` })),
+      (await api.request<{ items: FunctionResource[] }>({ method: "GET", path: at`/function-resources` })).items,
+    deleteFunction: async (name) => void (await api.request({ method: "DELETE", path: at`/functions/${name}` })),
   };
 }

@@ -25,7 +25,7 @@ export interface GatewayRequest {
   readonly idleTimeoutMs?: number;
 }
 
-export interface GatewayAnswer {
+export interface GatewayResponse {
   readonly code: number;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   /** The body, which can be read only once. */
@@ -40,13 +40,17 @@ export class NotConnectedError extends TransportError {}
  *
  * @throws StatusError for any other response
  */
-export async function answerOf(what: string, response: RawResponse, now: number): Promise<GatewayAnswer> {
+export async function toGatewayResponse(
+  operation: string,
+  response: RawResponse,
+  now: number,
+): Promise<GatewayResponse> {
   const { statusCode: code, headers, body } = response;
   // A response without a call ID comes from kruntimes or a proxy.
-  const isAnswer = code < 300 || headers[callIdHeader] !== undefined;
-  if (isAnswer && headers[failureHeader] === undefined) return { code, headers, body };
+  const isRegularResponse = code < 300 || headers[callIdHeader] !== undefined;
+  if (isRegularResponse && headers[failureHeader] === undefined) return { code, headers, body };
   const text = await body.text().catch(() => ""); // the status code is enough if the connection breaks
-  throw statusError(what, code, text, headers["retry-after"]?.toString(), now);
+  throw statusError(operation, code, text, headers["retry-after"]?.toString(), now);
 }
 
 /** Sends requests with a cluster user's credentials. */
@@ -101,19 +105,19 @@ export class Gateway {
    * @returns a response whose body the caller must read
    * @throws StatusError if the gateway or a proxy rejects the request; TransportError if there is no response
    */
-  send(request: GatewayRequest): Promise<GatewayAnswer> {
+  send(request: GatewayRequest): Promise<GatewayResponse> {
     // An unauthenticated request has no effect, so it is safe to retry with renewed credentials.
     return this.#send(request, false).catch((error: unknown) =>
       error instanceof StatusError && error.code === 401 ? this.#send(request, true) : Promise.reject(error),
     );
   }
 
-  async #send(request: GatewayRequest, renew: boolean): Promise<GatewayAnswer> {
+  async #send(request: GatewayRequest, renew: boolean): Promise<GatewayResponse> {
     const { method, path, headers, body, signal, idleTimeoutMs = 0 } = request;
     const { headers: identity } = await this.#credentials(renew);
-    let answer: Dispatcher.ResponseData;
+    let response: Dispatcher.ResponseData;
     try {
-      answer = await this.#pool.request({
+      response = await this.#pool.request({
         method,
         path: `${new URL(this.url).pathname.replace(/\/$/, "")}${path}`,
         headers: { ...headers, ...identity },
@@ -127,7 +131,7 @@ export class Gateway {
       const Failure = error instanceof Error && this.#connectErrors.has(error) ? NotConnectedError : TransportError;
       throw new Failure(`could not reach the gateway at ${this.url}`, { cause: error });
     }
-    return answerOf(`${method} ${path}`, answer, this.#clock.now());
+    return toGatewayResponse(`${method} ${path}`, response, this.#clock.now());
   }
 
   close(): Promise<void> {

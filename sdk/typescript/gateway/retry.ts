@@ -2,8 +2,8 @@ import { StatusError, TransportError } from "#kube/transport.ts";
 import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 
-const firstPauseMs = 100;
-const longestPauseMs = 5000;
+const initialBackoffMs = 100;
+const maxBackoffMs = 5000;
 /** A server that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long. */
 export const shortRetryMs = 3000;
 
@@ -36,9 +36,9 @@ export async function withRetries<T>(
       const now = clock.monotonic();
       firstFailedAt ??= now;
       const retryAfterMs = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
-      const pauseMs = retryAfterMs + backoff(failures + 1, firstPauseMs, longestPauseMs, random);
-      if (now + pauseMs > firstFailedAt + timeoutMs()) throw error;
-      await sleep(clock, pauseMs, signal);
+      const backoffMs = retryAfterMs + backoff(failures + 1, initialBackoffMs, maxBackoffMs, random);
+      if (now + backoffMs > firstFailedAt + timeoutMs()) throw error;
+      await sleep(clock, backoffMs, signal);
       signal.throwIfAborted();
     }
   }

@@ -32,7 +32,7 @@ export function gatewaySessions({ tasks, context, address, headers }: GatewaySes
       const opened = await tasks.until(pathOf(name), observe, signal, () => !hasReason);
       if (opened.done) throw new SessionEndedError(describeStatus(name, opened));
     },
-    status: (name) => tasks.ask({ method: "GET", path: pathOf(name) }),
+    status: (name) => tasks.request({ method: "GET", path: pathOf(name) }),
     async openSocket(name, protocol, signal) {
       const { openWebSocket } = await import("#kube/web-socket.ts");
       return openWebSocket({
@@ -46,8 +46,8 @@ export function gatewaySessions({ tasks, context, address, headers }: GatewaySes
         signal,
       });
     },
-    get: (name, suffix) => tasks.ask({ method: "GET", path: pathOf(name) + suffix }),
-    drain: (name) => tasks.ask({ method: "DELETE", path: pathOf(name) }),
+    get: (name, suffix) => tasks.request({ method: "GET", path: pathOf(name) + suffix }),
+    drain: (name) => tasks.request({ method: "DELETE", path: pathOf(name) }),
     cancel: (name) => tasks.cancelQuietly(name),
     complete: (_, connecting) => connecting,
   };

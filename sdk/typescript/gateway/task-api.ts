@@ -35,7 +35,7 @@ export class TaskApi {
   readonly at = (parts: TemplateStringsArray, ...names: string[]): string =>
     `/v1/namespaces/${encodeURIComponent(this.#deps.namespace)}${String.raw(parts, ...names.map(encodeURIComponent))}`;
 
-  ask<T = Task>(request: GatewayRequest): Promise<T> {
+  request<T = Task>(request: GatewayRequest): Promise<T> {
     return this.#retry(() => this.#json<T>(request), request.signal);
   }
 
@@ -53,13 +53,13 @@ export class TaskApi {
    */
   async until(
     path: string,
-    holds: (task: Task) => boolean,
+    predicate: (task: Task) => boolean,
     signal?: AbortSignal,
     isUrgent = () => false,
   ): Promise<Task> {
     for (;;) {
       const task = await this.poll(path, signal, isUrgent());
-      if (task.done || holds(task)) return task;
+      if (task.done || predicate(task)) return task;
     }
   }
 
@@ -83,8 +83,8 @@ export class TaskApi {
     } catch (error) {
       if (signal?.aborted && error === signal.reason) {
         // A name that the caller chose may belong to someone else's Run. Repeating the request succeeds only if it does not.
-        const own = name === undefined ? nameForKey(mode, key) : await this.#nameAfter(request);
-        if (own !== undefined) await this.cancelQuietly(own);
+        const taskName = name === undefined ? nameForKey(mode, key) : await this.#nameAfter(request);
+        if (taskName !== undefined) await this.cancelQuietly(taskName);
       }
       throw error;
     }
@@ -160,9 +160,9 @@ export class TaskApi {
 
 /** An older gateway or a proxy can ignore the range, and send an artifact from its first byte. */
 async function* skip(chunks: AsyncIterable<Uint8Array>, bytes: number): AsyncGenerator<Uint8Array> {
-  let left = bytes;
+  let remaining = bytes;
   for await (const chunk of chunks) {
-    if (chunk.length > left) yield chunk.subarray(left);
-    left = Math.max(0, left - chunk.length);
+    if (chunk.length > remaining) yield chunk.subarray(remaining);
+    remaining = Math.max(0, remaining - chunk.length);
   }
 }

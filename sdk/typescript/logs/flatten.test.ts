@@ -3,7 +3,7 @@ import { flatten } from "./flatten.ts";
 
 function source(...batches: (readonly number[] | Error)[]) {
   const state = { isClosed: false };
-  async function* all() {
+  async function* generate() {
     try {
       for (const batch of batches) {
         if (batch instanceof Error) throw batch;
@@ -13,7 +13,7 @@ function source(...batches: (readonly number[] | Error)[]) {
       state.isClosed = true;
     }
   }
-  return { state, batches: all() };
+  return { state, batches: generate() };
 }
 
 test("yields items in order across empty batches, even for concurrent calls", async () => {
@@ -38,11 +38,11 @@ test("leaving early closes the source and yields nothing more", async () => {
 });
 
 test("the signal drops the rest of a batch", async () => {
-  const leaving = new AbortController();
-  const got: number[] = [];
-  for await (const item of flatten(source([1, 2, 3]).batches, leaving.signal)) {
-    got.push(item);
-    leaving.abort();
+  const abortController = new AbortController();
+  const received: number[] = [];
+  for await (const item of flatten(source([1, 2, 3]).batches, abortController.signal)) {
+    received.push(item);
+    abortController.abort();
   }
-  expect(got).toEqual([1]);
+  expect(received).toEqual([1]);
 });

@@ -3,7 +3,7 @@
  * for short log lines. Aborting the signal drops the rest of the batch.
  */
 export function flatten<T>(batches: AsyncGenerator<readonly T[]>, signal?: AbortSignal): AsyncIterableIterator<T> {
-  const ended = { done: true, value: undefined } as const;
+  const doneResult = { done: true, value: undefined } as const;
   let batch: readonly T[] = [];
   let at = 0;
   /** Set while waiting for a batch. Calls that arrive in the meantime queue behind it. */
@@ -13,7 +13,7 @@ export function flatten<T>(batches: AsyncGenerator<readonly T[]>, signal?: Abort
     try {
       do {
         const next = await batches.next();
-        if (next.done) return ended;
+        if (next.done) return doneResult;
         batch = next.value;
       } while (batch.length === 0);
       at = 1;
@@ -37,7 +37,7 @@ export function flatten<T>(batches: AsyncGenerator<readonly T[]>, signal?: Abort
     async return() {
       batch = [];
       await batches.return(undefined);
-      return ended;
+      return doneResult;
     },
     [Symbol.asyncIterator]() {
       return this;

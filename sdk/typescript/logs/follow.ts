@@ -4,8 +4,8 @@ import { backoff } from "#system/backoff.ts";
 import { type Clock, type Random, sleep } from "#system/ports.ts";
 
 /** The initial and maximum delay before reopening the stream, in milliseconds. The delay doubles each time. */
-const firstPauseMs = 100;
-const longestPauseMs = 5000;
+const initialBackoffMs = 100;
+const maxBackoffMs = 5000;
 
 /** After this many milliseconds without a response, the last error is thrown to the caller. */
 const reconnectTimeoutMs = 120_000;
@@ -18,7 +18,7 @@ export interface FollowDeps {
 }
 
 /** The start of a followed log: the existing records, the cursor after them, and optionally a stream that is already open there. */
-export interface Beginning extends LogSnapshot {
+export interface FollowStart extends LogSnapshot {
   readonly stream?: AsyncIterable<LogItem | LogGroup>;
 }
 
@@ -27,7 +27,7 @@ export interface Beginning extends LogSnapshot {
  * service is temporarily unavailable, it resumes after the last record received.
  */
 export async function* followFrom(
-  first: Beginning,
+  first: FollowStart,
   open: (cursor: string) => Promise<AsyncIterable<LogItem | LogGroup>>,
   deps: FollowDeps & { readonly itemsIn: (group: LogGroup) => readonly LogItem[] },
   signal: AbortSignal | undefined,
@@ -54,10 +54,10 @@ export async function* followFrom(
     } catch (error) {
       if (signal?.aborted) return;
       if (!isTransient(error) || clock.monotonic() - lastReceivedAt > reconnectTimeoutMs) throw error;
-      const asked = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
+      const retryAfterMs = error instanceof StatusError ? (error.retryAfterMs ?? 0) : 0;
       failures++;
       if (failures === 2 && error instanceof Error) deps.onRepeatedFailure?.(error);
-      await sleep(clock, Math.max(asked, backoff(failures, firstPauseMs, longestPauseMs, random)), signal);
+      await sleep(clock, Math.max(retryAfterMs, backoff(failures, initialBackoffMs, maxBackoffMs, random)), signal);
     }
   }
 }

@@ -95,8 +95,8 @@ async function* followReplicas(
   signal: AbortSignal | undefined,
   open: (replica: string, stop: AbortSignal) => AsyncGenerator<Batch>,
 ): AsyncGenerator<Batch> {
-  const ending = new AbortController();
-  const stop = AbortSignal.any([ending.signal, ...(signal ? [signal] : [])]);
+  const abortController = new AbortController();
+  const stop = AbortSignal.any([abortController.signal, ...(signal ? [signal] : [])]);
   if (stop.aborted) return;
   const events = new EventEmitter<{
     next: [log?: AsyncGenerator<Batch>, result?: IteratorResult<Batch>];
@@ -139,7 +139,7 @@ async function* followReplicas(
   } catch (error) {
     if (!stop.aborted) throw error;
   } finally {
-    ending.abort();
+    abortController.abort();
     await informer.stopped();
   }
 }

@@ -25,35 +25,35 @@ afterEach(async () => {
 });
 
 /** Runs the client's timers 100 times faster. */
-const hurried: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms > 10_000 ? ms : ms / 100, fn) };
+const fastClock: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms > 10_000 ? ms : ms / 100, fn) };
 
 /** Intercepts a request before the service sees it. Returns undefined to let it through. */
 type Fault = (request: HttpRequest, n: number) => HttpAnswer | "cut" | undefined;
 
-/** Serves a world's logs over real HTTP, and cuts streams after `cutAfter` records. */
+/** Serves a fixture's logs over real HTTP, and cuts streams after `cutAfter` records. */
 async function serve(
-  world: LogWorld,
+  fixture: LogWorld,
   options: { fault?: Fault; cutAfter?: number; grouped?: boolean; onRepeatedFailure?: (error: Error) => void } = {},
 ) {
   const { fault = () => undefined, cutAfter = Number.POSITIVE_INFINITY, onRepeatedFailure } = options;
-  const route = createLogRoute(world.service);
+  const route = createLogRoute(fixture.service);
   const requests: HttpRequest[] = [];
   listener = await listen(async (request) => {
     requests.push(request);
     try {
-      const made = fault(request, requests.length);
-      if (made === "cut") throw new Error("cut");
-      if (made !== undefined) return made;
+      const injected = fault(request, requests.length);
+      if (injected === "cut") throw new Error("cut");
+      if (injected !== undefined) return injected;
       const { path, query, signal } = request;
-      const asked = {
+      const logRequest = {
         method: "GET" as const,
         path,
         query,
         signal,
         ...(options.grouped && { accept: groupedStreamType }),
       };
-      if (query.follow === undefined) return jsonAnswer(200, await route.handle(asked));
-      const items = (await route.watch(asked)) as AsyncIterable<LogItem>;
+      if (query.follow === undefined) return jsonAnswer(200, await route.handle(logRequest));
+      const items = (await route.watch(logRequest)) as AsyncIterable<LogItem>;
       return { code: 200, headers: { "content-type": "application/x-ndjson" }, body: cut(items, cutAfter) };
     } catch (error) {
       if (error instanceof StatusError) return statusAnswer(error.status, error.retryAfterMs);
@@ -64,11 +64,11 @@ async function serve(
   transport = httpTransport({
     server: listener.url,
     credentials: async () => ({ headers: {} }),
-    clock: hurried,
+    clock: fastClock,
     random,
     logger: silentLogger,
   });
-  const logs = createLogs({ transport, clock: hurried, random, ...(onRepeatedFailure && { onRepeatedFailure }) });
+  const logs = createLogs({ transport, clock: fastClock, random, ...(onRepeatedFailure && { onRepeatedFailure }) });
   return { requests, get: (name: string, options?: RunLogOptions) => logs.getLogs(namespace, name, options) };
 }
 
@@ -90,17 +90,17 @@ async function messages(items: AsyncIterable<LogItem>): Promise<string[]> {
   return found;
 }
 
-function ended(lines: number): LogWorld {
-  const world = new LogWorld();
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
-  for (let n = 1; n <= lines; n++) world.pod("p1").print(world.line("a", n, `line ${n}`));
-  return world;
+function finishedLog(lines: number): LogWorld {
+  const fixture = new LogWorld();
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+  for (let n = 1; n <= lines; n++) fixture.pod("p1").print(fixture.line("a", n, `line ${n}`));
+  return fixture;
 }
 
 const numbered = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, n) => `line ${from + n}`);
 
 test("a snapshot can be read as records, as a value and as raw text", async () => {
-  const { get } = await serve(ended(3));
+  const { get } = await serve(finishedLog(3));
   expect(await messages(await get("a").stream())).toEqual(numbered(1, 3));
   const snapshot = await get("a", { tailLines: 2 }).do().snapshot();
   expect(snapshot.items.map(({ message }) => message)).toEqual(numbered(2, 3));
@@ -108,24 +108,26 @@ test("a snapshot can be read as records, as a value and as raw text", async () =
 });
 
 test("reading from the start returns every page", async () => {
-  const world = ended(0);
-  for (let n = 1; n <= 200; n++) world.pod("p1").print(world.line("a", n, `${n} ${"x".repeat(14_000)}`));
-  const { get, requests } = await serve(world);
-  const all = await messages(await get("a", { cursor: fromStart }).stream());
-  expect(all.map((message) => Number(message.split(" ")[0]))).toEqual(Array.from({ length: 200 }, (_, n) => n + 1));
+  const fixture = finishedLog(0);
+  for (let n = 1; n <= 200; n++) fixture.pod("p1").print(fixture.line("a", n, `${n} ${"x".repeat(14_000)}`));
+  const { get, requests } = await serve(fixture);
+  const allMessages = await messages(await get("a", { cursor: fromStart }).stream());
+  expect(allMessages.map((message) => Number(message.split(" ")[0]))).toEqual(
+    Array.from({ length: 200 }, (_, n) => n + 1),
+  );
   expect(requests.length).toBeGreaterThan(2);
 });
 
 test("batches contain the stream's records, and the last cursors are enough to resume", async () => {
-  const world = new LogWorld();
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
-  const head = { run: "run-a", attempt: 1, time: timestamp(world.clock.now()), stream: "stdout" as const };
+  const fixture = new LogWorld();
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+  const head = { run: "run-a", attempt: 1, time: timestamp(fixture.clock.now()), stream: "stdout" as const };
   for (let n = 0; n < 3; n++) {
     const block = { ...head, seq: 3 * n + 1, text: Buffer.from(`a${n}\nb${n}\nc${n}`), end: 9 * (n + 1) };
-    world.pod("p1").print(encodeRecords([block]).join(""));
+    fixture.pod("p1").print(encodeRecords([block]).join(""));
   }
-  world.pod("p1").print(world.line("a", 10, "", { stream: "system", last: true }));
-  const { get } = await serve(world, { cutAfter: 2, grouped: true });
+  fixture.pod("p1").print(fixture.line("a", 10, "", { stream: "system", last: true }));
+  const { get } = await serve(fixture, { cutAfter: 2, grouped: true });
   const request = get("a", { follow: true, cursor: fromStart });
   const items = await Array.fromAsync(await request.stream());
   expect(new Set(items.map(({ cursor }) => cursor)).size).toBe(9);
@@ -137,10 +139,10 @@ test("batches contain the stream's records, and the last cursors are enough to r
 });
 
 test("a stream that keeps breaking resumes without losing or repeating records", async () => {
-  const world = new LogWorld();
-  world.run("a", world.on("p1"));
+  const fixture = new LogWorld();
+  fixture.run("a", fixture.on("p1"));
   const reported: string[] = [];
-  const { get, requests } = await serve(world, {
+  const { get, requests } = await serve(fixture, {
     onRepeatedFailure: ({ message }) => reported.push(message),
     cutAfter: 7,
     fault: (_, n) => {
@@ -150,44 +152,44 @@ test("a stream that keeps breaking resumes without losing or repeating records",
       return undefined;
     },
   });
-  const all = get("a", { follow: true })
+  const allMessages = get("a", { follow: true })
     .stream()
     .then((stream) => messages(stream));
   for (let n = 1; n <= 50; n++) {
-    world.pod("p1").print(world.line("a", n, `line ${n}`));
+    fixture.pod("p1").print(fixture.line("a", n, `line ${n}`));
     if (n % 10 === 0) await turn();
   }
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
-  expect(await all).toEqual(numbered(1, 50));
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+  expect(await allMessages).toEqual(numbered(1, 50));
   expect(requests.length).toBeGreaterThan(6);
   // An immediate successful reconnect is not reported.
   expect(reported).toEqual(["restarting"]);
 });
 
 test("reconnects after a service error in a stream, but throws an error that concerns the Run", async () => {
-  const world = new LogWorld();
-  world.run("a", world.on("p1"));
-  const { get, requests } = await serve(world);
+  const fixture = new LogWorld();
+  fixture.run("a", fixture.on("p1"));
+  const { get, requests } = await serve(fixture);
   const stream = (await get("a", { follow: true }).stream())[Symbol.asyncIterator]();
-  world.pod("p1").print(world.line("a", 1, "line 1"));
+  fixture.pod("p1").print(fixture.line("a", 1, "line 1"));
   expect((await stream.next()).value).toMatchObject({ message: "line 1" });
-  world.unavailable = true;
+  fixture.unavailable = true;
   const next = stream.next();
-  world.run("a", world.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
-  world.pod("p2").print(world.line("a", 1, "line 2", { attempt: 2 }));
+  fixture.run("a", fixture.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
+  fixture.pod("p2").print(fixture.line("a", 1, "line 2", { attempt: 2 }));
   // The client has reconnected at least once and was rejected.
   await expect.poll(() => requests.length).toBeGreaterThan(2);
-  world.unavailable = false;
+  fixture.unavailable = false;
   expect((await next).value).toMatchObject({ message: "line 2" });
   const last = stream.next();
-  world.deleteRun("a");
+  fixture.deleteRun("a");
   await expect(last).rejects.toMatchObject({ name: "StatusError", code: 404 });
 });
 
 test("a broken stream keeps reconnecting for as long as the service is at capacity", async () => {
-  const refused = failure(429, "TooManyRequests", "too many log streams");
-  const fault: Fault = (_, n) => (n > 1 && n < 15 ? statusAnswer(refused, 10) : undefined);
-  const { get, requests } = await serve(ended(2), { fault, cutAfter: 1 });
+  const throttled = failure(429, "TooManyRequests", "too many log streams");
+  const fault: Fault = (_, n) => (n > 1 && n < 15 ? statusAnswer(throttled, 10) : undefined);
+  const { get, requests } = await serve(finishedLog(2), { fault, cutAfter: 1 });
   expect(await messages(await get("a", { follow: true }).stream())).toEqual(numbered(1, 2));
   expect(requests.length).toBeGreaterThanOrEqual(15);
 });
@@ -195,41 +197,41 @@ test("a broken stream keeps reconnecting for as long as the service is at capaci
 test.each([
   ["a broken connection", "cut"],
   ["a service at capacity", statusAnswer(failure(429, "TooManyRequests", "too many log streams"), 10)],
-] as const)("with retryOpen, a followed log is opened despite %s", async (_, answer) => {
-  const { get } = await serve(ended(2), { fault: (_, n) => (n < 12 ? answer : undefined) });
+] as const)("with retryOpen, a followed log is opened despite %s", async (_, response) => {
+  const { get } = await serve(finishedLog(2), { fault: (_, n) => (n < 12 ? response : undefined) });
   const options = { follow: true, cursor: fromStart };
   await expect(get("a", options).stream()).rejects.toThrow();
   expect(await messages(await get("a", { ...options, retryOpen: true }).stream())).toEqual(numbered(1, 2));
   await expect(get("x", { ...options, retryOpen: true }).stream()).rejects.toMatchObject({ code: 404 });
 });
 
-const refusals: Record<string, { options: RunLogOptions; name: string; code: number; reason: string }> = {
+const rejections: Record<string, { options: RunLogOptions; name: string; code: number; reason: string }> = {
   "no such Run": { name: "x", options: {}, code: 404, reason: "NotFound" },
   "no such Run to follow": { name: "x", options: { follow: true }, code: 404, reason: "NotFound" },
   "a bad number": { name: "a", options: { tailLines: 0 }, code: 400, reason: "BadRequest" },
   "a bad cursor": { name: "a", options: { cursor: "no", follow: true }, code: 400, reason: "BadRequest" },
 };
 
-test.each(Object.entries(refusals))(
+test.each(Object.entries(rejections))(
   "rejects with the server's Status: %s",
   async (_, { name, options, code, reason }) => {
-    const { get, requests } = await serve(ended(1));
+    const { get, requests } = await serve(finishedLog(1));
     await expect(get(name, options).stream()).rejects.toMatchObject({ name: "StatusError", code, reason });
     expect(requests).toHaveLength(1);
   },
 );
 
 test("a caller that leaves ends the stream on both client and server", async () => {
-  const world = new LogWorld();
-  world.run("a", world.on("p1"));
-  const { get } = await serve(world);
-  const leaving = new AbortController();
-  const stream = await get("a", { follow: true }).stream(leaving.signal);
-  const all = messages(stream);
-  world.pod("p1").print(world.line("a", 1, "line 1"));
-  await expect.poll(() => world.observers).toBe(1);
-  leaving.abort();
-  await all;
-  await expect.poll(() => world.observers).toBe(0);
-  expect(world.pod("p1").open).toBe(0);
+  const fixture = new LogWorld();
+  fixture.run("a", fixture.on("p1"));
+  const { get } = await serve(fixture);
+  const abortController = new AbortController();
+  const stream = await get("a", { follow: true }).stream(abortController.signal);
+  const allMessages = messages(stream);
+  fixture.pod("p1").print(fixture.line("a", 1, "line 1"));
+  await expect.poll(() => fixture.observers).toBe(1);
+  abortController.abort();
+  await allMessages;
+  await expect.poll(() => fixture.observers).toBe(0);
+  expect(fixture.pod("p1").open).toBe(0);
 });

@@ -75,8 +75,8 @@ export function createLogs(deps: LogsDeps): Logs {
   return {
     getLogs(namespace, name, options = {}) {
       const path = logPath(namespace, name);
-      const snapshot = (over: RunLogOptions, signal?: AbortSignal) =>
-        deps.transport.request<LogSnapshot>(requestOf(path, { ...options, ...over, follow: undefined }, signal));
+      const snapshot = (overrides: RunLogOptions, signal?: AbortSignal) =>
+        deps.transport.request<LogSnapshot>(requestOf(path, { ...options, ...overrides, follow: undefined }, signal));
       async function batches(
         signal?: AbortSignal,
         cursors: "all" | "last" = "all",
@@ -103,8 +103,8 @@ export function createLogs(deps: LogsDeps): Logs {
         batches,
         stream: async (signal) => flatten(await batches(signal), options.follow ? signal : undefined),
         do(signal) {
-          const answer = () => snapshot({}, signal);
-          return { snapshot: answer, raw: async () => JSON.stringify(await answer()) };
+          const readSnapshot = () => snapshot({}, signal);
+          return { snapshot: readSnapshot, raw: async () => JSON.stringify(await readSnapshot()) };
         },
       };
     },

@@ -2,14 +2,14 @@ import type { Run } from "#api/kinds/run.ts";
 import type { LogItem } from "#api/logs/api.ts";
 import { runs } from "#api/resources.ts";
 import { artifactsOfRun } from "#sdk/artifacts/artifact-refs.ts";
-import type { Executed, LogOptions } from "#sdk/cluster/handle.ts";
+import type { ExecutionKind, LogOptions } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { flatten } from "#sdk/logs/flatten.ts";
 import { createLogs, fromStart, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { cancelRun, hasEnded } from "./runs.ts";
 
 /** The handle operations for Runs. */
-export const executedRun: Executed<Run> = {
+export const runExecutionKind: ExecutionKind<Run> = {
   resource: runs,
   hasEnded,
   cancel: cancelRun,

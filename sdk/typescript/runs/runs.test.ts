@@ -38,8 +38,8 @@ test("a user who cannot read Runtimes can still use them", async () => {
 
 test("cancels a Run once with the reason, and leaves a finished Run unchanged", async () => {
   await createRun(run("bash"), context());
-  const asked = await cancelRun("a", "enough", context());
-  expect(asked.spec.termination).toEqual({ mode: "Immediate", message: "enough" });
+  const cancelledRun = await cancelRun("a", "enough", context());
+  expect(cancelledRun.spec.termination).toEqual({ mode: "Immediate", message: "enough" });
   await createRun({ ...run("bash"), metadata: { uid: "uid", name: "b", namespace } }, context());
   const b = await plane.client.of(runs).get({ name: "b", namespace });
   const completionTime = new Date(plane.clock.now()).toISOString();

@@ -9,7 +9,7 @@ import { isNotFound } from "#kube/transport.ts";
 import { watchObject } from "#kube/watch-object.ts";
 import { createHandle } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { executedRun } from "#sdk/runs/handle.ts";
+import { runExecutionKind } from "#sdk/runs/handle.ts";
 import { cancelRun, drainRun, postRun, requireRuntime } from "#sdk/runs/runs.ts";
 import { SessionEndedError } from "./errors.ts";
 import { describeStatus } from "./info.ts";
@@ -41,7 +41,7 @@ export function apiServerSessions(context: ClientContext, retried = context): Se
           "the cluster does not serve the Session API; install the Helm chart with runExtensionAPI.enabled=true",
         );
       });
-      return Object.assign(session, { run: createHandle(executedRun, name, context) });
+      return Object.assign(session, { run: createHandle(runExecutionKind, name, context) });
     },
   };
 }

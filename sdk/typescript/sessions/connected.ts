@@ -103,11 +103,11 @@ export class ConnectedSession implements Sandbox {
   }
 
   async listProcesses(): Promise<readonly ProcessInfo[]> {
-    return (await this.#do({ listProcesses: {} })).processes ?? [];
+    return (await this.#execute({ listProcesses: {} })).processes ?? [];
   }
 
   async signal(id: string, name: SignalName = "SIGTERM"): Promise<void> {
-    await this.#do({ signal: { id, name } });
+    await this.#execute({ signal: { id, name } });
   }
 
   async readFile(path: string): Promise<Buffer> {
@@ -131,7 +131,7 @@ export class ConnectedSession implements Sandbox {
   async *listFiles(path = "."): AsyncGenerator<SessionFile> {
     for (let after: string | undefined; ; ) {
       const listFiles = { path, limit: 1000, ...(after !== undefined && { after }) };
-      const { files = [], next } = await this.#do({ listFiles });
+      const { files = [], next } = await this.#execute({ listFiles });
       yield* files;
       if (next === undefined) return;
       after = next;
@@ -139,19 +139,19 @@ export class ConnectedSession implements Sandbox {
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await this.#do({ makeDirectory: { path } });
+    await this.#execute({ makeDirectory: { path } });
   }
 
   async remove(path: string): Promise<void> {
-    await this.#do({ remove: { path } });
+    await this.#execute({ remove: { path } });
   }
 
   async rename(from: string, to: string): Promise<void> {
-    await this.#do({ rename: { from, to } });
+    await this.#execute({ rename: { from, to } });
   }
 
   async copy(from: string, to: string): Promise<void> {
-    await this.#do({ copy: { from, to } });
+    await this.#execute({ copy: { from, to } });
   }
 
   async extract(archive: Content, path = "."): Promise<void> {
@@ -175,12 +175,12 @@ export class ConnectedSession implements Sandbox {
     const operation = this.#connection.begin(id, content);
     const abort = () => operation.abandon(signal?.reason);
     signal?.addEventListener("abort", abort, { once: true });
-    const forget = () => signal?.removeEventListener("abort", abort);
-    operation.result.then(forget, forget);
+    const unsubscribe = () => signal?.removeEventListener("abort", abort);
+    operation.result.then(unsubscribe, unsubscribe);
     return operation;
   }
 
-  #do(content: SessionOperation): Promise<SessionResult> {
+  #execute(content: SessionOperation): Promise<SessionResult> {
     return this.#begin(content).result;
   }
 

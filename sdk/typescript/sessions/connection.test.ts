@@ -10,50 +10,52 @@ import { ConnectedSession } from "./connected.ts";
 import { SessionConnection } from "./connection.ts";
 import type { Content } from "./sandbox.ts";
 
-let stage: SessionStage;
-let line: SessionConnection;
+let fixture: SessionStage;
+let connection: SessionConnection;
 /** If set, connection attempts fail with this error. */
-let refusal: Error | undefined;
-let over: string | undefined;
+let rejection: Error | undefined;
+let endReason: string | undefined;
 let tries: number;
-let cut: (why?: Error) => void;
+let dropConnection: (reason?: Error) => void;
 
 beforeEach(async () => {
-  stage = new SessionStage();
-  [refusal, over, tries] = [undefined, undefined, 0];
-  const session = await stage.open();
+  fixture = new SessionStage();
+  rejection = undefined;
+  endReason = undefined;
+  tries = 0;
+  const session = await fixture.open();
   const socket = (from: PassThrough, to: PassThrough): MessageSocket => ({
     protocol: "",
     messages: () => from,
     send: async (bytes) => void to.write(bytes),
     close: () => void to.end(),
   });
-  line = new SessionConnection({
-    clock: stage.clock,
+  connection = new SessionConnection({
+    clock: fixture.clock,
     random: seededRandom(1),
-    whyOver: async () => over,
+    whyOver: async () => endReason,
     async open() {
       // A client that retried without a delay would hang the test.
       if (++tries > 1000) throw new Error("too many tries");
-      if (refusal !== undefined) throw refusal;
+      if (rejection !== undefined) throw rejection;
       const up = new PassThrough({ objectMode: true });
       const down = new PassThrough({ objectMode: true });
-      cut = (why = new TransportError("cut")) => {
+      dropConnection = (reason = new TransportError("cut")) => {
         up.destroy();
-        down.destroy(why);
+        down.destroy(reason);
       };
       void session.connect(socket(up, down));
       return socket(down, up);
     },
   });
-  await line.connected;
-  return () => line.close();
+  await connection.connected;
+  return () => connection.close();
 });
 
 /** Returns the outcome of a promise after some time. */
 async function after(ms: number, promise: Promise<unknown>) {
   const outcome = promise.catch((error: Error) => error.message);
-  await stage.clock.elapse(ms);
+  await fixture.clock.elapse(ms);
   return Promise.race([outcome, "nothing yet"]);
 }
 const status = (code: number) => new StatusError(failure(code, "Refused", `status ${code}`));
@@ -61,26 +63,26 @@ const endless = commandOf({ durationMs: 1e9 }, { timeoutMs: 1e9 });
 
 test("output of any size arrives once and in order across reconnects", async () => {
   const output = Array.from({ length: 20 }, (_, n) => ({ atMs: n * 50, data: `${n}`.padEnd(50_000) }));
-  const operation = line.begin("a", commandOf({ durationMs: 1000, output }));
-  for (const ms of [60, 200]) stage.clock.after(ms, () => cut());
+  const operation = connection.begin("a", commandOf({ durationMs: 1000, output }));
+  for (const ms of [60, 200]) fixture.clock.after(ms, () => dropConnection());
   const pieces = Array.fromAsync(operation.output(), ({ data }) => data.toString());
   expect(await after(5000, operation.result)).toEqual({ exitCode: 0 });
   expect((await pieces).join("")).toBe(output.map(({ data }) => data).join(""));
-  expect([tries, line.running, await line.list()]).toEqual([3, [], []]);
+  expect([tries, connection.running, await connection.list()]).toEqual([3, [], []]);
 });
 
 test("input arrives once across reconnects, and an attached client continues after it", async () => {
-  const first = line.begin("w", { writeFile: { path: "f" } });
+  const first = connection.begin("w", { writeFile: { path: "f" } });
   await first.input.write(Buffer.from("one "));
-  cut();
+  dropConnection();
   await after(1000, first.input.write(Buffer.alloc(600_000, "x")));
-  const { input, result } = line.begin("w", undefined);
+  const { input, result } = connection.begin("w", undefined);
   await after(
     0,
     input.write(Buffer.from(" two")).then(() => input.end()),
   );
   expect(await after(0, result)).toEqual({ sizeBytes: 600_008 });
-  expect(Buffer.from(await stage.files.readFile("/w/f", 1e6)).toString()).toMatch(/^one x+ two$/);
+  expect(Buffer.from(await fixture.files.readFile("/w/f", 1e6)).toString()).toMatch(/^one x+ two$/);
 });
 
 test.each([
@@ -91,49 +93,50 @@ test.each([
   [status(403), "status 403", "status 403"],
   [new Error("odd"), "odd", "odd"],
 ])("outcome of %s within two minutes: %s, and afterwards: %s", async (error, ...outcomes) => {
-  const { result } = line.begin("a", endless);
-  await stage.clock.elapse(600_000);
-  refusal = error;
-  cut();
+  const { result } = connection.begin("a", endless);
+  await fixture.clock.elapse(600_000);
+  rejection = error;
+  dropConnection();
   expect([await after(119_000, result), await after(5000, result)]).toEqual(outcomes);
   expect(tries).toBeLessThan(200);
 });
 
 test("the end of the session is reported to pending and future operations", async () => {
-  [refusal, over] = [status(409), "it has expired"];
-  cut();
-  const waiting = [line.begin("a", endless).result, line.list()].map((one) =>
-    one.catch((error: Error) => error.message),
+  rejection = status(409);
+  endReason = "it has expired";
+  dropConnection();
+  const waiting = [connection.begin("a", endless).result, connection.list()].map((promise) =>
+    promise.catch((error: Error) => error.message),
   );
-  for (const one of waiting) expect(await after(1000, one)).toContain(over);
-  expect(await after(0, line.begin("b", endless).result)).toContain(over);
-  expect(await after(0, line.list())).toContain(over);
+  for (const promise of waiting) expect(await after(1000, promise)).toContain(endReason);
+  expect(await after(0, connection.begin("b", endless).result)).toContain(endReason);
+  expect(await after(0, connection.list())).toContain(endReason);
 });
 
 test("cancellations and requests made while disconnected take effect after reconnecting", async () => {
-  const { result } = line.begin("a", endless);
-  await stage.clock.elapse(0);
-  cut();
-  line.cancel("a");
-  expect(await after(1000, line.list())).toMatchObject([{ id: "a" }]);
+  const { result } = connection.begin("a", endless);
+  await fixture.clock.elapse(0);
+  dropConnection();
+  connection.cancel("a");
+  expect(await after(1000, connection.list())).toMatchObject([{ id: "a" }]);
   expect(await after(0, result)).toContain("cancelled");
 });
 
-const sandbox = () => new ConnectedSession(line, seededRandom(2), async () => {});
+const sandbox = () => new ConnectedSession(connection, seededRandom(2), async () => {});
 const shell = (program: SimulatedProgram) => JSON.stringify(program);
 
 test("unawaited writes arrive in order, before the end of input", async () => {
-  const { input, result } = line.begin("w", { writeFile: { path: "f" } });
+  const { input, result } = connection.begin("w", { writeFile: { path: "f" } });
   await after(
     1000,
     Promise.all([input.write(Buffer.alloc(600_000, "a")), input.write(Buffer.from("b")), input.end(), result]),
   );
-  const written = Buffer.from(await stage.files.readFile("/w/f", 1e6));
+  const written = Buffer.from(await fixture.files.readFile("/w/f", 1e6));
   expect([written.length, written.indexOf("b")]).toEqual([600_001, 600_000]);
 });
 
 test("writes to a finished command do not block", async () => {
-  line.begin("first", endless);
+  connection.begin("first", endless);
   const waiting = sandbox().spawn(shell({ durationMs: 1 }), { input: true });
   const writes = Promise.all([waiting.write("a"), waiting.write("b"), waiting.end()]);
   waiting.cancel();
@@ -147,7 +150,7 @@ test.each([
   let isClosed = false;
   async function* lines() {
     try {
-      for (;;) yield await sleep(stage.clock, 5).then(() => Buffer.from("y\n"));
+      for (;;) yield await sleep(fixture.clock, 5).then(() => Buffer.from("y\n"));
     } finally {
       isClosed = true;
     }
@@ -165,18 +168,18 @@ test.each([
     throw new Error("EIO");
   }
   expect(await after(1000, use(broken()))).toBe("EIO");
-  expect([await line.list(), await stage.files.stat("/w/f")]).toEqual([[], undefined]);
+  expect([await connection.list(), await fixture.files.stat("/w/f")]).toEqual([[], undefined]);
 });
 
 test("a command gets its options, separates its output by stream, and ends on a signal or timeout", async () => {
   const printing = shell({ durationMs: 5, exitCode: 2, output: [{ data: "a" }, { stream: "stderr", data: "b" }] });
   const ended = await after(100, sandbox().exec(["run", printing], { directory: "d", env: { A: "1" } }));
   expect(ended).toEqual({ exitCode: 2, stdout: "a", stderr: "b" });
-  expect(stage.started).toMatchObject([{ args: ["run", printing], workingDir: "/w/d", env: { A: "1" } }]);
-  const leaving = new AbortController();
+  expect(fixture.started).toMatchObject([{ args: ["run", printing], workingDir: "/w/d", env: { A: "1" } }]);
+  const abortController = new AbortController();
   const long = shell({ durationMs: 1e9 });
-  const { result } = sandbox().spawn(long, { id: "left", signal: leaving.signal });
-  leaving.abort(new Error("enough"));
+  const { result } = sandbox().spawn(long, { id: "left", signal: abortController.signal });
+  abortController.abort(new Error("enough"));
   expect(await after(100, result)).toBe("enough");
   expect(await after(100, sandbox().spawn(long, { id: "late", timeoutMs: 50 }).result)).toContain(
     "exceeded its timeout",
@@ -194,43 +197,43 @@ test("files can be written, moved, partially read and listed across pages", asyn
   expect(String(await box.readFile("d/c"))).toBe("one two");
   expect(await Array.fromAsync(box.readStream("d/c", { offset: 4, length: 2 }), String)).toEqual(["tw"]);
   await expect(box.readFile("a")).rejects.toMatchObject({ reason: "NotFound" });
-  for (let n = 0; n < 1000; n++) await stage.files.makeDirectory(`/w/${n}`);
+  for (let n = 0; n < 1000; n++) await fixture.files.makeDirectory(`/w/${n}`);
   expect(await Array.fromAsync(box.listFiles())).toHaveLength(1001);
 });
 
 test("a signal ends a command even while disconnected, and the session releases it", async () => {
-  const leaving = new AbortController();
+  const abortController = new AbortController();
   const output = Array.from({ length: 16 }, () => ({ data: "x".repeat(50_000) }));
-  const { result } = sandbox().spawn(shell({ durationMs: 1e9, output }), { signal: leaving.signal });
-  await stage.clock.elapse(10);
-  cut();
-  leaving.abort(new Error("enough"));
+  const { result } = sandbox().spawn(shell({ durationMs: 1e9, output }), { signal: abortController.signal });
+  await fixture.clock.elapse(10);
+  dropConnection();
+  abortController.abort(new Error("enough"));
   await expect(result).rejects.toThrow("enough");
-  await stage.clock.elapse(10_000);
-  expect([await line.list(), line.running]).toEqual([[], []]);
+  await fixture.clock.elapse(10_000);
+  expect([await connection.list(), connection.running]).toEqual([[], []]);
 });
 
 test("the session releases a file after its reader leaves", async () => {
-  await stage.files.writeFile("/w/large", Buffer.alloc(8_000_000));
+  await fixture.files.writeFile("/w/large", Buffer.alloc(8_000_000));
   for await (const _ of sandbox().readStream("large")) break;
-  await stage.clock.elapse(1000);
-  expect(await line.list()).toEqual([]);
+  await fixture.clock.elapse(1000);
+  expect(await connection.list()).toEqual([]);
 });
 
 test("a command that is aborted before it could be sent never begins", async () => {
-  const leaving = new AbortController();
-  cut();
-  const { result } = sandbox().spawn(shell({ durationMs: 1 }), { signal: leaving.signal });
-  leaving.abort(new Error("enough"));
+  const abortController = new AbortController();
+  dropConnection();
+  const { result } = sandbox().spawn(shell({ durationMs: 1 }), { signal: abortController.signal });
+  abortController.abort(new Error("enough"));
   expect(await after(10_000, result)).toBe("enough");
-  expect([stage.started, line.running]).toEqual([[], []]);
+  expect([fixture.started, connection.running]).toEqual([[], []]);
 });
 
 test("a signal shared by many commands does not retain finished commands", async () => {
   const { signal } = new AbortController();
   const box = sandbox();
-  const ends = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutMs: 50 }));
-  await after(1000, Promise.allSettled(ends));
+  const results = [5, 1e9].map((durationMs) => box.exec(shell({ durationMs }), { signal, timeoutMs: 50 }));
+  await after(1000, Promise.allSettled(results));
   expect(getEventListeners(signal, "abort")).toEqual([]);
 });
 
@@ -249,9 +252,10 @@ test("the error of a command that times out or loses its session has the output 
   const ended = sandbox()
     .exec(stuck, { id: "b" })
     .catch((error: unknown) => error);
-  await stage.clock.elapse(10);
-  [refusal, over] = [status(409), "it has expired"];
-  cut();
+  await fixture.clock.elapse(10);
+  rejection = status(409);
+  endReason = "it has expired";
+  dropConnection();
   expect(await after(1000, ended)).toMatchObject({ name: "SessionEndedError", stdout: "out", stderr: "err" });
 });
 
@@ -265,13 +269,13 @@ test.each([
   expect(tries).toBe(1);
 });
 
-const chatty = shell({
+const verboseCommand = shell({
   durationMs: 100,
   output: Array.from({ length: 100 }, (_, n) => ({ atMs: n, data: `${n}`.padEnd(10_000) })),
 });
 
 test("a background command whose output nobody reads keeps running, and its latest output is kept", async () => {
-  const command = sandbox().spawn(chatty, { background: true });
+  const command = sandbox().spawn(verboseCommand, { background: true });
   expect(await after(1000, command.result)).toEqual({ exitCode: 0 });
   const pieces = await Array.fromAsync(command.output);
   expect(pieces.map(({ afterGap }) => afterGap === true).lastIndexOf(true)).toBe(0);
@@ -279,7 +283,7 @@ test("a background command whose output nobody reads keeps running, and its late
 });
 
 test("a background command keeps running after its reader leaves", async () => {
-  const command = sandbox().spawn(chatty, { background: true });
+  const command = sandbox().spawn(verboseCommand, { background: true });
   const readFirst = async () => {
     for await (const { data } of command.output) return data.toString().trim();
     return undefined;
@@ -289,8 +293,8 @@ test("a background command keeps running after its reader leaves", async () => {
 });
 
 test("a slow reader of a background command loses nothing", async () => {
-  const command = sandbox().spawn(chatty, { background: true });
-  const read = Array.fromAsync(command.output, ({ data }) => sleep(stage.clock, 20).then(() => data));
+  const command = sandbox().spawn(verboseCommand, { background: true });
+  const read = Array.fromAsync(command.output, ({ data }) => sleep(fixture.clock, 20).then(() => data));
   expect(
     await after(
       10_000,
@@ -302,7 +306,7 @@ test("a slow reader of a background command loses nothing", async () => {
 test("the shell option runs a command string in that shell, and is rejected for an argument list", async () => {
   const script = shell({ durationMs: 1 });
   await after(10, sandbox().exec(script, { shell: "zsh" }));
-  expect(stage.started).toMatchObject([{ args: ["zsh", "-c", script] }]);
+  expect(fixture.started).toMatchObject([{ args: ["zsh", "-c", script] }]);
   await expect(sandbox().exec(["true"], { shell: "zsh" })).rejects.toThrow("only to a command string");
 });
 

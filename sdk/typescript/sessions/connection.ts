@@ -15,8 +15,8 @@ import { OperationFailedError, SessionEndedError } from "./errors.ts";
 import { RemoteOperation } from "./remote-operation.ts";
 
 /** The initial and maximum delay between connection attempts, in milliseconds. The delay doubles each time. */
-const firstPauseMs = 20;
-const longestPauseMs = 2000;
+const initialBackoffMs = 20;
+const maxBackoffMs = 2000;
 /** The client gives up if the cluster is unreachable for this long. */
 const reconnectTimeoutMs = 120_000;
 
@@ -34,17 +34,17 @@ export interface ConnectionDeps {
  */
 export class SessionConnection {
   readonly #deps: ConnectionDeps;
-  readonly #life = new AbortController();
+  readonly #abortController = new AbortController();
   readonly #operations = new Map<string, RemoteOperation>();
   readonly #connected = Promise.withResolvers<void>();
   readonly #lists: PromiseWithResolvers<readonly OperationInfo[]>[] = [];
   #socket: MessageSocket | undefined;
-  #over: unknown;
+  #endError: unknown;
 
   constructor(deps: ConnectionDeps) {
     this.#deps = deps;
     this.#connected.promise.catch(() => {});
-    void this.#keep();
+    void this.#maintainConnection();
   }
 
   /**
@@ -57,7 +57,7 @@ export class SessionConnection {
 
   /** Aborted when the session has ended or this client has disconnected, with the error as its reason. */
   get disconnected(): AbortSignal {
-    return this.#life.signal;
+    return this.#abortController.signal;
   }
 
   /** Like {@link connected}, but gives up for good when the signal is aborted first. */
@@ -80,9 +80,9 @@ export class SessionConnection {
         if (this.#operations.get(id) === operation) this.#operations.delete(id);
       },
     );
-    const refusal = this.#over ?? checkId(id) ?? (content && checkSize(id, content));
-    if (refusal !== undefined) {
-      operation.fail(refusal);
+    const rejection = this.#endError ?? checkId(id) ?? (content && checkSize(id, content));
+    if (rejection !== undefined) {
+      operation.fail(rejection);
       return operation;
     }
     this.#operations.set(id, operation);
@@ -102,11 +102,11 @@ export class SessionConnection {
   /** Lists the session's current operations. */
   async list(): Promise<readonly OperationInfo[]> {
     await this.connected;
-    if (this.#over !== undefined) throw this.#over;
-    const answer = Promise.withResolvers<readonly OperationInfo[]>();
-    this.#lists.push(answer);
+    if (this.#endError !== undefined) throw this.#endError;
+    const response = Promise.withResolvers<readonly OperationInfo[]>();
+    this.#lists.push(response);
     this.#send({ type: "list" });
-    return answer.promise;
+    return response.promise;
   }
 
   /** This client's unfinished operations. */
@@ -124,24 +124,26 @@ export class SessionConnection {
     this.#socket?.send(encodeMessage(message, data)).catch(() => {}); // the read loop detects the failure
   }
 
-  async #keep(): Promise<void> {
+  async #maintainConnection(): Promise<void> {
     const { clock, random } = this.#deps;
-    const { signal } = this.#life;
+    const { signal } = this.#abortController;
     let failures = 0;
-    let goodAt = clock.monotonic();
+    let lastConnectedAt = clock.monotonic();
     while (!signal.aborted) {
       try {
         const socket = await this.#deps.open(signal);
         failures = 0;
         await this.#serve(socket);
-        goodAt = clock.monotonic();
+        lastConnectedAt = clock.monotonic();
       } catch (error) {
-        if (this.#socket !== undefined) goodAt = clock.monotonic();
+        if (this.#socket !== undefined) lastConnectedAt = clock.monotonic();
         this.#drop();
-        const why = signal.aborted ? undefined : await this.#final(error, clock.monotonic() - goodAt);
-        if (why !== undefined) this.#end(why);
+        const reason = signal.aborted
+          ? undefined
+          : await this.#permanentError(error, clock.monotonic() - lastConnectedAt);
+        if (reason !== undefined) this.#end(reason);
       }
-      if (!signal.aborted) await sleep(clock, backoff(++failures, firstPauseMs, longestPauseMs, random), signal);
+      if (!signal.aborted) await sleep(clock, backoff(++failures, initialBackoffMs, maxBackoffMs, random), signal);
     }
   }
 
@@ -165,7 +167,7 @@ export class SessionConnection {
   }
 
   /** Returns the error that permanently ends the connection, or undefined if reconnecting may help. */
-  async #final(error: unknown, aloneMs: number): Promise<unknown> {
+  async #permanentError(error: unknown, disconnectedMs: number): Promise<unknown> {
     if (error instanceof SocketClosedError && error.code === sessionCloseCodes.ended) {
       return new SessionEndedError(error.reason);
     }
@@ -175,31 +177,31 @@ export class SessionConnection {
     if (error instanceof StatusError) {
       if (error.code === 409) {
         // While the Pod's agent restarts, the session is unreachable but has not ended.
-        const why = await this.#deps.whyOver().catch(() => undefined);
-        return why === undefined ? undefined : new SessionEndedError(why);
+        const reason = await this.#deps.whyOver().catch(() => undefined);
+        return reason === undefined ? undefined : new SessionEndedError(reason);
       }
       if (error.code !== 429 && error.code < 500) return error;
     } else if (!(error instanceof TransportError)) return error;
-    return aloneMs > reconnectTimeoutMs ? error : undefined;
+    return disconnectedMs > reconnectTimeoutMs ? error : undefined;
   }
 
-  #end(why: unknown): void {
-    if (this.#over !== undefined) return;
-    this.#over = why;
-    this.#life.abort(why);
-    for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(why);
-    for (const operation of this.#operations.values()) operation.fail(why);
+  #end(reason: unknown): void {
+    if (this.#endError !== undefined) return;
+    this.#endError = reason;
+    this.#abortController.abort(reason);
+    for (const { reject } of [this.#connected, ...this.#lists.splice(0)]) reject(reason);
+    for (const operation of this.#operations.values()) operation.fail(reason);
   }
 }
 
-/** The server answers a malformed ID by closing the connection, which would fail every other operation too. */
+/** The server responds to a malformed ID by closing the connection, which would fail every other operation too. */
 function checkId(id: string): OperationFailedError | undefined {
   if (/^[\w.-]{1,128}$/.test(id)) return undefined;
   const message = `the ID ${JSON.stringify(id)} is not valid; use 1 to 128 letters, digits, '-', '_' or '.'`;
   return new OperationFailedError("Invalid", message);
 }
 
-/** The server answers a message that is too large by closing the connection, which would fail every other operation too. */
+/** The server responds to a message that is too large by closing the connection, which would fail every other operation too. */
 function checkSize(id: string, operation: SessionOperation): OperationFailedError | undefined {
   const size = encodeMessage({ type: "send", id, operation }).byteLength;
   if (size <= maxSessionMessageBytes) return undefined;

@@ -135,8 +135,8 @@ export class FolderCopy {
     this.#pending.push(outcome);
   }
 
-  async #reportUntil(left: number): Promise<void> {
-    while (this.#pending.length > left) {
+  async #reportUntil(maxPending: number): Promise<void> {
+    while (this.#pending.length > maxPending) {
       const problem = await this.#pending.shift();
       if (problem !== undefined) this.#deps.report(problem);
     }

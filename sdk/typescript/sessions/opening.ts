@@ -138,9 +138,9 @@ function timeoutError(
   status: SessionStatus,
 ): SessionOpenTimeoutError {
   const { phase = "Pending", reason, message } = status;
-  const why = [reason ?? phase, message].filter(Boolean).join(": ");
+  const detail = [reason ?? phase, message].filter(Boolean).join(": ");
   return new SessionOpenTimeoutError(
-    `session ${name} was not ready after ${formatDuration(ms)}${cancel ? " and was cancelled" : ""} (${why})`,
+    `session ${name} was not ready after ${formatDuration(ms)}${cancel ? " and was cancelled" : ""} (${detail})`,
     reason,
   );
 }

@@ -14,8 +14,8 @@ import { downloadFolder } from "./folders.ts";
 
 /** Connects a client to an agent that the test can restart. */
 async function connected() {
-  const stage = new SessionStage();
-  let agent = await stage.open();
+  const fixture = new SessionStage();
+  let agent = await fixture.open();
   let cut = () => {};
   const socket = (from: PassThrough, to: PassThrough): MessageSocket => ({
     protocol: "",
@@ -25,7 +25,7 @@ async function connected() {
   });
   const random = seededRandom(1);
   const connection = new SessionConnection({
-    clock: stage.clock,
+    clock: fixture.clock,
     random,
     whyOver: async () => undefined,
     async open() {
@@ -43,28 +43,28 @@ async function connected() {
   await connection.connected;
   async function settled<T>(promise: Promise<T>): Promise<T> {
     promise.catch(() => {});
-    await stage.clock.elapse(1000);
+    await fixture.clock.elapse(1000);
     return promise;
   }
   async function restartAgent() {
-    agent = await stage.open();
+    agent = await fixture.open();
     cut();
   }
   const session = new ConnectedSession(connection, random, async () => {});
-  return { stage, session, settled, restartAgent, cut: () => cut() };
+  return { fixture, session, settled, restartAgent, cut: () => cut() };
 }
 
 test("a watch misses nothing after a reconnect, and reports dropped events after the agent restarts", async () => {
-  const { stage, session, settled, restartAgent, cut } = await connected();
+  const { fixture, session, settled, restartAgent, cut } = await connected();
   const watch = await settled(session.watch());
   const events = watch[Symbol.asyncIterator]();
   const next = async () => (await settled(events.next())).value;
   cut();
-  await stage.files.writeFile("/w/a", Buffer.from("1"));
+  await fixture.files.writeFile("/w/a", Buffer.from("1"));
   expect(await next()).toEqual({ type: "Created", path: "a", kind: "File" });
   await restartAgent();
   expect(await next()).toEqual({ type: "Dropped", path: ".", kind: "Directory" });
-  await stage.files.remove("/w/a");
+  await fixture.files.remove("/w/a");
   expect(await next()).toEqual({ type: "Removed", path: "a", kind: "File" });
   const waiting = events.next();
   watch.close();
@@ -72,10 +72,10 @@ test("a watch misses nothing after a reconnect, and reports dropped events after
 });
 
 test("a watch fails when its directory is removed", async () => {
-  const { stage, session, settled } = await connected();
-  await stage.files.makeDirectory("/w/d");
+  const { fixture, session, settled } = await connected();
+  await fixture.files.makeDirectory("/w/d");
   const watch = await settled(session.watch("d"));
-  await stage.files.remove("/w/d");
+  await fixture.files.remove("/w/d");
   await expect(settled(Array.fromAsync(watch))).rejects.toMatchObject({ reason: "NotFound" });
 });
 

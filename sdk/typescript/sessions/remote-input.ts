@@ -2,18 +2,18 @@ import type { ClientMessage } from "#api/sessions/api.ts";
 import type { Content } from "./sandbox.ts";
 
 /** Bytes per message. Large enough that the round-trip time is negligible. */
-const pieceBytes = 512 * 1024;
+const chunkBytes = 512 * 1024;
 
 /** Encodes strings as UTF-8. */
 export const bytesOf = (data: string | Uint8Array) => (typeof data === "string" ? Buffer.from(data) : data);
 
 const isData = (value: unknown) => typeof value === "string" || value instanceof Uint8Array;
 
-interface Piece {
+interface InputChunk {
   readonly offset: number;
   readonly data: Uint8Array;
   readonly end: boolean;
-  readonly taken: () => void;
+  readonly onTaken: () => void;
 }
 
 /**
@@ -24,7 +24,7 @@ export class RemoteInput {
   readonly #id: string;
   readonly #send: (message: ClientMessage, data: Uint8Array) => void;
   #offset = 0;
-  #current: Piece | undefined;
+  #current: InputChunk | undefined;
   #isOpen = false;
   #isClosed = false;
   /** Whether another client has already sent input, in which case the current offset must be requested first. */
@@ -39,7 +39,7 @@ export class RemoteInput {
 
   /** Resolves when the server has the data, or the operation has ended. Calls stay in order even if they are not awaited. */
   write(data: Uint8Array): Promise<void> {
-    for (let at = 0; at < data.byteLength; at += pieceBytes) this.#add(data.subarray(at, at + pieceBytes), false);
+    for (let at = 0; at < data.byteLength; at += chunkBytes) this.#add(data.subarray(at, at + chunkBytes), false);
     return this.#last;
   }
 
@@ -80,7 +80,7 @@ export class RemoteInput {
   /** Called when the operation has ended and no more input is read. */
   close(): void {
     this.#isOpen = false;
-    this.#current?.taken();
+    this.#current?.onTaken();
     this.#current = undefined;
     this.#isClosed = true;
   }
@@ -105,16 +105,16 @@ export class RemoteInput {
       return true;
     }
     this.#current = undefined;
-    piece.taken();
+    piece.onTaken();
     return true;
   }
 
   #add(data: Uint8Array, end: boolean): void {
     this.#last = this.#last.then(
       () =>
-        new Promise<void>((taken) => {
-          if (this.#isClosed) return taken();
-          this.#current = { offset: this.#offset, data, end, taken };
+        new Promise<void>((onTaken) => {
+          if (this.#isClosed) return onTaken();
+          this.#current = { offset: this.#offset, data, end, onTaken };
           this.#offset += data.byteLength;
           this.#sendPending();
         }),

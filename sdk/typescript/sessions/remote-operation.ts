@@ -27,7 +27,7 @@ export class RemoteOperation {
   /** True once the command is running, and false if it ended without having started. */
   readonly started: Promise<boolean>;
   readonly #started = Promise.withResolvers<boolean>();
-  readonly #onOver: () => void;
+  readonly #onFinished: () => void;
   readonly #send: Send;
   readonly #end = Promise.withResolvers<SessionResult>();
   readonly #pieces: (OutputPiece & { readonly seq: number })[] = [];
@@ -36,14 +36,14 @@ export class RemoteOperation {
   #pid: number | undefined;
   #isRead = false;
   #isBackground: boolean;
-  #isOver = false;
+  #isFinished = false;
   #isCancelled = false;
   #isAbandoned = false;
   #unacknowledged = { bytes: 0, pieces: 0 };
 
-  /** @param onOver called when the operation has no more messages to send or receive */
-  constructor(id: string, content: SessionOperation | undefined, send: Send, onOver: () => void) {
-    this.#onOver = onOver;
+  /** @param onFinished called when the operation has no more messages to send or receive */
+  constructor(id: string, content: SessionOperation | undefined, send: Send, onFinished: () => void) {
+    this.#onFinished = onFinished;
     this.id = id;
     this.content = content;
     this.#send = send;
@@ -51,12 +51,12 @@ export class RemoteOperation {
     this.input = new RemoteInput(id, content === undefined, send);
     this.result = this.#end.promise;
     this.started = this.#started.promise;
-    const ended = () => this.#started.resolve(false);
-    this.result.then(ended, ended);
+    const onEnded = () => this.#started.resolve(false);
+    this.result.then(onEnded, onEnded);
   }
 
-  get isOver(): boolean {
-    return this.#isOver;
+  get isFinished(): boolean {
+    return this.#isFinished;
   }
 
   /** The process ID of a command, once it has started. */
@@ -87,20 +87,20 @@ export class RemoteOperation {
    * Fails the operation for its caller immediately. The connection keeps tracking it until the server has ended it and may
    * forget it.
    */
-  abandon(why: unknown): void {
-    if (this.#isOver || this.#isAbandoned) return;
+  abandon(reason: unknown): void {
+    if (this.#isFinished || this.#isAbandoned) return;
     this.#isAbandoned = true;
     this.noteCancel();
     this.#send({ type: "cancel", id: this.id });
     if (this.#received > 0) this.#acknowledge(this.#received);
     this.input.close();
     this.#wake();
-    this.#end.reject(why);
+    this.#end.reject(reason);
   }
 
   /** Handles a server message about this operation. */
   take(message: Exclude<ServerMessage, { type: "operations" }>, data: Buffer): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     switch (message.type) {
       case "accepted":
         this.#isBackground ||= message.background === true;
@@ -129,7 +129,7 @@ export class RemoteOperation {
       if (this.#isBackground && !this.#isRead) this.#discardUnread();
       this.#wake();
     } else {
-      this.#over();
+      this.#finish();
       this.#end.resolve(message.result);
       this.#acknowledge(message.seq);
     }
@@ -137,7 +137,7 @@ export class RemoteOperation {
 
   /** Fails the operation locally, regardless of its state on the server. */
   fail(error: unknown): void {
-    this.#over();
+    this.#finish();
     this.#end.reject(error);
   }
 
@@ -157,9 +157,9 @@ export class RemoteOperation {
     for (;;) {
       const piece = this.#pieces.shift();
       if (piece !== undefined) {
-        this.#note(piece.seq, piece.data.byteLength);
+        this.#recordConsumed(piece.seq, piece.data.byteLength);
         yield piece;
-      } else if (this.#isOver || this.#isAbandoned) return;
+      } else if (this.#isFinished || this.#isAbandoned) return;
       else await this.#changed.promise;
     }
   }
@@ -179,7 +179,7 @@ export class RemoteOperation {
     if (last !== undefined || this.#unacknowledged.pieces > 0) this.#acknowledge(next.seq - 1);
   }
 
-  #note(seq: number, bytes: number): void {
+  #recordConsumed(seq: number, bytes: number): void {
     const { bytes: before, pieces } = this.#unacknowledged;
     this.#unacknowledged = { bytes: before + bytes, pieces: pieces + 1 };
     if (before + bytes >= acknowledgeBytes || pieces + 1 >= acknowledgePieces) this.#acknowledge(seq);
@@ -190,9 +190,9 @@ export class RemoteOperation {
     this.#send({ type: "acknowledge", id: this.id, seq });
   }
 
-  #over(): void {
-    this.#isOver = true;
-    this.#onOver();
+  #finish(): void {
+    this.#isFinished = true;
+    this.#onFinished();
     this.input.close();
     this.#wake();
   }

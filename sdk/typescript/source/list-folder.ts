@@ -57,22 +57,24 @@ export async function listFolder(
 
   /** @param parents the real paths of the directories that lead here, ending with the directory to list */
   async function walk(parents: readonly string[], prefix: string, inherited: readonly Rules[]): Promise<void> {
-    const here = parents.at(-1) ?? root;
-    const rules = gitignore ? [...inherited, ...(await rulesIn(here, "", prefix.length))] : [];
-    const names = (await readdir(here)).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
+    const currentDirectory = parents.at(-1) ?? root;
+    const rules = gitignore ? [...inherited, ...(await rulesIn(currentDirectory, "", prefix.length))] : [];
+    const names = (await readdir(currentDirectory)).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)));
     for (const name of names) {
       const path = prefix + name;
-      const file = join(here, name);
-      const own = await lstat(file);
-      const reason = (await whyNever(file, !own.isFile())) ?? whyIgnored(rules, own.isDirectory() ? `${path}/` : path);
+      const file = join(currentDirectory, name);
+      const linkInfo = await lstat(file);
+      const reason =
+        (await exclusionReason(file, !linkInfo.isFile())) ??
+        ignoreReason(rules, linkInfo.isDirectory() ? `${path}/` : path);
       if (reason !== undefined) {
         leftOut.push({ path, reason });
         continue;
       }
       const violation = checkRelativePath(path);
       if (violation !== undefined) throw invalid(path, `cannot be included, because ${violation.message}`);
-      const real = own.isSymbolicLink() ? await follow(root, file, path) : file;
-      const info = own.isSymbolicLink() ? await stat(real) : own;
+      const real = linkInfo.isSymbolicLink() ? await follow(root, file, path) : file;
+      const info = linkInfo.isSymbolicLink() ? await stat(real) : linkInfo;
       if (++entries > sourceLimits.entries) {
         throw new SourceFolderError(
           `${directory} has more than ${sourceLimits.entries} files and directories; ${trimAdvice}`,
@@ -109,14 +111,14 @@ async function follow(root: string, link: string, path: string): Promise<string>
     throw invalid(path, `is a symbolic link to ${real}, which is outside the folder`);
   }
   for (let at = real; at !== root; at = dirname(at)) {
-    if ((await whyNever(at)) !== undefined) {
+    if ((await exclusionReason(at)) !== undefined) {
       throw invalid(path, `is a symbolic link to ${relative(root, real)}, which is never included`);
     }
   }
   return real;
 }
 
-async function whyNever(file: string, mayBeDirectory = true): Promise<string | undefined> {
+async function exclusionReason(file: string, mayBeDirectory = true): Promise<string | undefined> {
   if (mayBeDirectory && (await isVirtualEnvironment(file))) return "virtual environment";
   return neverIncluded.find(([pattern]) => pattern.test(basename(file)))?.[1];
 }
@@ -125,8 +127,8 @@ const isVirtualEnvironment = async (directory: string): Promise<boolean> =>
   (await exists(join(directory, "pyvenv.cfg"))) || exists(join(directory, "conda-meta", "history"));
 
 /** As in Git, the innermost file that has a matching rule decides. */
-function whyIgnored(all: readonly Rules[], path: string): string | undefined {
-  for (const { rules, prefix, strip } of all.toReversed()) {
+function ignoreReason(ruleSets: readonly Rules[], path: string): string | undefined {
+  for (const { rules, prefix, strip } of ruleSets.toReversed()) {
     const { ignored, unignored } = rules.test(prefix + path.slice(strip));
     if (ignored) return "listed in .gitignore";
     if (unignored) return undefined;
@@ -152,7 +154,7 @@ async function rulesAbove(root: string): Promise<Rules[]> {
     at = dirname(at);
     found.unshift(...(await rulesIn(at, `${relative(at, root).replaceAll(sep, "/")}/`, 0)));
   }
-  return whyIgnored(found, "") === undefined ? found : [];
+  return ignoreReason(found, "") === undefined ? found : [];
 }
 
 const exists = (path: string): Promise<boolean> =>

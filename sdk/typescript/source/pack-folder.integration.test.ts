@@ -91,10 +91,10 @@ test.each([
   ["link", "whose target does not exist"],
   [".", "a directory that contains it"],
   [".env", "which is never included"],
-])("a symbolic link to %s is rejected unless it is ignored", async (target, why) => {
+])("a symbolic link to %s is rejected unless it is ignored", async (target, reason) => {
   const root = `${await folderOf(empty("outside", "app-2/a", "app/a", "app/.env"))}/app`;
   await symlink(target, `${root}/link`);
-  await expect(packFolder(root)).rejects.toThrow(new RegExp(`^"link" is a symbolic link.*${why}; remove it`));
+  await expect(packFolder(root)).rejects.toThrow(new RegExp(`^"link" is a symbolic link.*${reason}; remove it`));
   await writeFile(`${root}/.gitignore`, "link");
   expect((await packFolder(root)).files).toEqual([".gitignore", "a"]);
 });

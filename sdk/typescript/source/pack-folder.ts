@@ -45,9 +45,9 @@ export async function packFolder(directory: string, { gitignore = true } = {}): 
 
 /** Returns one line that lists what was left out and why, or undefined if nothing was. */
 export function describeLeftOut({ leftOut }: Pick<PackedFolder, "leftOut">): string | undefined {
-  const groups = [...Map.groupBy(leftOut, ({ reason }) => reason)].map(([reason, all]) => {
-    const shown = all.slice(0, 3).map(({ path }) => (/^[\w./@+-]+$/.test(path) ? path : JSON.stringify(path)));
-    return `${shown.join(", ")}${all.length > shown.length ? ` and ${all.length - shown.length} more` : ""} (${reason})`;
+  const groups = [...Map.groupBy(leftOut, ({ reason }) => reason)].map(([reason, entries]) => {
+    const examples = entries.slice(0, 3).map(({ path }) => (/^[\w./@+-]+$/.test(path) ? path : JSON.stringify(path)));
+    return `${examples.join(", ")}${entries.length > examples.length ? ` and ${entries.length - examples.length} more` : ""} (${reason})`;
   });
   return groups.length === 0 ? undefined : `left out ${groups.join("; ")}`;
 }
@@ -81,7 +81,8 @@ async function archiveOf(directory: string, files: readonly SourceFile[]): Promi
     // Each push ends a compressed block, so small files are pushed together.
     if (pendingBytes < compressBytes) continue;
     gzip.push(Buffer.concat(pending));
-    [pending, pendingBytes] = [[], 0];
+    pending = [];
+    pendingBytes = 0;
   }
   gzip.push(Buffer.concat([...pending, Buffer.alloc(2 * blockBytes)]), true);
   return Buffer.concat(chunks);

@@ -25,14 +25,14 @@ export type SendUpload = (request: UploadRequest, signal?: AbortSignal) => Promi
 export interface UploadOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called with the number of bytes sent and the total size. */
-  readonly onProgress?: ((bytes: number, of: number) => void) | undefined;
+  readonly onProgress?: ((bytes: number, total: number) => void) | undefined;
 }
 
 /** How long a temporary Pod is requested for, in milliseconds. A longer upload requests it again. */
 const temporaryPodMs = 600_000;
 /** How long one request is retried, in milliseconds. It allows time for a temporary Pod to start. */
 const retryForMs = 120_000;
-const pauseMs = 1000;
+const backoffMs = 1000;
 const requestMs = 60_000;
 /** How often the server may ask for an earlier part again, which happens when a part was removed from the store. */
 const maxRewinds = 3;
@@ -110,7 +110,7 @@ export function requestUpload(
 }
 
 /**
- * Sends one request that an agent of the Runtime answers. If the Runtime has scaled to zero, it requests a temporary Pod and throws the 503 error, so
+ * Sends one request to an agent of the Runtime. If the Runtime has scaled to zero, it requests a temporary Pod and throws the 503 error, so
  * that the caller tries again.
  */
 export async function requestFromStore<T>(
@@ -138,7 +138,7 @@ export async function requestFromStore<T>(
         throw new StatusError(failure(403, "Forbidden", message), undefined, { cause });
       });
     const message = `${none}, and the temporary Pod for its artifact store has not started yet; if this persists, see kubectl describe pods -n ${namespace}`;
-    throw new StatusError(failure(503, noAgentReason, message), pauseMs);
+    throw new StatusError(failure(503, noAgentReason, message), backoffMs);
   }
 }
 
@@ -160,7 +160,7 @@ export function withRetries<Request = UploadRequest, Response = UploadResponse>(
         const isTransient = isBusy || (hasResponded && error instanceof TransportError);
         if (!isTransient || clock.monotonic() >= until) throw error;
       }
-      await sleep(clock, pauseMs, signal);
+      await sleep(clock, backoffMs, signal);
       signal?.throwIfAborted();
     }
   };

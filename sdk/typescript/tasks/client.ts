@@ -82,9 +82,11 @@ export function taskClient({ context, route }: ClientDeps): TaskClient {
         console.warn(`kruntimes: ignoring the unknown option "${name}" of runTask`);
       signal?.throwIfAborted();
       const { name } = await submit(task, options);
-      const ended = await route.waitForTask(name, signal).finally(() => signal?.aborted && route.abandonTask(name));
-      if (check && !ended.succeeded) throw new TaskFailedError(ended);
-      return ended;
+      const finishedTask = await route
+        .waitForTask(name, signal)
+        .finally(() => signal?.aborted && route.abandonTask(name));
+      if (check && !finishedTask.succeeded) throw new TaskFailedError(finishedTask);
+      return finishedTask;
     },
     async submitTask(task, options = {}) {
       rejectUnknownOptions(options, submitOptionNames);

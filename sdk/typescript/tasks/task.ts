@@ -66,8 +66,8 @@ export class TaskFailedError extends Error {
   readonly task: Task;
 
   constructor(task: Task) {
-    const how = task.exitCode === undefined ? (task.reason ?? "no reason given") : `exit code ${task.exitCode}`;
-    super(`task ${task.name} ended as ${task.phase} (${how}): ${task.message ?? "check its log for details"}`);
+    const detail = task.exitCode === undefined ? (task.reason ?? "no reason given") : `exit code ${task.exitCode}`;
+    super(`task ${task.name} ended as ${task.phase} (${detail}): ${task.message ?? "check its log for details"}`);
     this.task = task;
   }
 }

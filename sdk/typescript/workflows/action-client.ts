@@ -6,7 +6,7 @@ import type { ClientContext } from "#sdk/context.ts";
 import { millisecondsOf } from "#sdk/durations.ts";
 import { rejectUnknownOptions } from "#sdk/options.ts";
 import { withoutUndefined } from "#util/json.ts";
-import { type ActionRequest, answerTimeoutMs, performAction } from "./action-request.ts";
+import { type ActionRequest, performAction, resultTimeoutMs } from "./action-request.ts";
 import { workflowRunInfoOf } from "./info.ts";
 import { jobSelector, rerunParameters } from "./rerun.ts";
 
@@ -144,13 +144,13 @@ export function actionClient(context: ClientContext): ActionClient {
     action: WorkflowActionVerb,
     name: string,
     options: ActionOptions,
-    own: readonly string[] = [],
+    extraOptionNames: readonly string[] = [],
     parameters: ActionRequest["parameters"] = {},
   ): Promise<ActionResult> {
-    rejectUnknownOptions(options, [...own, "wait", "timeoutSeconds", "signal"]);
+    rejectUnknownOptions(options, [...extraOptionNames, "wait", "timeoutSeconds", "signal"]);
     const { wait = true, signal } = options;
     signal?.throwIfAborted();
-    const timeoutMs = millisecondsOf(options, "timeout") ?? answerTimeoutMs;
+    const timeoutMs = millisecondsOf(options, "timeout") ?? resultTimeoutMs;
     const request = { namespace: context.namespace, name, action, parameters, key: context.random.uuid() };
     const done = await performAction(request, context, { wait, timeoutMs, ...(signal && { signal }) });
     const { metadata, status } = done.action;
@@ -179,7 +179,7 @@ export function actionClient(context: ClientContext): ActionClient {
       return act("Skip", name, options, ["outputs", "message"], { skip });
     },
     async retryWorkflowRun(name, options = {}) {
-      const own = [
+      const extraOptionNames = [
         "job",
         "allJobs",
         "nodeFieldSelector",
@@ -189,7 +189,7 @@ export function actionClient(context: ClientContext): ActionClient {
         "ignoreCleanup",
         "inputs",
       ];
-      return act("Retry", name, options, own, { retry: retryOf(options) });
+      return act("Retry", name, options, extraOptionNames, { retry: retryOf(options) });
     },
   };
 }

@@ -13,9 +13,9 @@ import {
   ActionError,
   type ActionRequest,
   actionErrorStatus,
-  answerTimeoutMs,
   performAction,
   type RequestOptions,
+  resultTimeoutMs,
 } from "./action-request.ts";
 
 const namespace = "default";
@@ -58,13 +58,13 @@ async function perform(
   as: ReturnType<typeof client> = client(),
 ) {
   const deps = { client: as, clock: plane.clock, random: seededRandom(2) };
-  let over = false;
+  let isDone = false;
   const performing = performAction({ namespace, name: "ci", action: "Resume", ...request }, deps, options)
     .catch((error: unknown) => error)
     .finally(() => {
-      over = true;
+      isDone = true;
     });
-  await plane.until(() => over, 120_000);
+  await plane.until(() => isDone, 120_000);
   const result = await performing;
   if (result instanceof Error && !(result instanceof ActionError)) throw result;
   return result as Awaited<ReturnType<typeof performAction>> | ActionError;
@@ -77,18 +77,18 @@ const only = async () => {
   return items[0];
 };
 
-async function answer(status: WorkflowActionStatus): Promise<void> {
+async function reportResult(status: WorkflowActionStatus): Promise<void> {
   const live = await only();
   await plane.client.of(workflowActions).update({ ...live, status }, "status");
 }
 
 /** Sets the result when a client performs `verb` on actions, either before or after that request is handled. */
-function answersAt(verb: "get" | "watch", status: WorkflowActionStatus, delayMs: number): void {
-  let asked = false;
+function reportsResultAt(verb: "get" | "watch", status: WorkflowActionStatus, delayMs: number): void {
+  let wasRequested = false;
   plane.api.faults.onRequest = (request) => {
-    if (asked || !request.resource.startsWith("workflowactions.") || request.verb !== verb) return undefined;
-    asked = true;
-    plane.clock.after(delayMs, () => void answer(status));
+    if (wasRequested || !request.resource.startsWith("workflowactions.") || request.verb !== verb) return undefined;
+    wasRequested = true;
+    plane.clock.after(delayMs, () => void reportResult(status));
     return { kind: "delay", ms: 50 };
   };
 }
@@ -96,14 +96,14 @@ function answersAt(verb: "get" | "watch", status: WorkflowActionStatus, delayMs:
 const done: WorkflowActionStatus = { phase: "Succeeded", reason: "ActionApplied", message: "it goes on" };
 
 test.each([
-  ["before it is first looked at", "get", 10],
-  ["between the look and the watch", "watch", 10],
+  ["before the first read", "get", 10],
+  ["between the read and the watch", "watch", 10],
   ["while it is watched", "watch", 5000],
 ] as const)("receives a result that arrives %s", async (_, verb, delayMs) => {
-  answersAt(verb, done, delayMs);
-  const begun = plane.clock.now();
+  reportsResultAt(verb, done, delayMs);
+  const startedAt = plane.clock.now();
   expect(await perform()).toMatchObject({ action: { status: done }, run: { metadata: { name: "ci" } } });
-  expect(plane.clock.now() - begun).toBeLessThan(delayMs + 1000);
+  expect(plane.clock.now() - startedAt).toBeLessThan(delayMs + 1000);
 });
 
 const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = {
@@ -130,10 +130,10 @@ const wanted: Record<(typeof actionFailureReasons)[number], [string, number]> = 
 test.each(actionFailureReasons)(
   "a rejection with %s has its code, its reason and the action's name",
   async (reason) => {
-    answersAt("get", { phase: "Failed", reason, message: "no" }, 10);
-    const refused = await perform();
+    reportsResultAt("get", { phase: "Failed", reason, message: "no" }, 10);
+    const rejected = await perform();
     const [code, status] = wanted[reason];
-    expect(refused).toMatchObject({
+    expect(rejected).toMatchObject({
       name: "ActionError",
       code,
       reason,
@@ -145,12 +145,14 @@ test.each(actionFailureReasons)(
 );
 
 test("times out after 30 s without a result, naming the action and leaving it in place", async () => {
-  const begun = plane.clock.now();
-  const late = await perform();
-  expect(plane.clock.now() - begun).toBe(answerTimeoutMs);
+  const startedAt = plane.clock.now();
+  const timedOut = await perform();
+  expect(plane.clock.now() - startedAt).toBe(resultTimeoutMs);
   const { name } = (await only()).metadata;
-  expect(late).toMatchObject({ code: "DeadlineExceeded", action: name });
-  expect((late as ActionError).message).toContain(`WorkflowAction ${name} was accepted but not processed within 30 s`);
+  expect(timedOut).toMatchObject({ code: "DeadlineExceeded", action: name });
+  expect((timedOut as ActionError).message).toContain(
+    `WorkflowAction ${name} was accepted but not processed within 30 s`,
+  );
   expect(actionErrorStatus.DeadlineExceeded).toBe(504);
 });
 
@@ -172,13 +174,13 @@ test("a result leaves no pending timeout behind", async () => {
       };
     },
   };
-  answersAt("get", done, 10);
-  let over = false;
+  reportsResultAt("get", done, 10);
+  let isDone = false;
   const request = { namespace, name: "ci", action: "Resume" } as const;
   const performing = performAction(request, { client: client(), clock, random: seededRandom(2) }).finally(() => {
-    over = true;
+    isDone = true;
   });
-  await plane.until(() => over, 120_000);
+  await plane.until(() => isDone, 120_000);
   await performing;
   expect(waiting.size).toBe(0);
 });
@@ -186,17 +188,17 @@ test("a result leaves no pending timeout behind", async () => {
 test("a caller that aborts does not get a timeout error", async () => {
   const caller = new AbortController();
   plane.clock.after(2000, () => caller.abort());
-  const left = await perform({}, { signal: caller.signal });
-  expect(left).toMatchObject({ code: "Cancelled", action: (await only()).metadata.name });
+  const aborted = await perform({}, { signal: caller.signal });
+  expect(aborted).toMatchObject({ code: "Cancelled", action: (await only()).metadata.name });
 });
 
 test("the caller's deadline takes precedence and is reported as the caller's", async () => {
   const caller = new AbortController();
   plane.clock.after(2000, () => caller.abort(new DOMException("late", "TimeoutError")));
-  const begun = plane.clock.now();
-  const left = await perform({}, { signal: caller.signal });
-  expect(plane.clock.now() - begun).toBe(2000);
-  expect(left).toMatchObject({ code: "DeadlineExceeded", message: expect.stringContaining("your deadline") });
+  const startedAt = plane.clock.now();
+  const aborted = await perform({}, { signal: caller.signal });
+  expect(plane.clock.now() - startedAt).toBe(2000);
+  expect(aborted).toMatchObject({ code: "DeadlineExceeded", message: expect.stringContaining("your deadline") });
 });
 
 /** Deletes the action. */
@@ -217,22 +219,22 @@ test.each([
   ],
 ])("an action that is deleted %s is reported as not found, by name", async (_, deletes) => {
   deletes();
-  const gone = await perform();
-  expect(gone).toMatchObject({ code: "NotFound", action: expect.stringMatching(/^ci-resume-/) });
-  expect((gone as ActionError).message).toContain(`WorkflowAction ${(gone as ActionError).action} was deleted`);
+  const deleted = await perform();
+  expect(deleted).toMatchObject({ code: "NotFound", action: expect.stringMatching(/^ci-resume-/) });
+  expect((deleted as ActionError).message).toContain(`WorkflowAction ${(deleted as ActionError).action} was deleted`);
 });
 
 test("a watch that keeps breaking delays the result but does not lose it", async () => {
-  let breaks = 3;
-  plane.api.faults.onWatchEvent = () => (breaks-- > 0 ? { disconnect: true } : undefined);
+  let remainingFailures = 3;
+  plane.api.faults.onWatchEvent = () => (remainingFailures-- > 0 ? { disconnect: true } : undefined);
   const touch = async () => {
     const { metadata } = await only();
     await plane.client.of(workflowActions).patch(metadata, { metadata: { labels: { at: `${plane.clock.now()}` } } });
   };
   for (const at of [500, 1500, 2500]) plane.clock.after(at, () => void touch());
-  plane.clock.after(10_000, () => void answer(done));
+  plane.clock.after(10_000, () => void reportResult(done));
   expect(await perform()).toMatchObject({ action: { status: done } });
-  expect(breaks).toBeLessThanOrEqual(0);
+  expect(remainingFailures).toBeLessThanOrEqual(0);
 });
 
 test("the target is pinned, so a later run with the same name is not affected", async () => {
@@ -266,13 +268,13 @@ test("a user who can only create actions can submit one, without pinning or wait
 
 test("a user who cannot read the result gets an error that names the created action", async () => {
   const creator = client((method, path) => isAction(path) && method !== "POST");
-  const blind = await perform({}, {}, creator);
-  expect(blind).toMatchObject({ code: "PermissionDenied", action: (await only()).metadata.name });
+  const unreadable = await perform({}, {}, creator);
+  expect(unreadable).toMatchObject({ code: "PermissionDenied", action: (await only()).metadata.name });
   expect(actionErrorStatus.PermissionDenied).toBe(403);
 });
 
 test("a user who cannot read runs gets the result without the run", async () => {
-  answersAt("get", done, 10);
+  reportsResultAt("get", done, 10);
   const performed = await perform(
     {},
     {},
@@ -283,7 +285,7 @@ test("a user who cannot read runs gets the result without the run", async () => 
 });
 
 test("on success, the run is read again and reflects the action", async () => {
-  answersAt("watch", done, 500);
+  reportsResultAt("watch", done, 500);
   plane.clock.after(400, () => {
     void (async () => {
       const run = await plane.client.of(workflowRuns).get({ name: "ci", namespace });

@@ -96,7 +96,7 @@ export interface RequestOptions {
   readonly signal?: AbortSignal;
 }
 
-export interface Performed {
+export interface PerformedAction {
   readonly action: WorkflowAction;
   /** The run after the action. Undefined if the caller did not wait or may not read the run. */
   readonly run?: WorkflowRun;
@@ -109,7 +109,7 @@ export interface RequestDeps {
 }
 
 /** How long front ends wait for a result. */
-export const answerTimeoutMs = 30_000;
+export const resultTimeoutMs = 30_000;
 
 /**
  * Creates a WorkflowAction and waits for its result.
@@ -119,8 +119,8 @@ export const answerTimeoutMs = 30_000;
 export async function performAction(
   request: ActionRequest,
   deps: RequestDeps,
-  { timeoutMs = answerTimeoutMs, wait = true, signal }: RequestOptions = {},
-): Promise<Performed> {
+  { timeoutMs = resultTimeoutMs, wait = true, signal }: RequestOptions = {},
+): Promise<PerformedAction> {
   const { client } = deps;
   const [target, creator] = await Promise.all([targetOf(request, client), orUnknown(userOf(client))]);
   const created = await createAction(
@@ -129,7 +129,7 @@ export async function performAction(
     client,
   );
   if (!wait) return { action: created };
-  const action = await answered(created, deps, timeoutMs, signal);
+  const action = await waitForResult(created, deps, timeoutMs, signal);
   const { reason, message = "", causes = [], phase } = action.status ?? { phase: "Pending" };
   if (phase === "Failed") {
     const code = codes[reason as ActionFailureReason] ?? "FailedPrecondition";
@@ -196,7 +196,7 @@ function actionFor(
   return { metadata, spec: { workflowRef, action, ...parameters } };
 }
 
-async function answered(
+async function waitForResult(
   { metadata: { name, namespace } }: WorkflowAction,
   { client, clock, random }: RequestDeps,
   timeoutMs: number,
@@ -238,9 +238,9 @@ async function answered(
   }
 }
 
-function abandoned(action: string, why: unknown): ActionError {
-  const isLate = why instanceof DOMException && why.name === "TimeoutError";
-  return isLate
+function abandoned(action: string, reason: unknown): ActionError {
+  const isTimedOut = reason instanceof DOMException && reason.name === "TimeoutError";
+  return isTimedOut
     ? new ActionError("DeadlineExceeded", `your deadline passed before WorkflowAction ${action} was processed`, {
         action,
       })

@@ -155,11 +155,13 @@ export function workflowClient(deps: ClientDeps): WorkflowClient {
   const { client, namespace, clock, random } = context;
   const get = (name: string) => client.of(workflowRuns).get({ name, namespace });
   const getWorkflowRun = async (name: string) => workflowRunInfoOf(await get(name));
-  const until = async (name: string, holds: (run: WorkflowRunInfo) => boolean, signal: AbortSignal | undefined) => {
+  const until = async (name: string, predicate: (run: WorkflowRunInfo) => boolean, signal: AbortSignal | undefined) => {
     // Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it runs.
     const first = workflowRunInfoOf(await client.of(workflowRuns).get({ name, namespace }, signal));
-    if (holds(first)) return first;
-    return workflowRunInfoOf(await waitFor(workflowRuns, name, (run) => holds(workflowRunInfoOf(run)), signal, live));
+    if (predicate(first)) return first;
+    return workflowRunInfoOf(
+      await waitFor(workflowRuns, name, (run) => predicate(workflowRunInfoOf(run)), signal, live),
+    );
   };
   const untilDone = (name: string, signal: AbortSignal | undefined) => until(name, ({ done }) => done, signal);
 
@@ -246,22 +248,22 @@ export function workflowClient(deps: ClientDeps): WorkflowClient {
     },
     async waitForWorkflowRun(name, options = {}) {
       rejectUnknownOptions(options, waitOptionNames);
-      const lastLook = async () => {
+      const finalCheck = async () => {
         const run = await getWorkflowRun(name);
         if (run.done) return run;
         throw new WaitTimeoutError(`WorkflowRun ${name} is still ${run.phase} after ${options.timeoutSeconds} s`);
       };
-      return withTimeout(options, clock, (signal) => untilDone(name, signal), lastLook);
+      return withTimeout(options, clock, (signal) => untilDone(name, signal), finalCheck);
     },
     async waitForGate(name, options = {}) {
       rejectUnknownOptions(options, waitOptionNames);
-      const lastLook = async () => {
+      const finalCheck = async () => {
         const run = await getWorkflowRun(name);
         const gate = await firstGate(run);
         if (gate !== undefined || run.done) return gate;
         throw new WaitTimeoutError(`WorkflowRun ${name} has no waiting gate after ${options.timeoutSeconds} s`);
       };
-      return withTimeout(options, clock, (signal) => untilGate(name, signal), lastLook);
+      return withTimeout(options, clock, (signal) => untilGate(name, signal), finalCheck);
     },
     async *workflowRunLogs(name, options = {}) {
       rejectUnknownOptions(options, logOptionNames);

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { inWords } from "./commands.ts";
+import { humanizeCommand } from "./commands.ts";
 
 test.each([
   ["::error file=src/a.js,line=12, col=5,title=a=b::Missing", "src/a.js:12:5: error: a=b: Missing"],
@@ -8,5 +8,5 @@ test.each([
   ["::endgroup::", ""],
   ["::unknown::as it is", "::unknown::as it is"],
 ])("%s", (line, words) => {
-  expect(inWords(line)).toBe(words);
+  expect(humanizeCommand(line)).toBe(words);
 });

@@ -47,7 +47,7 @@ export class CommandReader {
 }
 
 /** Formats a line of output for a terminal: a workflow command becomes a readable message, and any other line is unchanged. */
-export function inWords(line: string): string {
+export function humanizeCommand(line: string): string {
   if (line.startsWith("::set-output ")) return `warning: ${line} has no effect here: write to $GITHUB_OUTPUT`;
   const { name, location, title, message = "" } = parseCommand(line) ?? {};
   if (name === undefined) return line;

@@ -37,8 +37,8 @@ export const hasFailed = ({ phase, continued }: JobStatus | StepStatus): boolean
   phase === "Failed" && continued !== true;
 
 function failuresIn(run: WorkflowRun, used: UsedRuns, callers: readonly string[]): Failure[] {
-  const all = run.status?.jobs ?? {};
-  return Object.entries(all).flatMap(([id, job]) => {
+  const jobStatuses = run.status?.jobs ?? {};
+  return Object.entries(jobStatuses).flatMap(([id, job]) => {
     if (job.continued === true) return [];
     const jobs = [...callers, id];
     const child = usedBy(job, used, jobs.length);
@@ -46,7 +46,7 @@ function failuresIn(run: WorkflowRun, used: UsedRuns, callers: readonly string[]
       ...(child === undefined ? [] : failuresIn(child, used, jobs)),
       ...innermostSteps(job.steps, hasFailed).map(({ path, step }) => failure(jobs, job, step, path, step)),
     ];
-    const instances = Array.from({ length: job.instances ?? 0 }, (_, index) => all[`${id}.${index}`]);
+    const instances = Array.from({ length: job.instances ?? 0 }, (_, index) => jobStatuses[`${id}.${index}`]);
     const isExplained = inner.length > 0 || instances.some((one) => one !== undefined && hasFailed(one));
     if (isExplained || !hasFailed(job)) return inner;
     // A job that times out cancels its running step, and the log of that step shows where the job hung.

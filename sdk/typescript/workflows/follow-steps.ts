@@ -3,11 +3,11 @@ import type { ClientContext } from "#sdk/context.ts";
 import { readFamily } from "./family.ts";
 import { type StepRun, stepRuns } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";
-import { type WholeRun, watchWorkflowRun } from "./watch-run.ts";
+import { type RunTree, watchWorkflowRun } from "./watch-run.ts";
 
 export interface FollowSteps {
   /** Steps that have already started. */
-  readonly begun: readonly StepRun[];
+  readonly startedSteps: readonly StepRun[];
   /** Reads a step's output to the end. Called once per step, possibly concurrently. */
   readonly show: (step: StepRun) => Promise<void>;
   /** Limits the output to this attempt of the jobs. */
@@ -15,7 +15,7 @@ export interface FollowSteps {
   /** Called after all output of earlier attempts has been shown. */
   readonly onCaughtUp?: () => void;
   /** Called after each change to the run or one of its descendants. */
-  readonly onChange?: (now: WholeRun) => void;
+  readonly onChange?: (runTree: RunTree) => void;
   readonly signal: AbortSignal;
 }
 
@@ -28,27 +28,27 @@ export interface FollowSteps {
  */
 export async function followSteps(
   run: WorkflowRun,
-  { begun, show, attempt, onCaughtUp, onChange, signal }: FollowSteps,
+  { startedSteps, show, attempt, onCaughtUp, onChange, signal }: FollowSteps,
   context: ClientContext,
-): Promise<WholeRun | undefined> {
+): Promise<RunTree | undefined> {
   const streams = new StepStreams(show, context);
-  const caughtUp = streams.earlier(begun).then(onCaughtUp);
-  const see = (now: WholeRun) => {
-    streams.current(now.run, now.used, attempt);
-    onChange?.(now);
+  const caughtUp = streams.earlier(startedSteps).then(onCaughtUp);
+  const onUpdate = (runTree: RunTree) => {
+    streams.current(runTree.run, runTree.used, attempt);
+    onChange?.(runTree);
   };
   try {
-    const ended = await watchWorkflowRun(run, { onChange: see, signal }, context);
+    const finalTree = await watchWorkflowRun(run, { onChange: onUpdate, signal }, context);
     await caughtUp;
-    if (ended !== undefined) {
+    if (finalTree !== undefined) {
       await streams.ended();
       // An attempt may have started and finished between two observations.
-      const { steps } = stepRuns(ended.run, await readFamily(ended.run, context));
+      const { steps } = stepRuns(finalTree.run, await readFamily(finalTree.run, context));
       await streams.earlier(steps.filter((step) => attempt === undefined || step.attempt === attempt));
-      see(ended);
+      onUpdate(finalTree);
     }
     await streams.ended();
-    return ended;
+    return finalTree;
   } finally {
     streams.stop();
   }

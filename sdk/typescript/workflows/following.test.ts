@@ -9,43 +9,43 @@ import { hasEarlierAttempts } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
-let world: ActionWorld;
+let fixture: ActionWorld;
 let context: ClientContext;
 let watch: UsedRunsWatch;
 beforeEach(async () => {
-  world = await new ActionWorld().start();
-  context = { client: world.plane.client, clock: world.plane.clock, random: seededRandom(1), namespace };
+  fixture = await new ActionWorld().start();
+  context = { client: fixture.plane.client, clock: fixture.plane.clock, random: seededRandom(1), namespace };
   watch = new UsedRunsWatch(context, () => {});
   const jobs = { a: job(["one", "two"]), b: job(["one"]) };
-  await world.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
-  await world.plane.create(workflows, {
+  await fixture.plane.create(workflows, { metadata: { name: "inner", namespace }, spec: { jobs } });
+  await fixture.plane.create(workflows, {
     metadata: { name: "middle", namespace },
     spec: { jobs: { deep: { uses: "inner" } } },
   });
-  await world.run("ci", { call: { uses: "middle" }, own: job(["one", "two"]) });
-  watch.see(await world.target("ci"));
-  await world.plane.elapse(5000);
+  await fixture.run("ci", { call: { uses: "middle" }, own: job(["one", "two"]) });
+  watch.track(await fixture.target("ci"));
+  await fixture.plane.elapse(5000);
   return () => {
     watch.stop();
-    world.stop();
+    fixture.stop();
   };
 });
 
 test("descendant runs are watched and read consistently at every level", async () => {
   expect(watch.runs().size).toBe(2);
-  expect(watch.runs()).toEqual(await readUsedRuns(await world.target("ci"), context));
+  expect(watch.runs()).toEqual(await readUsedRuns(await fixture.target("ci"), context));
 });
 
 test("shows jobs concurrently, including those of called Workflows, and each job's steps in order", async () => {
-  await world.finish("ci", "own", "one");
-  await world.plane.elapse(5000);
+  await fixture.finish("ci", "own", "one");
+  await fixture.plane.elapse(5000);
   const shown: string[] = [];
   const logs = Promise.withResolvers<void>();
   const streams = new StepStreams(({ path }) => {
     shown.push(path.join("/"));
     return logs.promise;
   }, context);
-  streams.current(await world.target("ci"), watch.runs());
+  streams.current(await fixture.target("ci"), watch.runs());
   expect(shown.splice(0).sort()).toEqual(["call/deep/a/one", "call/deep/b/one", "own/one"]);
   logs.resolve();
   await streams.ended();
@@ -54,8 +54,8 @@ test("shows jobs concurrently, including those of called Workflows, and each job
 
 test("a wide run opens only a few watches for its new Runs, and still shows every step", async () => {
   const n = Array.from({ length: 20 }, (_, index) => index);
-  await world.run("wide", { a: job(["one"], { strategy: { matrix: { n } } }) });
-  const justStarted = await world.target("wide");
+  await fixture.run("wide", { a: job(["one"], { strategy: { matrix: { n } } }) });
+  const justStarted = await fixture.target("wide");
   const { transport } = context.client;
   let watches = 0;
   const stream: Transport["stream"] = (request) => {
@@ -67,23 +67,23 @@ test("a wide run opens only a few watches for its new Runs, and still shows ever
   const streams = new StepStreams(async ({ job }) => void shown.add(job), { ...context, client });
   streams.current(justStarted, new Map());
   expect(watches).toBe(8);
-  await world.plane.elapse(5000);
-  streams.current(await world.target("wide"), new Map());
+  await fixture.plane.elapse(5000);
+  streams.current(await fixture.target("wide"), new Map());
   await streams.ended();
   expect(shown.size).toBe(20);
 });
 
 test("attempts that were never observed are shown before the current attempt", async () => {
-  await world.run("flaky", { a: job(["one"], { retry: { attempts: 3, backoff: "0s" } }) });
+  await fixture.run("flaky", { a: job(["one"], { retry: { attempts: 3, backoff: "0s" } }) });
   for (let attempt = 1; attempt < 3; attempt++) {
-    await world.plane.elapse(5000);
-    await world.finish("flaky", "a", "one", "Failed");
+    await fixture.plane.elapse(5000);
+    await fixture.finish("flaky", "a", "one", "Failed");
   }
-  await world.plane.elapse(5000);
+  await fixture.plane.elapse(5000);
   const shown: number[] = [];
   const streams = new StepStreams(async ({ attempt }) => void shown.push(attempt), context);
-  streams.current(await world.target("flaky"), new Map());
-  await world.plane.elapse(1000);
+  streams.current(await fixture.target("flaky"), new Map());
+  await fixture.plane.elapse(1000);
   await streams.ended();
   expect(shown).toEqual([1, 2, 3]);
 });
@@ -95,5 +95,5 @@ test.each([
   [{ former: [] }, true],
 ])("a job with %j has earlier attempts: %s", async (more, has) => {
   const jobs = { a: { phase: "Running" as const }, b: { phase: "Running" as const, ...more } };
-  expect(hasEarlierAttempts({ ...(await world.target("ci")), status: { phase: "Running", jobs } })).toBe(has);
+  expect(hasEarlierAttempts({ ...(await fixture.target("ci")), status: { phase: "Running", jobs } })).toBe(has);
 });

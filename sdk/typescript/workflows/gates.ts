@@ -20,7 +20,7 @@ export interface Gate {
  * @param onGate its second argument is aborted when the gate stops waiting
  */
 export function watchGates(
-  onGate: (gate: Gate, over: AbortSignal) => void,
+  onGate: (gate: Gate, gateClosed: AbortSignal) => void,
   deps: Omit<ClientContext, "namespace"> & { readonly logger: Logger },
   signal: AbortSignal,
 ): void {
@@ -31,9 +31,9 @@ export function watchGates(
     for (const key of gatesOf(old).keys()) if (!waiting.has(key)) announced.get(key)?.abort();
     for (const [key, gate] of waiting) {
       if (announced.has(key)) continue;
-      const over = new AbortController();
-      announced.set(key, over);
-      onGate(gate, over.signal);
+      const gateClosed = new AbortController();
+      announced.set(key, gateClosed);
+      onGate(gate, gateClosed.signal);
     }
   });
   informer.start(signal);

@@ -3,13 +3,13 @@ import type { Unnamed } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
-import type { Executed } from "#sdk/cluster/handle.ts";
+import type { ExecutionKind } from "#sdk/cluster/handle.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { stopWorkflowRun } from "./action-request.ts";
 import { readWorkflowLog } from "./log.ts";
 
 /** The handle operations for WorkflowRuns. */
-export const executedWorkflowRun: Executed<WorkflowRun> = {
+export const workflowRunExecutionKind: ExecutionKind<WorkflowRun> = {
   resource: workflowRuns,
   hasEnded: ({ status }) => hasEnded(status?.phase),
   artifacts: artifactsOfWorkflowRun,

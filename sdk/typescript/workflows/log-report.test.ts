@@ -6,8 +6,8 @@ import { errorsIn, LogScanner } from "./log-report.ts";
 function scan(...records: (string | Partial<LogPiece>)[]) {
   const scanner = new LogScanner();
   for (const record of records) {
-    const given = typeof record === "string" ? { message: record } : record;
-    scanner.read({ attempt: 1, time: "t0", stream: "stdout", message: "", ...given });
+    const fields = typeof record === "string" ? { message: record } : record;
+    scanner.read({ attempt: 1, time: "t0", stream: "stdout", message: "", ...fields });
   }
   return scanner.finish();
 }

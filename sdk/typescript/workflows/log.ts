@@ -24,33 +24,33 @@ export async function* readWorkflowLog(
 ): AsyncGenerator<OutputItem> {
   const { client, namespace } = context;
   const run = await withArchive(client).of(workflowRuns).get({ name, namespace }, signal);
-  const { steps: begun } = stepRuns(run, await readFamily(run, context));
+  const { steps: startedSteps } = stepRuns(run, await readFamily(run, context));
   if (!follow || hasEnded(run.status?.phase)) {
-    for (const step of begun) yield* readStepLog(step, context, { follow: false, signal });
+    for (const step of startedSteps) yield* readStepLog(step, context, { follow: false, signal });
     yield* summaryNotice(run, context);
     return;
   }
-  const leaving = new AbortController();
-  const ending = AbortSignal.any([leaving.signal, ...(signal === undefined ? [] : [signal])]);
+  const abortController = new AbortController();
+  const stopSignal = AbortSignal.any([abortController.signal, ...(signal === undefined ? [] : [signal])]);
   // When many steps print at once, each step waits for the reader.
   const merged = new PassThrough({ objectMode: true });
-  setMaxListeners(0, merged, ending);
+  setMaxListeners(0, merged, stopSignal);
   const show = async (step: StepRun) => {
-    for await (const item of readStepLog(step, context, { follow: !step.earlier, signal: ending })) {
-      if (!merged.write(item)) await once(merged, "drain", { signal: ending });
+    for await (const item of readStepLog(step, context, { follow: !step.earlier, signal: stopSignal })) {
+      if (!merged.write(item)) await once(merged, "drain", { signal: stopSignal });
     }
   };
-  followSteps(run, { begun, show, signal: ending }, context).then(
-    (ended) => {
-      for (const item of summaryNotice(ended?.run, context)) merged.write(item);
+  followSteps(run, { startedSteps, show, signal: stopSignal }, context).then(
+    (finalTree) => {
+      for (const item of summaryNotice(finalTree?.run, context)) merged.write(item);
       merged.end();
     },
-    (error: Error) => (ending.aborted ? merged.end() : merged.destroy(error)),
+    (error: Error) => (stopSignal.aborted ? merged.end() : merged.destroy(error)),
   );
   try {
     yield* merged as AsyncIterable<OutputItem>;
   } finally {
-    leaving.abort();
+    abortController.abort();
   }
 }
 

@@ -55,9 +55,9 @@ export async function chooseSourceRuntime(workflow: string, jobs: unknown, scope
       "its artifact store is unknown; in at least one job that uses the source, set runs-on to a Runtime's name without an expression",
     );
   }
-  const each = named.map(({ metadata, spec }) => `${metadata.name}: ${describeStore(spec.artifactStore)}`);
+  const storeDescriptions = named.map(({ metadata, spec }) => `${metadata.name}: ${describeStore(spec.artifactStore)}`);
   throw conflict(
-    `its Runtimes have different artifact stores (${each.join(", ")}); give them the same store, or set source: none in the jobs that do not need the files`,
+    `its Runtimes have different artifact stores (${storeDescriptions.join(", ")}); give them the same store, or set source: none in the jobs that do not need the files`,
   );
 }
 

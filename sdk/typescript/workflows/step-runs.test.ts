@@ -5,14 +5,14 @@ import { labels } from "#api/labels.ts";
 import { aRun, at, aWorkflowRun } from "#cli/testing/objects.ts";
 import { type Family, stepRuns } from "./step-runs.ts";
 
-interface Belonging {
+interface Ownership {
   readonly job: string;
   readonly attempt: number;
   readonly step?: string;
 }
 
-function child<T extends Run | WorkflowRun>(object: T, owner: string, { job, attempt, step }: Belonging): T {
-  const own = {
+function child<T extends Run | WorkflowRun>(object: T, owner: string, { job, attempt, step }: Ownership): T {
+  const childLabels = {
     [labels.job]: job,
     [labels.attempt]: String(attempt),
     ...(step !== undefined && { [labels.step]: step }),
@@ -20,7 +20,7 @@ function child<T extends Run | WorkflowRun>(object: T, owner: string, { job, att
   const ownerReferences = [
     { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowRun", name: owner, uid: `uid-${owner}`, controller: true },
   ];
-  return { ...object, metadata: { ...object.metadata, labels: own, ownerReferences } };
+  return { ...object, metadata: { ...object.metadata, labels: childLabels, ownerReferences } };
 }
 
 const earlier = (name: string, job: string, attempt: number, step: string, startedAt = 0) =>
@@ -38,7 +38,13 @@ const failed = (...numbers: number[]): JobAttempt[] =>
 
 const cases: Record<
   string,
-  { jobs: Record<string, JobStatus>; family?: Partial<Family>; order?: string[]; want: string[]; gone?: string[] }
+  {
+    jobs: Record<string, JobStatus>;
+    family?: Partial<Family>;
+    order?: string[];
+    want: string[];
+    missingAttempts?: string[];
+  }
 > = {
   "the only attempt of a job needs no number": {
     jobs: { build: job(1, "r1") },
@@ -49,7 +55,7 @@ const cases: Record<
     family: { runs: [earlier("r1", "build", 1, "test"), earlier("r3", "build", 3, "test")] },
     want: ["build (attempt 1)/test r1 *", "build (attempt 2)/test r2"],
   },
-  "attempts come in their order, the steps of each in the order in which they started": {
+  "attempts are in order, and their steps are ordered by start time": {
     jobs: { build: job(3, "r3") },
     family: {
       runs: [
@@ -65,30 +71,30 @@ const cases: Record<
       "build (attempt 3)/test r3",
     ],
   },
-  "an attempt that has not begun leaves those before it": {
+  "earlier attempts are listed before the current attempt starts": {
     jobs: { build: job(2) },
     family: { runs: [earlier("r1", "build", 1, "test")] },
     want: ["build (attempt 1)/test r1 *"],
   },
-  "attempts that the status has forgotten are there as long as their Runs are": {
+  "attempts that the status has dropped are listed while their Runs exist": {
     jobs: { build: job(12, "r12", { attempts: failed(2) }) },
     family: { runs: [earlier("r1", "build", 1, "test"), earlier("r2", "build", 2, "test")] },
     want: ["build (attempt 1)/test r1 *", "build (attempt 2)/test r2 *", "build (attempt 12)/test r12"],
   },
-  "attempts whose Runs are gone are named": {
+  "attempts whose Runs were deleted are reported as missing": {
     jobs: { build: job(3, "r3", { attempts: failed(1, 2) }) },
     family: { runs: [earlier("r2", "build", 2, "test")] },
     want: ["build (attempt 2)/test r2 *", "build (attempt 3)/test r3"],
-    gone: ["build (attempt 1)"],
+    missingAttempts: ["build (attempt 1)"],
   },
-  "an attempt that never ran has left nothing to miss": {
+  "an attempt that never ran is not reported as missing": {
     jobs: {
       build: job(2, "r2", { attempts: [{ number: 1, phase: "Failed", reason: "ExpressionFailed" }] }),
       lint: job(2, "l2", { attempts: [{ number: 1, phase: "Skipped", startTime: at(1) }] }),
     },
     want: ["build (attempt 2)/test r2", "lint (attempt 2)/test l2"],
   },
-  "instances that a matrix had once are missed like jobs": {
+  "former matrix instances are reported as missing, like jobs": {
     jobs: {
       build: {
         phase: "Running",
@@ -99,7 +105,7 @@ const cases: Record<
       "build.0": job(2, "b0"),
     },
     want: ["build.0 (attempt 2)/test b0"],
-    gone: ["build (attempt 1)"],
+    missingAttempts: ["build (attempt 1)"],
   },
   "jobs are in graph order and instances in numeric order, including former instances of a matrix": {
     jobs: {
@@ -118,12 +124,12 @@ const cases: Record<
       "build.11 (attempt 1)/test b11 *",
     ],
   },
-  "what an instance did under another number is not missed": {
+  "an instance that ran under another index is not reported as missing": {
     jobs: { "build.0": job(2, "b0", { matrix: { os: "a" }, attempts: failed(1) }) },
     family: { runs: [earlier("b1", "build.1", 1, "test")] },
     want: ["build.0 (attempt 2)/test b0", "build.1 (attempt 1)/test b1 *"],
   },
-  "the WorkflowRuns that earlier attempts of a job were are looked into": {
+  "the child WorkflowRuns of earlier attempts are included": {
     jobs: { call: { phase: "Running", attempt: 2, workflowRunName: "c2" } },
     family: {
       workflowRuns: [
@@ -138,7 +144,7 @@ const cases: Record<
       "call (attempt 2)/mid/test m2",
     ],
   },
-  "what only looks like a child is none": {
+  "an object that only resembles a child is ignored": {
     jobs: { build: job(2, "r2") },
     family: {
       runs: [
@@ -151,7 +157,7 @@ const cases: Record<
     },
     want: ["build (attempt 2)/test r2"],
   },
-  "the Runs of an Action stand for the step that uses it": {
+  "the Runs of an Action represent the step that uses it": {
     jobs: {
       build: {
         phase: "Running",
@@ -162,10 +168,10 @@ const cases: Record<
   },
 };
 
-test.each(Object.entries(cases))("%s", (_, { jobs, family = {}, order, want, gone = [] }) => {
+test.each(Object.entries(cases))("%s", (_, { jobs, family = {}, order, want, missingAttempts = [] }) => {
   const found = stepRuns(aWorkflowRun("ci", jobs), { runs: [], workflowRuns: [], ...family }, order);
   expect(found.steps.map(({ runName, path, earlier }) => `${path.join("/")} ${runName}${earlier ? " *" : ""}`)).toEqual(
     want,
   );
-  expect(found.gone).toEqual(gone);
+  expect(found.missingAttempts).toEqual(missingAttempts);
 });

@@ -35,7 +35,7 @@ export interface StepRuns {
   /** Ordered by job, then attempt, then step. */
   readonly steps: readonly StepRun[];
   /** Descriptions of the earlier attempts that started and have no Runs now. */
-  readonly gone: readonly string[];
+  readonly missingAttempts: readonly string[];
 }
 
 /**
@@ -44,9 +44,10 @@ export interface StepRuns {
  * @param order the order of the jobs in the plan
  */
 export function stepRuns(run: WorkflowRun, family: Family, order?: readonly string[]): StepRuns {
-  const [steps, gone]: [StepRun[], string[]] = [[], []];
-  collect(run, { family, steps, gone, path: [], earlier: false }, order);
-  return { steps, gone: [...new Set(gone)] };
+  const steps: StepRun[] = [];
+  const missingAttempts: string[] = [];
+  collect(run, { family, steps, missingAttempts, path: [], earlier: false }, order);
+  return { steps, missingAttempts: [...new Set(missingAttempts)] };
 }
 
 /** Reports whether any job of a WorkflowRun is past its first attempt. */
@@ -60,7 +61,7 @@ export function hasEarlierAttempts({ status }: WorkflowRun): boolean {
 interface Walk {
   readonly family: Family;
   readonly steps: StepRun[];
-  readonly gone: string[];
+  readonly missingAttempts: string[];
   readonly path: readonly string[];
   readonly earlier: boolean;
   /** The top-level job and its attempt. Absent at the top level. */
@@ -68,7 +69,7 @@ interface Walk {
 }
 
 function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): void {
-  const { family, steps, gone, path } = walk;
+  const { family, steps, missingAttempts, path } = walk;
   const jobs = run.status?.jobs ?? {};
   const runs = childrenBy(run, family.runs);
   const created = childrenBy(run, family.workflowRuns);
@@ -113,7 +114,7 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
     const { attempts = [], former = [] } = status ?? {};
     for (const { number } of [...attempts, ...former.flatMap((instance) => instance.attempts)].filter(hasRun)) {
       const isThere = before.some((child) => groupOf(child.job) === groupOf(id) && covers(child, number));
-      if (!isThere) gone.push([...path, attemptName(groupOf(id), number)].join("/"));
+      if (!isThere) missingAttempts.push([...path, attemptName(groupOf(id), number)].join("/"));
     }
   }
 }
@@ -155,8 +156,8 @@ function childrenBy<T extends KubeObject>(owner: WorkflowRun, objects: readonly 
 /** Returns the attempts that have left children, and the current attempt. */
 function attemptsOf(id: string, children: readonly Child<KubeObject>[], current: number | undefined): number[] {
   const numbers = children.filter(({ job }) => job === id).map(({ attempt }) => attempt);
-  const all = new Set([...numbers, ...(current === undefined ? [] : [current])]);
-  return [...all].toSorted((a, b) => a - b);
+  const attempts = new Set([...numbers, ...(current === undefined ? [] : [current])]);
+  return [...attempts].toSorted((a, b) => a - b);
 }
 
 function addCurrent(
@@ -164,8 +165,8 @@ function addCurrent(
   add: (runName: string, step: string, unconfirmed: boolean) => void,
 ): void {
   for (const step of steps) {
-    for (const one of [step, ...(step.steps ?? [])])
-      if (one.runName !== undefined) add(one.runName, step.name, isUnconfirmed(one));
+    for (const candidate of [step, ...(step.steps ?? [])])
+      if (candidate.runName !== undefined) add(candidate.runName, step.name, isUnconfirmed(candidate));
   }
 }
 

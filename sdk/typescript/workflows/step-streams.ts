@@ -45,7 +45,7 @@ export class StepStreams {
     await Promise.all(this.#before.values());
   }
 
-  /** Opens the logs of the steps that have begun since the last call. */
+  /** Opens the logs of the steps that have started since the last call. */
   current(run: WorkflowRun, used: UsedRuns, attempt?: number): void {
     let family: Promise<Family> | undefined;
     const sharedFamily = () => (family ??= readFamily(run, this.#context));

@@ -39,13 +39,13 @@ export function withFoldedMatrices(node: TreeNode): TreeNode {
 /** The phases that users look for, most urgent first. */
 const urgent: readonly TreeNode["phase"][] = ["Failed", "Timeout", "Suspended", "Stopping", "Running"];
 
-/** Keeps at most `most` urgent children per level, and summarizes the rest in one line per phase. */
-export function condensed(node: TreeNode, most: number): TreeNode {
-  const shown = new Set(
-    urgent.flatMap((phase) => node.children.filter((child) => child.phase === phase)).slice(0, most),
+/** Keeps at most `maxChildren` urgent children per level, and summarizes the rest in one line per phase. */
+export function condensed(node: TreeNode, maxChildren: number): TreeNode {
+  const visibleChildren = new Set(
+    urgent.flatMap((phase) => node.children.filter((child) => child.phase === phase)).slice(0, maxChildren),
   );
   const others = Map.groupBy(
-    node.children.filter((child) => !shown.has(child)),
+    node.children.filter((child) => !visibleChildren.has(child)),
     ({ phase }) => phase,
   );
   const counts = [...others].map(([phase, [first, ...more]]) => ({
@@ -55,6 +55,9 @@ export function condensed(node: TreeNode, most: number): TreeNode {
   }));
   return {
     ...node,
-    children: [...node.children.filter((child) => shown.has(child)).map((child) => condensed(child, most)), ...counts],
+    children: [
+      ...node.children.filter((child) => visibleChildren.has(child)).map((child) => condensed(child, maxChildren)),
+      ...counts,
+    ],
   };
 }

@@ -20,7 +20,7 @@ import { parseTime } from "#util/time.ts";
 import { cut, printable } from "../text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "./used-runs.ts";
 
-export type ShownArtifact = ArtifactRef & { readonly state: ArtifactState };
+export type DisplayArtifact = ArtifactRef & { readonly state: ArtifactState };
 
 /** One line of the displayed tree, with its children: a WorkflowRun, a job, a step or a standalone Run. */
 export interface TreeNode {
@@ -33,7 +33,7 @@ export interface TreeNode {
   /** Explains the node's phase. Line breaks are preserved. */
   readonly message: string | undefined;
   readonly outputs: readonly (readonly [name: string, value: string])[];
-  readonly artifacts: readonly ShownArtifact[];
+  readonly artifacts: readonly DisplayArtifact[];
   readonly children: readonly TreeNode[];
   /** True for a job whose children are the instances of its matrix. */
   readonly isMatrix?: true;
@@ -63,7 +63,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
       ...(status?.commit === undefined ? [] : [`commit ${status.commit.slice(0, 7)}`]),
       ...(status?.displayName === undefined ? [] : [printable(status.displayName)]),
     ],
-    message: whyOf(status ?? {}, status?.phase ?? "Pending") ?? whyOf(lackOf(run) ?? {}, ""),
+    message: reasonText(status ?? {}, status?.phase ?? "Pending") ?? reasonText(lackOf(run) ?? {}, ""),
     outputs: sorted(status?.outputs),
     artifacts: [],
     children: jobNodes(run, { now, used, level: 1, lifetime: ownLifetimeOf(run) }, order),
@@ -78,15 +78,17 @@ interface Branch {
   readonly lifetime: ArtifactLifetime;
 }
 
-const withState = (ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): ShownArtifact => ({
+const withState = (ref: ArtifactRef, lifetime: ArtifactLifetime, now: number): DisplayArtifact => ({
   ...ref,
   state: artifactState(ref, lifetime, now),
 });
 
 function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly string[]): TreeNode[] {
-  const all = status?.jobs ?? {};
-  const instances = new Set(Object.entries(all).flatMap(([id, { instances: count = 0 }]) => instanceIds(id, count)));
-  const jobs = Object.entries(all).filter(([id]) => !instances.has(id));
+  const jobStatuses = status?.jobs ?? {};
+  const instances = new Set(
+    Object.entries(jobStatuses).flatMap(([id, { instances: count = 0 }]) => instanceIds(id, count)),
+  );
+  const jobs = Object.entries(jobStatuses).filter(([id]) => !instances.has(id));
   const sortKey = ([id, job]: readonly [string, JobStatus]) => {
     const index = order?.indexOf(id) ?? -1;
     return index >= 0 ? index : (parseTime(job.startTime) ?? Number.POSITIVE_INFINITY);
@@ -95,11 +97,13 @@ function jobNodes({ status }: WorkflowRun, branch: Branch, order?: readonly stri
   jobs.sort((a, b) => sortKey(a) - sortKey(b) || 0);
   return jobs.map(([id, job]) => {
     const node = jobNode(id, job, branch);
-    const below = instanceIds(id, job.instances ?? 0).flatMap((one) => {
-      const instance = all[one];
-      return instance === undefined ? [] : [jobNode(one, instance, branch)];
+    const instanceNodes = instanceIds(id, job.instances ?? 0).flatMap((instanceId) => {
+      const instance = jobStatuses[instanceId];
+      return instance === undefined ? [] : [jobNode(instanceId, instance, branch)];
     });
-    return below.length === 0 ? node : { ...node, isMatrix: true, children: [...node.children, ...below] };
+    return instanceNodes.length === 0
+      ? node
+      : { ...node, isMatrix: true, children: [...node.children, ...instanceNodes] };
   });
 }
 
@@ -127,7 +131,7 @@ export function runNode(run: Run, now: number): TreeNode {
     phase,
     durationMs: runningMsOf(status, now),
     remarks: [...attemptOf(status), ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`])],
-    message: whyOf(status, phase),
+    message: reasonText(status, phase),
     outputs: sorted(status.outputs),
     artifacts: (status.artifactRefs ?? []).map((ref) => withState(ref, ownLifetimeOf(run), now)),
     children: [],
@@ -149,7 +153,7 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
       ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`]),
       ...(job.batchName === undefined ? [] : [`as Batch ${job.batchName}`]),
     ],
-    message: whyOf(job, job.phase) ?? (child && whyOf(lackOf(child) ?? {}, "")),
+    message: reasonText(job, job.phase) ?? (child && reasonText(lackOf(child) ?? {}, "")),
     outputs: sorted(job.outputs),
     artifacts: sorted(job.artifacts).map(([, ref]) => withState(ref, branch.lifetime, now)),
     children: [
@@ -171,7 +175,7 @@ function stepNode(job: JobStatus, step: StepStatus, now: number): TreeNode {
       ...(exitCode === undefined || exitCode === 0 ? [] : [`exit code ${exitCode}`]),
       ...(gate?.approvedBy === undefined ? [] : [`approved by ${gate.approvedBy}`]),
     ],
-    message: whyOf({ reason: step.reason, message: stepMessage(step) }, step.phase),
+    message: reasonText({ reason: step.reason, message: stepMessage(step) }, step.phase),
     outputs: sorted(step.outputs),
     artifacts: [],
     children: (step.steps ?? []).map((inner) => stepNode(job, inner, now)),
@@ -196,7 +200,7 @@ function attemptOf({ attempt = 1 }: { readonly attempt?: number }): string[] {
 }
 
 /** Returns the reason and message. Success needs no explanation. */
-function whyOf(
+function reasonText(
   { reason, message }: { readonly reason?: string | undefined; readonly message?: string | undefined },
   phase: string,
 ): string | undefined {

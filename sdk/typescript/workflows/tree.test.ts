@@ -203,14 +203,14 @@ test("a job shows the jobs of its Workflow, and a step shows the steps of its Ac
 });
 
 test("an unfinished run shows why a job has no workspace, and a finished run does not", () => {
-  const lack = {
+  const blocker = {
     type: "WorkspaceReady",
     status: "False",
     reason: "WorkspaceCapacity",
     message: "job build waits for a place for its files: there is no Runtime bahs",
     lastTransitionTime: at(0),
   } as const;
-  const status: WorkflowRunStatus = { phase: "Running", conditions: [lack], jobs: { build: { phase: "Queued" } } };
+  const status: WorkflowRunStatus = { phase: "Running", conditions: [blocker], jobs: { build: { phase: "Queued" } } };
   expect(render(status)).toEqual([
     "● demo  Running",
     "│  WorkspaceCapacity: job build waits for a place for its files: there is no Runtime bahs",

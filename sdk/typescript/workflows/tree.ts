@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { formatDuration } from "#util/duration.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
 import { condensed, withFoldedMatrices, withoutRepeatedMessages } from "./tree-brevity.ts";
-import { runNode, type ShownArtifact, type TreeNode, treeOf } from "./tree-model.ts";
+import { type DisplayArtifact, runNode, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 export interface TreeOptions {
@@ -44,11 +44,15 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
 /** Renders a WorkflowRun as a tree of jobs and steps, with phases, durations, reasons, outputs and artifacts, one line each. */
 export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
   const { height = Number.POSITIVE_INFINITY } = options;
-  const whole = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
-  const tree = options.foldMatrices ? withFoldedMatrices(whole) : whole;
+  const fullTree = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
+  const tree = options.foldMatrices ? withFoldedMatrices(fullTree) : fullTree;
   let lines = renderNode(tree, "", "", options);
-  for (let most = height; lines.length > height && most > 0; most = Math.floor(most * 0.7)) {
-    lines = renderNode(condensed(tree, most), "", "", options);
+  for (
+    let maxChildren = height;
+    lines.length > height && maxChildren > 0;
+    maxChildren = Math.floor(maxChildren * 0.7)
+  ) {
+    lines = renderNode(condensed(tree, maxChildren), "", "", options);
   }
   return lines;
 }
@@ -65,8 +69,8 @@ export function renderRun(run: Run, options: Omit<TreeOptions, "order" | "used">
 function renderNode(node: TreeNode, first: string, rest: string, options: TreeOptions): string[] {
   const [sign, color] = signs[node.phase];
   const { children } = node;
-  const below = `${rest}${children.length > 0 ? "│  " : "   "}`;
-  const detail = (text: string, style: Paint) => line(below, text, style, options);
+  const detailIndent = `${rest}${children.length > 0 ? "│  " : "   "}`;
+  const detail = (text: string, style: Paint) => line(detailIndent, text, style, options);
   const headline = [node.name, node.phase, ...durationOf(node), ...node.remarks].map(printable).join("  ");
   return [
     line(first, `${sign} ${headline}`, color, options),
@@ -94,7 +98,7 @@ function durationOf({ durationMs }: TreeNode): string[] {
   return [formatDuration(durationMs < 1000 ? Math.round(durationMs) : Math.round(durationMs / 100) * 100)];
 }
 
-function artifactText({ name, type, sizeBytes, digest, state }: ShownArtifact): string {
+function artifactText({ name, type, sizeBytes, digest, state }: DisplayArtifact): string {
   const content = state === "Available" ? digest : state.toLowerCase();
   return `${printable(name)}${type === "Directory" ? "/" : ""}  ${size(sizeBytes)}  ${content}`;
 }

@@ -47,7 +47,7 @@ export async function readUsedRuns(
 export class UsedRunsWatch {
   readonly #context: ClientContext;
   readonly #onChange: () => void;
-  readonly #ending = new AbortController();
+  readonly #abortController = new AbortController();
   readonly #informers = new Map<string, Informer<WorkflowRun>>();
 
   constructor(context: ClientContext, onChange: () => void) {
@@ -56,26 +56,27 @@ export class UsedRunsWatch {
   }
 
   /** Checks the latest version of a run for children to watch. */
-  see(run: WorkflowRun, level = 1): void {
+  track(run: WorkflowRun, level = 1): void {
     const { uid } = run.metadata;
-    if (level >= maxLevels || !usesWorkflows(run) || this.#informers.has(uid) || this.#ending.signal.aborted) return;
+    if (level >= maxLevels || !usesWorkflows(run) || this.#informers.has(uid) || this.#abortController.signal.aborted)
+      return;
     const { client, namespace, clock, random } = this.#context;
     const options = { clock, random, logger: silentLogger, namespace, labelSelector: childrenOf(run) };
     const informer: Informer<WorkflowRun> = createInformer(client, workflowRuns, options);
     this.#informers.set(uid, informer);
     informer.onChange((_, next) => {
-      if (next !== undefined) this.see(next, level + 1);
+      if (next !== undefined) this.track(next, level + 1);
       this.#onChange();
     });
-    informer.start(this.#ending.signal);
+    informer.start(this.#abortController.signal);
   }
 
   runs(): UsedRuns {
-    const all = [...this.#informers.values()].flatMap((informer) => [...informer.values()]);
-    return new Map(all.map((run) => [run.metadata.name, run]));
+    const children = [...this.#informers.values()].flatMap((informer) => [...informer.values()]);
+    return new Map(children.map((run) => [run.metadata.name, run]));
   }
 
   stop(): void {
-    this.#ending.abort();
+    this.#abortController.abort();
   }
 }

@@ -7,14 +7,14 @@ import type { UsedRuns } from "./used-runs.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
 /** A WorkflowRun with all of its descendant WorkflowRuns. */
-export interface WholeRun {
+export interface RunTree {
   readonly run: WorkflowRun;
   readonly used: UsedRuns;
 }
 
 export interface WatchRunOptions {
   /** Called after each change to the run or one of its descendants. */
-  readonly onChange: (now: WholeRun) => void;
+  readonly onChange: (now: RunTree) => void;
   /** Stops watching. It does not stop the run. */
   readonly signal: AbortSignal;
 }
@@ -29,18 +29,18 @@ export async function watchWorkflowRun(
   first: WorkflowRun,
   { onChange, signal }: WatchRunOptions,
   context: ClientContext,
-): Promise<WholeRun | undefined> {
+): Promise<RunTree | undefined> {
   const { name, namespace } = first.metadata;
   let latest = first;
-  const below = new UsedRunsWatch(context, () => onChange({ run: latest, used: below.runs() }));
-  const see = (next: WorkflowRun) => {
+  const childWatch = new UsedRunsWatch(context, () => onChange({ run: latest, used: childWatch.runs() }));
+  const onUpdate = (next: WorkflowRun) => {
     latest = next;
-    below.see(next);
-    onChange({ run: next, used: below.runs() });
+    childWatch.track(next);
+    onChange({ run: next, used: childWatch.runs() });
   };
   const until = ({ status }: WorkflowRun) => hasEnded(status?.phase);
-  const watching = watchObject(workflowRuns, { name, namespace }, { until, onChange: see, signal }, context);
-  const run = await watching.finally(() => below.stop());
+  const watching = watchObject(workflowRuns, { name, namespace }, { until, onChange: onUpdate, signal }, context);
+  const run = await watching.finally(() => childWatch.stop());
   // The watches of the descendants may have lagged.
   return run && { run, used: await readUsedRuns(run, context) };
 }

@@ -246,7 +246,7 @@ class AsyncBatchMethods(AsyncFeature):
             raise StatusError(409, "Conflict", message)
         send = upload_sender(self._api, self.namespace, chosen)
         source = found.source if found else None if script is None else {"inline": script}
-        given = {
+        fields = {
             "runtime": chosen,
             "source": await async_source_of(source, send) if isinstance(source, PackedFolder) else source,
             "handler": found.handler if found else handler,
@@ -254,8 +254,8 @@ class AsyncBatchMethods(AsyncFeature):
             "items": None if lines is None else {"format": "JSON", **await _stored(lines, send)},
         }
         if files:
-            given["items"] = await _stored_files(files, send)
-        return merged(given, spec), files.annotations if files else {}
+            fields["items"] = await _stored_files(files, send)
+        return merged(fields, spec), files.annotations if files else {}
 
     async def _batch_pages(
         self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None

@@ -39,7 +39,7 @@ class AsyncInterpreterMethods(AsyncSessionFeature):
         `stderr`.
         """
         timeout = seconds("timeout_seconds", timeout_seconds)
-        request = _given(
+        request = _without_none(
             source=source,
             language=language,
             context=None if context is None else _name_of(context),
@@ -75,7 +75,7 @@ class AsyncInterpreterMethods(AsyncSessionFeature):
         `directory`, and `env` adds environment variables.
         """
         path = None if directory is None else os.fspath(directory)
-        request = _given(name=name, language=language, directory=path, env=env and checked_env(env))
+        request = _without_none(name=name, language=language, directory=path, env=env and checked_env(env))
         return CodeContext.from_json((await self._connection.run({"createContext": request}))["context"])
 
     async def list_contexts(self) -> list[CodeContext]:
@@ -102,5 +102,5 @@ def _name_of(context: CodeContext | str) -> str:
     return context.name if isinstance(context, CodeContext) else context
 
 
-def _given(**fields: Any) -> dict[str, Any]:
+def _without_none(**fields: Any) -> dict[str, Any]:
     return {name: value for name, value in fields.items() if value is not None}

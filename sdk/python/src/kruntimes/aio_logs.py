@@ -53,14 +53,14 @@ class AsyncLogMethods(AsyncFeature):
     @deprecated("Use task_logs.")
     async def logs(self, name: str, *, follow: bool = True) -> AsyncIterator[LogLine]:
         """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
-        has_begun = False
+        has_started = False
         try:
             async for line in run_logs(self._api, name, follow):
-                has_begun = True
+                has_started = True
                 yield line
             return
         except StatusError as error:
-            if has_begun or error.code != 404:
+            if has_started or error.code != 404:
                 raise
         async for line in self.function_logs(name, follow=follow):
             yield line
@@ -73,13 +73,13 @@ def require_logs(api: AsyncApi) -> None:
 
 async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogLine]:
     require_logs(api)
-    cursor, failures, has_begun = "start", 0, False
+    cursor, failures, has_started = "start", 0, False
     while True:
         request = requests.logs(api.namespace, name, follow, cursor)
         try:
-            async with api.stream(request) as answer:
-                has_begun, is_whole = True, True
-                async for page in pages_of(answer, follow):
+            async with api.stream(request) as response:
+                has_started, is_whole = True, True
+                async for page in pages_of(response, follow):
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
                     cursor, failures = page.get("cursor") or cursor, 0
@@ -87,16 +87,16 @@ async def run_logs(api: AsyncApi, name: str, follow: bool) -> AsyncIterator[LogL
             if is_whole:
                 return
         except KruntimesError as error:
-            if not has_begun or failures == len(LOG_PAUSES) or not is_retryable(error):
+            if not has_started or failures == len(LOG_PAUSES) or not is_retryable(error):
                 raise
             await sleep(LOG_PAUSES[failures])
             failures += 1
 
 
-async def pages_of(answer: httpx.Response, follow: bool) -> AsyncIterator[Any]:
+async def pages_of(response: httpx.Response, follow: bool) -> AsyncIterator[Any]:
     """Yields pages of records, each with the cursor that follows it: one record per page, or a whole snapshot."""
     if follow:
-        async for item in lines_of(answer):
+        async for item in lines_of(response):
             yield {"items": [item], "cursor": item.get("cursor")}
     else:
-        yield json.loads(await answer.aread())
+        yield json.loads(await response.aread())

@@ -25,5 +25,5 @@ class AsyncProcessMethods(AsyncSessionFeature):
 
     async def operations(self) -> list[OperationInfo]:
         """Lists the session's current operations, including queued commands and file operations."""
-        answer = await self._connection.list_operations()
-        return [OperationInfo.from_json(operation) for operation in answer["operations"]]
+        response = await self._connection.list_operations()
+        return [OperationInfo.from_json(operation) for operation in response["operations"]]

@@ -61,40 +61,40 @@ async def _get(api: AsyncApi, pod: str, request: bytes, expected: int) -> AsyncG
     socket = await api.socket(forward, "v4.channel.k8s.io", max_queue=16, ping_interval=None, compression=None, close_timeout=1)
     try:
         await socket.send(bytes([DATA]) + request)
-        begun: set[int] = set()
+        started_channels: set[int] = set()
         received = b""
         while b"\r\n\r\n" not in received and len(received) <= MAX_HEAD:
-            received += await _next_data(socket, begun)
+            received += await _next_data(socket, started_channels)
         head, _, chunk = received.partition(b"\r\n\r\n")
         status, length = re.match(rb"HTTP/1\.[01] (\d{3})", head), re.search(rb"(?im)^content-length: *(\d+)", head)
         if status is None:
             raise TransportError(f"Pod {pod} did not send an HTTP response")
         if int(status[1]) != expected:
-            raise await _rejection(int(status[1]), chunk, int(length[1]) if length else MAX_HEAD, socket, begun)
+            raise await _rejection(int(status[1]), chunk, int(length[1]) if length else MAX_HEAD, socket, started_channels)
         yield chunk
         while True:
-            yield await _next_data(socket, begun)
+            yield await _next_data(socket, started_channels)
     except (ConnectionClosed, TimeoutError) as error:
         raise TransportError(f"the connection to Pod {pod} broke before the download was complete") from error
     finally:
         await socket.close()
 
 
-async def _next_data(socket: Connection, begun: set[int]) -> bytes:
+async def _next_data(socket: Connection, started_channels: set[int]) -> bytes:
     while True:
         message = await receive(socket, IDLE_SECONDS)
         if not message or isinstance(message, str):
             continue
         # The first message of each channel also has the port number, in two bytes.
-        channel, data = message[0], message[1 if message[0] in begun else 3 :]
-        begun.add(channel)
+        channel, data = message[0], message[1 if message[0] in started_channels else 3 :]
+        started_channels.add(channel)
         if data and channel == ERROR:
             raise TransportError(f"the port cannot be forwarded: {data.decode(errors='replace')}")
         if data and channel == DATA:
             return data
 
 
-async def _rejection(code: int, body: bytes, length: int, socket: Connection, begun: set[int]) -> StatusError:
+async def _rejection(code: int, body: bytes, length: int, socket: Connection, started_channels: set[int]) -> StatusError:
     while True:
         try:
             return error_of(code, json.loads(body), None)
@@ -102,7 +102,7 @@ async def _rejection(code: int, body: bytes, length: int, socket: Connection, be
             if len(body) >= min(length, MAX_HEAD):
                 return error_of(code, None, None)
         try:
-            body += await _next_data(socket, begun)
+            body += await _next_data(socket, started_channels)
         except ConnectionClosed:
             return error_of(code, None, None)
 
@@ -110,7 +110,7 @@ async def _rejection(code: int, body: bytes, length: int, socket: Connection, be
 async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Object]:
     """Returns the Pods of all Runtimes with the artifact's store, and requests a temporary Pod if there is none."""
     listed = await list_at(api, resource_path(api.namespace, "runtimes"))
-    runtimes = [one["metadata"]["name"] for one in listed if _holds(one["spec"].get("artifactStore", {}), ref)]
+    runtimes = [one["metadata"]["name"] for one in listed if _store_contains(one["spec"].get("artifactStore", {}), ref)]
     if not runtimes:
         raise ArtifactNotReadableError(
             f"no Runtime in namespace {api.namespace} uses the store of artifact {ref['name']}; "
@@ -120,7 +120,7 @@ async def _readers(api: AsyncApi, ref: Object, skip_sandboxed: bool) -> list[Obj
     none, deadline = f"no Pod of Runtime {' or '.join(runtimes)} can serve the download", None
     while True:
         pods = await list_at(api, resource_path(api.namespace, "pods", group="v1"), selector)
-        agents = [pod for pod in _agents_among(pods) if _holds(_store_of(pod), ref)]
+        agents = [pod for pod in _agents_among(pods) if _store_contains(_store_of(pod), ref)]
         usable = list(filter(_is_ordinary, agents)) or ([] if skip_sandboxed or deadline else agents)
         if usable:
             return usable
@@ -149,7 +149,7 @@ def _store_of(pod: Object) -> Object:
     return {}
 
 
-def _holds(store: Object, ref: Object) -> bool:
+def _store_contains(store: Object, ref: Object) -> bool:
     if store.get("driver") != ref["driver"]:
         return False
     if "s3" not in ref["location"]:
@@ -172,5 +172,5 @@ def _agents_among(pods: list[dict[str, Any]]) -> list[Object]:
         containers = [*pod.get("status", {}).get("initContainerStatuses", []), *pod.get("status", {}).get("containerStatuses", [])]
         return any(one["name"] == "runtimed" and "running" in one.get("state", {}) for one in containers)
 
-    staying: list[Object] = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"] and (is_ready(pod) or has_agent(pod))]
-    return sorted(staying, key=is_ready, reverse=True)
+    active: list[Object] = [pod for pod in pods if "deletionTimestamp" not in pod["metadata"] and (is_ready(pod) or has_agent(pod))]
+    return sorted(active, key=is_ready, reverse=True)

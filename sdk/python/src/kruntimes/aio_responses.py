@@ -11,25 +11,25 @@ import httpx
 from . import framing, requests
 
 
-def unframed(answer: httpx.Response) -> httpx.Response:
+def unframed(response: httpx.Response) -> httpx.Response:
     """The response as the function sent it. Reading it raises `CallError` if the function fails after its first item."""
-    if framing.HEADER not in answer.headers:
-        return answer
+    if framing.HEADER not in response.headers:
+        return response
 
     async def data() -> AsyncIterator[bytes]:
         reader = framing.FrameReader()
-        async for chunk in answer.aiter_bytes():
+        async for chunk in response.aiter_bytes():
             for payload in reader.push(chunk):
                 yield payload
         reader.end()
 
-    return httpx.Response(answer.status_code, headers={"content-type": answer.headers["content-type"]}, content=data())
+    return httpx.Response(response.status_code, headers={"content-type": response.headers["content-type"]}, content=data())
 
 
-async def lines_of(answer: httpx.Response) -> AsyncIterator[Any]:
+async def lines_of(response: httpx.Response) -> AsyncIterator[Any]:
     """Parses each line of the response as JSON."""
     rest = b""
-    async for chunk in answer.aiter_bytes():
+    async for chunk in response.aiter_bytes():
         items, rest = requests.whole_items(rest + chunk)
         for item in items:
             yield item
@@ -37,15 +37,15 @@ async def lines_of(answer: httpx.Response) -> AsyncIterator[Any]:
         yield json.loads(rest)
 
 
-async def items_of(answer: httpx.Response) -> AsyncIterator[Any]:
+async def items_of(response: httpx.Response) -> AsyncIterator[Any]:
     """Yields the items of a streaming handler. If the handler returns a value instead, that value is the only item."""
-    kind = requests.media_type(answer)
+    kind = requests.media_type(response)
     if kind == "application/json":
-        if await answer.aread():
-            yield answer.json()
+        if await response.aread():
+            yield response.json()
     elif kind == "application/x-ndjson":
-        async for item in lines_of(answer):
+        async for item in lines_of(response):
             yield item
     else:
-        async for piece in answer.aiter_text() if kind.startswith("text/") else answer.aiter_bytes():
+        async for piece in response.aiter_text() if kind.startswith("text/") else response.aiter_bytes():
             yield piece

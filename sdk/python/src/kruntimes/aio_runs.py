@@ -35,8 +35,8 @@ async def create_run(
     """Creates the Run, or finds the Run that an earlier request with the same key has created."""
     labels, annotations = checked_strings("labels", labels), checked_strings("annotations", annotations)
     if not api.uses_api_server:
-        given = {"name": name, "labels": labels, "annotations": annotations}
-        metadata = {field: value for field, value in given.items() if value}
+        fields = {"name": name, "labels": labels, "annotations": annotations}
+        metadata = {field: value for field, value in fields.items() if value}
         body = {**spec, **({"metadata": metadata} if metadata else {})}
         path = gateway_path(api.namespace, f"{mode}s")
         return Task.from_json(await api.json(json_request("POST", path, body, headers={"idempotency-key": key})))
@@ -82,18 +82,18 @@ async def follow_run(api: AsyncApi, mode: Mode, name: str, timeout: float | None
             if api.uses_api_server or error.code != 404:
                 raise
     # A poll does not end when a reason for waiting appears, so polls are short until a session has a reason.
-    longest, poll = 1 if mode == "session" else LONGEST_POLL, object()
+    max_wait, poll = 1 if mode == "session" else LONGEST_POLL, object()
     api.polls.add(poll)
     try:
         while True:
-            seconds = min(longest, deadline - monotonic())
-            wait = f"{longest}s" if seconds == longest else f"{max(1, math.ceil(seconds * 1000))}ms"
+            seconds = min(max_wait, deadline - monotonic())
+            wait = f"{max_wait}s" if seconds == max_wait else f"{max(1, math.ceil(seconds * 1000))}ms"
             task = Task.from_json(await api.json(Request("GET", gateway_path(api.namespace, f"{mode}s", name), {"wait": wait})))
             yield task
             if monotonic() >= deadline:
                 return
             if task.reason is not None:
-                longest = LONGEST_POLL
+                max_wait = LONGEST_POLL
     finally:
         api.polls.discard(poll)
 

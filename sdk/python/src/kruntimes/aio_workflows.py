@@ -227,14 +227,14 @@ class AsyncWorkflowMethods(AsyncFeature):
             await perform_action(self._api, "Stop", run.name, {"message": "aborted by its creator"}, False, 0)
 
     async def _workflow_run_when(
-        self, name: str, holds: Callable[[WorkflowRunInfo], bool], timeout: float | None
+        self, name: str, predicate: Callable[[WorkflowRunInfo], bool], timeout: float | None
     ) -> WorkflowRunInfo:
         """Returns the run when it meets the condition, or in its current state after the timeout."""
         # Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it runs.
-        if holds(first := await self.get_workflow_run(name)):
+        if predicate(first := await self.get_workflow_run(name)):
             return first
         try:
-            return info_of(await self._api.wait_for("workflowruns", name, lambda run: holds(info_of(run)), timeout))
+            return info_of(await self._api.wait_for("workflowruns", name, lambda run: predicate(info_of(run)), timeout))
         except TimeoutError:
             return await self.get_workflow_run(name)
 

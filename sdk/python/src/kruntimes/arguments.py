@@ -58,7 +58,7 @@ def duration_of(name: str, value: float | None) -> str | None:
 
 def either(name: str, value: T | None, **older: T | None) -> tuple[str, T | None]:
     """Returns the name and the value of the argument that was passed."""
-    given = [(each, found) for each, found in {name: value, **older}.items() if found is not None]
-    if len(given) > 1:
-        raise TypeError(f"pass either {given[0][0]} or {given[1][0]}, but not both")
-    return given[0] if given else (name, None)
+    provided = [(each, found) for each, found in {name: value, **older}.items() if found is not None]
+    if len(provided) > 1:
+        raise TypeError(f"pass either {provided[0][0]} or {provided[1][0]}, but not both")
+    return provided[0] if provided else (name, None)

@@ -198,17 +198,17 @@ class OutputFolder:
                 if base and os.path.exists(existing := os.path.join(self._root, file.path)):
                     if any(_is_ambiguous(path, base, self._root) for path in (file.path, result.input or file.path)):
                         raise _overwrite_error(existing, base)
-                what = f"{file.path!r} of item {result.index}"
+                subject = f"{file.path!r} of item {result.index}"
                 try:
-                    if target := self._target(result.index, file, what):
-                        yield from self._write(target, file, what)
+                    if target := self._target(result.index, file, subject):
+                        yield from self._write(target, file, subject)
                 except OSError as error:
-                    raise BatchFilesError(f"cannot save {what}: {error}") from error
+                    raise BatchFilesError(f"cannot save {subject}: {error}") from error
 
-    def _target(self, index: int, file: ItemFile, what: str) -> str | None:
+    def _target(self, index: int, file: ItemFile, subject: str) -> str | None:
         """Returns the local path for a file, or None if the same file is already there."""
         if not all(is_local_name(name) and name.lower() != _RESERVED for name in file.path.split("/")):
-            raise BatchFilesError(f"cannot save {what}, because the name is not valid on this machine")
+            raise BatchFilesError(f"cannot save {subject}, because the name is not valid on this machine")
         # The usual file systems of macOS and Windows ignore case.
         key = file.path if sys.platform == "linux" else folded_name(file.path)
         parents = (self._owners.setdefault(key[: slash.start()], (index, None)) for slash in re.finditer("/", key))
@@ -224,11 +224,11 @@ class OutputFolder:
         local = "the repository metadata of an existing directory" if is_metadata else "an existing file, directory or link"
         other = local if owner is None else f"a file of item {owner[0]}"
         self._conflicts += 1
-        self._first_conflict = self._first_conflict or f"{what} conflicts with {other}"
+        self._first_conflict = self._first_conflict or f"{subject} conflicts with {other}"
         copy = f"-{self._conflicts}" if owner and owner[0] == index else ""
         if target := self._prepare(f"{_RESERVED}/item-{index}{copy}/{file.path}"):
             return target
-        raise BatchFilesError(f"cannot save {what}, because it conflicts with {other}")
+        raise BatchFilesError(f"cannot save {subject}, because it conflicts with {other}")
 
     def _prepare(self, path: str) -> str | None:
         """Creates the parents of a file, and returns its local path. Returns None if anything but a regular file is in the way, or
@@ -257,7 +257,7 @@ class OutputFolder:
         target = os.path.join(directory, name)
         return target if not os.path.lexists(target) or stat.S_ISREG(os.lstat(target).st_mode) else None
 
-    def _write(self, target: str, file: ItemFile, what: str) -> Iterator[str]:
+    def _write(self, target: str, file: ItemFile, subject: str) -> Iterator[str]:
         partial = os.path.join(os.path.dirname(target), f"{_RESERVED}-{uuid.uuid4().hex}.part")
         digest, at, end = hashlib.sha256(), file.offset, file.offset + file.size_bytes
         try:
@@ -271,7 +271,7 @@ class OutputFolder:
                     digest.update(data)
                     at += output.write(data)
             if f"sha256:{digest.hexdigest()}" != file.digest:
-                raise BatchFilesError(f"{what} is damaged in the artifact store")
+                raise BatchFilesError(f"{subject} is damaged in the artifact store")
             os.replace(partial, target)
         except BaseException:
             with suppress(OSError):

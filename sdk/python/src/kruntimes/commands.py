@@ -48,7 +48,7 @@ def given(**fields: object) -> dict[str, Any]:
 
 
 def checked_size(size: TerminalSize) -> TerminalSize:
-    """The server answers a malformed `resize` by closing the connection, which would fail every other operation too."""
+    """The server responds to a malformed `resize` by closing the connection, which would fail every other operation too."""
     values = [size.get("columns"), size.get("rows")] if isinstance(size, dict) and len(size) == 2 else [None]
     if not all(type(value) is int and 1 <= value <= 10_000 for value in values):
         raise ValueError(f'the terminal size is {size!r}; use integers of 1 to 10000, as in {{"columns": 80, "rows": 24}}')

@@ -146,10 +146,10 @@ def _specs_of(definitions: Sequence[Object], kind: str) -> Object:
 
 
 def as_trial(spec: Object, templates: Sequence[Object]) -> Object:
-    given = mapping(spec.get("trial"))
+    existing_trial = mapping(spec.get("trial"))
     trial = {
-        "workflows": _specs_of(templates, "Workflow") | mapping(given.get("workflows")),
-        "actions": _specs_of(templates, "Action") | mapping(given.get("actions")),
+        "workflows": _specs_of(templates, "Workflow") | mapping(existing_trial.get("workflows")),
+        "actions": _specs_of(templates, "Action") | mapping(existing_trial.get("actions")),
     }
     return {**spec, "trial": trial}
 

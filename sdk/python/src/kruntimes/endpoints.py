@@ -91,14 +91,14 @@ def _identity(selection: Selection) -> Identity:
     return stored
 
 
-def _checked_url(url: str, what: str) -> str:
+def _checked_url(url: str, subject: str) -> str:
     try:
         parts = urlsplit(url)
         if parts.scheme in ("http", "https") and parts.hostname and parts.port != 0:
             return parts._replace(query="", fragment="").geturl().rstrip("/")
     except ValueError:
         pass
-    raise NoClusterError(f"{what} is not an http or https URL: {url}")
+    raise NoClusterError(f"{subject} is not an http or https URL: {url}")
 
 
 def _advertised(target: Endpoints, selection: Selection, env: Mapping[str, str]) -> Server | None:

@@ -101,8 +101,8 @@ class TaskFailedError(KruntimesError):
     """A task finished without succeeding."""
 
     def __init__(self, task: Any) -> None:
-        how = f"exit code {task.exit_code}" if task.exit_code is not None else task.reason or "no reason given"
-        super().__init__(f"task {task.name} ended as {task.phase} ({how}): {task.message or 'check its log for details'}")
+        detail = f"exit code {task.exit_code}" if task.exit_code is not None else task.reason or "no reason given"
+        super().__init__(f"task {task.name} ended as {task.phase} ({detail}): {task.message or 'check its log for details'}")
         self.task = task
         """The finished `Task`."""
 

@@ -116,5 +116,5 @@ class ExecPlugin(Identity):
                 info["config"] = extension.fields.get("extension")
         return info
 
-    def _failed(self, what: str) -> NoClusterError:
-        return NoClusterError(f"the credential plugin {self._command} {what}")
+    def _failed(self, problem: str) -> NoClusterError:
+        return NoClusterError(f"the credential plugin {self._command} {problem}")

@@ -28,8 +28,8 @@ POLL = 0.2
 def scaling_of(replicas: int | None, min_replicas: int | None, max_replicas: int | None) -> Object:
     if replicas is not None and (min_replicas is not None or max_replicas is not None):
         raise ValueError("replicas cannot be combined with min_replicas or max_replicas; set a fixed number or a range")
-    given = {"replicas": replicas, "minReplicas": min_replicas, "maxReplicas": max_replicas}
-    return {key: value for key, value in given.items() if value is not None}
+    fields = {"replicas": replicas, "minReplicas": min_replicas, "maxReplicas": max_replicas}
+    return {key: value for key, value in fields.items() if value is not None}
 
 
 def function_of(value: dict[str, Any]) -> Function:
@@ -98,13 +98,13 @@ class Functions(ABC):
             if current["spec"]["template"] != applied["spec"]["template"]:
                 raise FunctionNotReadyError(name, "another deployment replaced this one before it finished")
             status = current.get("status", {})
-            holds = {one["type"] for one in status.get("conditions", []) if one["status"] == "True"}
+            true_conditions = {one["type"] for one in status.get("conditions", []) if one["status"] == "True"}
             if status.get("observedGeneration", 0) >= current["metadata"]["generation"]:
                 found = function_of(current)
-                if "Ready" in holds and found.ready_replicas <= found.max_replicas:
+                if "Ready" in true_conditions and found.ready_replicas <= found.max_replicas:
                     return found
                 if status["phase"] == "Failed" or (status["phase"], found.reason) == ("Deployed", "ReplicasFailing"):
-                    raise _failure(name, status, "Available" in holds)
+                    raise _failure(name, status, "Available" in true_conditions)
             if timeout is not None and monotonic() - started >= timeout:
                 waiting = status.get("message", "it has not finished")
                 raise FunctionNotReadyError(name, f"the rollout did not finish within {timeout:g} s: {waiting}")
@@ -195,7 +195,7 @@ class ApiServerFunctions(Functions):
 
     def _apply(self, name: str, spec: Object, scaling: Object) -> Steps[Object]:
         # Replicas would wait indefinitely for a Runtime that does not exist.
-        yield from _unless((403,), Request("GET", self._path("runtimes", spec["runtime"])))
+        yield from _ignoring_codes((403,), Request("GET", self._path("runtimes", spec["runtime"])))
         run = yield from _if_visible(Request("GET", self._path("runs", name)))
         if run is not None and "function" not in run["spec"].get("mode", {}):
             raise StatusError(409, "Conflict", f'Run "{name}" already exists and is not a function')
@@ -206,7 +206,7 @@ class ApiServerFunctions(Functions):
 
     def _deployed_spec(self, name: str) -> Steps[Object]:
         """Returns the spec of the deployed revision, which differs from the template after a failed rollout."""
-        found = yield from _unless((404,), self._get(name))
+        found = yield from _ignoring_codes((404,), self._get(name))
         if found is None or "deletionTimestamp" in found["metadata"]:
             return {}
         status, stored = found.get("status", {}), None
@@ -220,7 +220,7 @@ class ApiServerFunctions(Functions):
 
     def _write(self, name: str, spec: Object, scaling: Object) -> Steps[Object]:
         while True:
-            before = yield from _unless((404,), self._get(name))
+            before = yield from _ignoring_codes((404,), self._get(name))
             if before is None:
                 fields = {key: value for key, value in _scaled({}, scaling).items() if value is not None}
                 created = {"metadata": {"name": name}, "spec": {"template": {"spec": spec}, **fields}}
@@ -258,12 +258,12 @@ class ApiServerFunctions(Functions):
 
     def _delete(self, plural: str, found: Object) -> Steps[None]:
         options = {"preconditions": {"uid": found["metadata"]["uid"]}}
-        yield from _unless((404, 409), json_request("DELETE", self._path(plural, found["metadata"]["name"]), options))
+        yield from _ignoring_codes((404, 409), json_request("DELETE", self._path(plural, found["metadata"]["name"]), options))
         while (yield from self._reread(plural, found)) is not None:
             yield POLL
 
     def _reread(self, plural: str, found: Object) -> Steps[Object | None]:
-        current = yield from _unless((404,), Request("GET", self._path(plural, found["metadata"]["name"])))
+        current = yield from _ignoring_codes((404,), Request("GET", self._path(plural, found["metadata"]["name"])))
         return current if current is not None and current["metadata"]["uid"] == found["metadata"]["uid"] else None
 
     def _patch(self, name: str, fields: Object) -> Steps[Object]:
@@ -284,9 +284,9 @@ def _scaled(spec: Mapping[str, Any], scaling: Object) -> Object:
     if "replicas" in scaling:
         return {"replicas": scaling["replicas"], "autoscaling": None}
     before = {"minReplicas": spec.get("replicas", 1), "maxReplicas": spec.get("replicas", 1), **spec.get("autoscaling", {})}
-    most = scaling.get("maxReplicas", max(before["maxReplicas"], scaling.get("minReplicas", 0), 1))
-    least = scaling.get("minReplicas", min(before["minReplicas"], most))
-    return {"replicas": 1, "autoscaling": {**before, "minReplicas": least, "maxReplicas": most}}
+    maximum = scaling.get("maxReplicas", max(before["maxReplicas"], scaling.get("minReplicas", 0), 1))
+    minimum = scaling.get("minReplicas", min(before["minReplicas"], maximum))
+    return {"replicas": 1, "autoscaling": {**before, "minReplicas": minimum, "maxReplicas": maximum}}
 
 
 def _settings(spec: Object) -> list[str]:
@@ -320,7 +320,7 @@ def _send(method: str, path: str, body: object) -> Steps[Object]:
     return response
 
 
-def _unless(codes: tuple[int, ...], request: Request) -> Steps[Object | None]:
+def _ignoring_codes(codes: tuple[int, ...], request: Request) -> Steps[Object | None]:
     """Returns None if the request fails with one of these status codes."""
     try:
         response: Object = yield request
@@ -332,4 +332,4 @@ def _unless(codes: tuple[int, ...], request: Request) -> Steps[Object | None]:
 
 
 def _if_visible(request: Request) -> Steps[Object | None]:
-    return _unless((403, 404), request)
+    return _ignoring_codes((403, 404), request)

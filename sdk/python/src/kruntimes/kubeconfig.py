@@ -57,8 +57,8 @@ class Entry:
         except ValueError as error:
             raise self.invalid(f"{name}{'' if data is None else '-data'} is not valid: {error}") from error
 
-    def invalid(self, why: str) -> NoClusterError:
-        return NoClusterError(f"could not use the kubeconfig {self.file}: {why}")
+    def invalid(self, reason: str) -> NoClusterError:
+        return NoClusterError(f"could not use the kubeconfig {self.file}: {reason}")
 
 
 _KINDS = {str: "a string", bool: "true or false", list: "a list", dict: "a mapping"}

@@ -65,7 +65,7 @@ class Opening:
         return False
 
     def timeout_error(self, session: Task) -> SessionOpenTimeoutError:
-        why = ": ".join(filter(None, (session.reason or session.phase, session.message)))
+        reason = ": ".join(filter(None, (session.reason or session.phase, session.message)))
         outcome = " and was cancelled" if self._is_new else ""
-        message = f"session {session.name} was not ready after {self._timeout} s{outcome} ({why})"
+        message = f"session {session.name} was not ready after {self._timeout} s{outcome} ({reason})"
         return SessionOpenTimeoutError(message, session.reason)

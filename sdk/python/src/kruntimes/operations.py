@@ -16,7 +16,7 @@ from .messages import OutputMessage, ServerMessage, StartedMessage
 MAX_INPUT_BYTES = 512 * 1024
 """The maximum number of input bytes in one message. Only one such message is in flight at a time."""
 MAX_MESSAGE_BYTES = 1024 * 1024
-"""The server answers a larger message by closing the connection."""
+"""The server responds to a larger message by closing the connection."""
 ACKNOWLEDGE_BYTES = 32 * 1024
 """The server pauses a command whose output is not acknowledged. The client acknowledges after this many bytes."""
 EVENT_OVERHEAD_BYTES = 128
@@ -48,7 +48,7 @@ def decode(frame: str | bytes) -> tuple[ServerMessage, bytes]:
 
 
 def checked_id(id: str) -> str:
-    """The server answers a malformed ID by closing the connection, which would fail every other operation too."""
+    """The server responds to a malformed ID by closing the connection, which would fail every other operation too."""
     if not isinstance(id, str) or not re.fullmatch(r"[A-Za-z0-9_.-]{1,128}", id):
         raise OperationFailedError("Invalid", f"the ID {id!r} is not valid; use 1 to 128 letters, digits, '-', '_' or '.'")
     return id

@@ -37,8 +37,8 @@ def replacement(definition: Object, existing: Object) -> Object:
     """Keeps the metadata that other clients write, a Workflow's pauses, and the replicas of a scaled Runtime."""
     metadata = dict(existing["metadata"])
     for field in ("labels", "annotations"):
-        if given := mapping(definition["metadata"].get(field)):
-            metadata[field] = {**metadata.get(field, {}), **given}
+        if declared := mapping(definition["metadata"].get(field)):
+            metadata[field] = {**metadata.get(field, {}), **declared}
     updated = {**definition, "metadata": _with_record(metadata, definition)}
     spec = mapping(definition.get("spec"))
     if definition["kind"] == "Workflow":

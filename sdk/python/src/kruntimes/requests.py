@@ -112,44 +112,44 @@ def logs(namespace: str, name: str, follow: bool, cursor: str) -> Request:
     return Request("GET", path, {"follow": "true", "cursor": cursor} if follow else {"cursor": cursor})
 
 
-def failed(answer: httpx.Response) -> bool:
+def failed(response: httpx.Response) -> bool:
     """Whether the gateway or a proxy rejected the request. A function's response has a call ID and may have any
     status.
     """
-    return "kruntimes-failure" in answer.headers or not (answer.is_success or "kruntimes-call-id" in answer.headers)
+    return "kruntimes-failure" in response.headers or not (response.is_success or "kruntimes-call-id" in response.headers)
 
 
-def digest_in_etag(answer: httpx.Response) -> str | None:
+def digest_in_etag(response: httpx.Response) -> str | None:
     """A proxy that compresses a response makes its ETag weak, adds a suffix to it, or removes it."""
-    found = re.search("sha256:[0-9a-f]{64}", answer.headers.get("etag", ""))
+    found = re.search("sha256:[0-9a-f]{64}", response.headers.get("etag", ""))
     return found.group() if found else None
 
 
-def failure(answer: httpx.Response) -> StatusError:
+def failure(response: httpx.Response) -> StatusError:
     """Converts a failed response to an error. Read the body first."""
     try:
-        body = answer.json()
+        body = response.json()
     except ValueError:
         body = None
-    error = error_of(answer.status_code, body, answer.headers.get("retry-after"))
+    error = error_of(response.status_code, body, response.headers.get("retry-after"))
     is_generic = not isinstance(body, dict) or str(error).startswith(("the server could not find the requested resource", "there is no GET /"))
-    if error.code in (404, 405) and is_generic and "kruntimes-failure" not in answer.headers:
+    if error.code in (404, 405) and is_generic and "kruntimes-failure" not in response.headers:
         error.reason = NOT_SERVED
     return error
 
 
-def answer_of(answer: httpx.Response) -> Any:
+def answer_of(response: httpx.Response) -> Any:
     """Returns parsed JSON, a string for text, a list for yielded values, or else bytes."""
-    kind = media_type(answer)
+    kind = media_type(response)
     if kind == "application/json":
-        return answer.json() if answer.content else None
+        return response.json() if response.content else None
     if kind == "application/x-ndjson":
-        return whole_items(answer.content + b"\n")[0]
-    return answer.text if kind.startswith("text/") else answer.content
+        return whole_items(response.content + b"\n")[0]
+    return response.text if kind.startswith("text/") else response.content
 
 
-def media_type(answer: httpx.Response) -> str:
-    return str(answer.headers.get("content-type", "")).split(";")[0].strip().lower()
+def media_type(response: httpx.Response) -> str:
+    return str(response.headers.get("content-type", "")).split(";")[0].strip().lower()
 
 
 def whole_items(data: bytes) -> tuple[list[Any], bytes]:

@@ -59,14 +59,14 @@ def task_spec(
         if "args" in mode.get("task", {}):
             raise TypeError("args cannot be combined with mode.task.args in spec; set only one of them")
         spec["mode"] = {"task": {**mode.get("task", {}), "args": list(args)}}
-    given = {
+    fields = {
         "runtime": runtime,
         "source": None if script is None else {"inline": script},
         "env": [{"name": name, "value": value} for name, value in checked_env(env).items()] if env else None,
         "timeout": None if timeout is None else duration(timeout),
         "isolation": isolation,
     }
-    for field, value in given.items():
+    for field, value in fields.items():
         if value is not None and spec.setdefault(field, value) != value:
             raise TypeError(f"{field} is set both in spec and by another argument; set only one of them")
     return spec

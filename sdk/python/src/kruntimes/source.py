@@ -96,20 +96,20 @@ def warn_about_left_out(directory: str, folder: PackedFolder) -> None:
 
 def read_artifact(path: str | os.PathLike[str]) -> tuple[bytes, Json]:
     """Returns the content of a file or folder, and the fields that describe it in an artifact reference."""
-    file, shown, name = Path(path).resolve(strict=True), os.fspath(path), os.path.basename(os.path.abspath(path))
+    file, label, name = Path(path).resolve(strict=True), os.fspath(path), os.path.basename(os.path.abspath(path))
     info = file.stat()
     if stat.S_ISDIR(info.st_mode):
         try:
             # Data is often listed in .gitignore.
-            folder = _pack(file, shown, gitignore=False)
+            folder = _pack(file, label, gitignore=False)
         except SourceFolderError as error:
             raise SourceFolderError(re.sub(r"(, or|;) list [a-z ]+ in \.gitignore$", "", str(error))) from None
-        warn_about_left_out(shown, folder)
+        warn_about_left_out(label, folder)
         return folder.archive, {"name": name, "type": "Directory"}
     if not stat.S_ISREG(info.st_mode):
-        raise SourceFolderError(f"{shown} is not a regular file or a folder")
+        raise SourceFolderError(f"{label} is not a regular file or a folder")
     if not 0 < info.st_size <= _MAX_UPLOAD_BYTES:
-        raise SourceFolderError(f"{shown} has {info.st_size} bytes, but an uploaded file must have 1 byte to {_MAX_UPLOAD_BYTES // _MIB} MiB")
+        raise SourceFolderError(f"{label} has {info.st_size} bytes, but an uploaded file must have 1 byte to {_MAX_UPLOAD_BYTES // _MIB} MiB")
     return file.read_bytes(), {"name": name, "type": "File", **({"executable": True} if _is_executable(file, info) else {})}
 
 
@@ -156,7 +156,7 @@ def upload_steps(archive: bytes | bytearray) -> Generator[Json, Json, Json]:
     return {"upload": ref}
 
 
-def _pack(root: Path, shown: str, gitignore: bool = True) -> PackedFolder:
+def _pack(root: Path, label: str, gitignore: bool = True) -> PackedFolder:
     files: list[str] = []
     left_out: list[LeftOut] = []
     output = io.BytesIO()
@@ -165,7 +165,7 @@ def _pack(root: Path, shown: str, gitignore: bool = True) -> PackedFolder:
         with tarfile.open(fileobj=compressed, mode="w", format=tarfile.PAX_FORMAT) as archive:
             for count, (path, file) in enumerate(_walk([root], "", _rules_above(root) if gitignore else None, left_out), 1):
                 if count > _MAX_ENTRIES:
-                    raise SourceFolderError(f"{shown} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
+                    raise SourceFolderError(f"{label} has more than {_MAX_ENTRIES} files and directories; {_TRIM_ADVICE}")
                 info = file.stat()
                 if stat.S_ISDIR(info.st_mode):
                     continue
@@ -173,7 +173,7 @@ def _pack(root: Path, shown: str, gitignore: bool = True) -> PackedFolder:
                     raise _invalid(path, "is a socket, a pipe or a device")
                 total += info.st_size
                 if total > _MAX_BYTES:
-                    raise SourceFolderError(f"{shown} exceeds the limit of {_MAX_BYTES // _MIB} MiB at {path}; {_TRIM_ADVICE}")
+                    raise SourceFolderError(f"{label} exceeds the limit of {_MAX_BYTES // _MIB} MiB at {path}; {_TRIM_ADVICE}")
                 entry = tarfile.TarInfo(path)
                 entry.size = info.st_size
                 entry.mode = 0o755 if _is_executable(file, info) else 0o644
@@ -181,9 +181,9 @@ def _pack(root: Path, shown: str, gitignore: bool = True) -> PackedFolder:
                     archive.addfile(entry, content)
                 files.append(path)
     if not files:
-        raise SourceFolderError(f"{shown} has no files to include")
+        raise SourceFolderError(f"{label} has no files to include")
     if output.tell() > _MAX_UPLOAD_BYTES:
-        raise SourceFolderError(f"{shown} exceeds the limit of {_MAX_UPLOAD_BYTES // _MIB} MiB compressed; {_TRIM_ADVICE}")
+        raise SourceFolderError(f"{label} exceeds the limit of {_MAX_UPLOAD_BYTES // _MIB} MiB compressed; {_TRIM_ADVICE}")
     return PackedFolder(output.getvalue(), files, left_out)
 
 
@@ -193,7 +193,7 @@ def _walk(parents: list[Path], prefix: str, inherited: list[_Rules] | None, left
     for name in sorted(os.listdir(parents[-1]), key=os.fsencode):
         path, file = prefix + name, parents[-1] / name
         is_directory = file.is_dir() and not _is_link(file)
-        reason = _why_never(file) or _why_ignored(rules or [], f"{path}/" if is_directory else path)
+        reason = _exclusion_reason(file) or _ignore_reason(rules or [], f"{path}/" if is_directory else path)
         if reason is not None:
             left_out.append(LeftOut(path, reason))
             continue
@@ -233,18 +233,18 @@ def _follow(root: Path, link: Path, path: str) -> Path:
     real = link.resolve()
     if not real.is_relative_to(root):
         raise _invalid(path, f"is a symbolic link to {real}, which is outside the folder")
-    if any(root in at.parents and _why_never(at) for at in [real, *real.parents]):
+    if any(root in at.parents and _exclusion_reason(at) for at in [real, *real.parents]):
         raise _invalid(path, f"is a symbolic link to {real.relative_to(root)}, which is never included")
     return real
 
 
-def _why_never(file: Path) -> str | None:
+def _exclusion_reason(file: Path) -> str | None:
     if os.path.lexists(file / "pyvenv.cfg") or os.path.lexists(file / "conda-meta" / "history"):
         return "virtual environment"
     return next((reason for pattern, reason in _NEVER_INCLUDED.items() if re.fullmatch(pattern, file.name)), None)
 
 
-def _why_ignored(rules: list[_Rules], path: str) -> str | None:
+def _ignore_reason(rules: list[_Rules], path: str) -> str | None:
     """As in Git, the innermost file that has a matching rule decides."""
     for spec, prefix, strip in reversed(rules):
         is_ignored = spec.check_file(prefix + path[strip:]).include
@@ -272,4 +272,4 @@ def _rules_above(root: Path) -> list[_Rules]:
             return []
         at = at.parent
         found = _rules_in(at, f"{root.relative_to(at).as_posix()}/", 0) + found
-    return [] if _why_ignored(found, "") else found
+    return [] if _ignore_reason(found, "") else found

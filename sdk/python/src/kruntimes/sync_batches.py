@@ -247,7 +247,7 @@ class BatchMethods(Feature):
             raise StatusError(409, "Conflict", message)
         send = upload_sender(self._api, self.namespace, chosen)
         source = found.source if found else None if script is None else {"inline": script}
-        given = {
+        fields = {
             "runtime": chosen,
             "source": source_of(source, send) if isinstance(source, PackedFolder) else source,
             "handler": found.handler if found else handler,
@@ -255,8 +255,8 @@ class BatchMethods(Feature):
             "items": None if lines is None else {"format": "JSON", **_stored(lines, send)},
         }
         if files:
-            given["items"] = _stored_files(files, send)
-        return merged(given, spec), files.annotations if files else {}
+            fields["items"] = _stored_files(files, send)
+        return merged(fields, spec), files.annotations if files else {}
 
     def _batch_pages(
         self, batch: Object, query: dict[str, str], follow: bool, folder: OutputFolder | None

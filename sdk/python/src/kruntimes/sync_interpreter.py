@@ -40,7 +40,7 @@ class InterpreterMethods(SessionFeature):
         `stderr`.
         """
         timeout = seconds("timeout_seconds", timeout_seconds)
-        request = _given(
+        request = _without_none(
             source=source,
             language=language,
             context=None if context is None else _name_of(context),
@@ -76,7 +76,7 @@ class InterpreterMethods(SessionFeature):
         `directory`, and `env` adds environment variables.
         """
         path = None if directory is None else os.fspath(directory)
-        request = _given(name=name, language=language, directory=path, env=env and checked_env(env))
+        request = _without_none(name=name, language=language, directory=path, env=env and checked_env(env))
         return CodeContext.from_json((self._connection.run({"createContext": request}))["context"])
 
     def list_contexts(self) -> list[CodeContext]:
@@ -103,5 +103,5 @@ def _name_of(context: CodeContext | str) -> str:
     return context.name if isinstance(context, CodeContext) else context
 
 
-def _given(**fields: Any) -> dict[str, Any]:
+def _without_none(**fields: Any) -> dict[str, Any]:
     return {name: value for name, value in fields.items() if value is not None}

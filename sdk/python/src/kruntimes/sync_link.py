@@ -115,9 +115,9 @@ class Link:
             credentials = to_thread(identity.current) if identity.may_block() else identity.current()
             if rejected is not None and credentials == rejected[0]:
                 raise rejected[1]
-            own = self.server.headers() if credentials.authorization is None else {"authorization": credentials.authorization}
+            auth_headers = self.server.headers() if credentials.authorization is None else {"authorization": credentials.authorization}
             try:
-                return attempt([*request.headers.items(), *own.items(), *self.server.impersonation], credentials.certificate)
+                return attempt([*request.headers.items(), *auth_headers.items(), *self.server.impersonation], credentials.certificate)
             except StatusError as error:
                 if error.code != 401 or rejected is not None:
                     raise

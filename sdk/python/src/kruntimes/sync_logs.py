@@ -54,14 +54,14 @@ class LogMethods(Feature):
     @deprecated("Use task_logs.")
     def logs(self, name: str, *, follow: bool = True) -> Iterator[LogLine]:
         """An earlier form of `task_logs` and `function_logs`, which accepts the name of either."""
-        has_begun = False
+        has_started = False
         try:
             for line in run_logs(self._api, name, follow):
-                has_begun = True
+                has_started = True
                 yield line
             return
         except StatusError as error:
-            if has_begun or error.code != 404:
+            if has_started or error.code != 404:
                 raise
         for line in self.function_logs(name, follow=follow):
             yield line
@@ -74,13 +74,13 @@ def require_logs(api: Api) -> None:
 
 def run_logs(api: Api, name: str, follow: bool) -> Iterator[LogLine]:
     require_logs(api)
-    cursor, failures, has_begun = "start", 0, False
+    cursor, failures, has_started = "start", 0, False
     while True:
         request = requests.logs(api.namespace, name, follow, cursor)
         try:
-            with api.stream(request) as answer:
-                has_begun, is_whole = True, True
-                for page in pages_of(answer, follow):
+            with api.stream(request) as response:
+                has_started, is_whole = True, True
+                for page in pages_of(response, follow):
                     for line in filter(None, map(requests.log_line, page["items"])):
                         yield line
                     cursor, failures = page.get("cursor") or cursor, 0
@@ -88,16 +88,16 @@ def run_logs(api: Api, name: str, follow: bool) -> Iterator[LogLine]:
             if is_whole:
                 return
         except KruntimesError as error:
-            if not has_begun or failures == len(LOG_PAUSES) or not is_retryable(error):
+            if not has_started or failures == len(LOG_PAUSES) or not is_retryable(error):
                 raise
             sleep(LOG_PAUSES[failures])
             failures += 1
 
 
-def pages_of(answer: httpx.Response, follow: bool) -> Iterator[Any]:
+def pages_of(response: httpx.Response, follow: bool) -> Iterator[Any]:
     """Yields pages of records, each with the cursor that follows it: one record per page, or a whole snapshot."""
     if follow:
-        for item in lines_of(answer):
+        for item in lines_of(response):
             yield {"items": [item], "cursor": item.get("cursor")}
     else:
-        yield json.loads(answer.read())
+        yield json.loads(response.read())

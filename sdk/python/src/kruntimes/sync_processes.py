@@ -26,5 +26,5 @@ class ProcessMethods(SessionFeature):
 
     def operations(self) -> list[OperationInfo]:
         """Lists the session's current operations, including queued commands and file operations."""
-        answer = self._connection.list_operations()
-        return [OperationInfo.from_json(operation) for operation in answer["operations"]]
+        response = self._connection.list_operations()
+        return [OperationInfo.from_json(operation) for operation in response["operations"]]

@@ -12,25 +12,25 @@ import httpx
 from . import framing, requests
 
 
-def unframed(answer: httpx.Response) -> httpx.Response:
+def unframed(response: httpx.Response) -> httpx.Response:
     """The response as the function sent it. Reading it raises `CallError` if the function fails after its first item."""
-    if framing.HEADER not in answer.headers:
-        return answer
+    if framing.HEADER not in response.headers:
+        return response
 
     def data() -> Iterator[bytes]:
         reader = framing.FrameReader()
-        for chunk in answer.iter_bytes():
+        for chunk in response.iter_bytes():
             for payload in reader.push(chunk):
                 yield payload
         reader.end()
 
-    return httpx.Response(answer.status_code, headers={"content-type": answer.headers["content-type"]}, content=data())
+    return httpx.Response(response.status_code, headers={"content-type": response.headers["content-type"]}, content=data())
 
 
-def lines_of(answer: httpx.Response) -> Iterator[Any]:
+def lines_of(response: httpx.Response) -> Iterator[Any]:
     """Parses each line of the response as JSON."""
     rest = b""
-    for chunk in answer.iter_bytes():
+    for chunk in response.iter_bytes():
         items, rest = requests.whole_items(rest + chunk)
         for item in items:
             yield item
@@ -38,15 +38,15 @@ def lines_of(answer: httpx.Response) -> Iterator[Any]:
         yield json.loads(rest)
 
 
-def items_of(answer: httpx.Response) -> Iterator[Any]:
+def items_of(response: httpx.Response) -> Iterator[Any]:
     """Yields the items of a streaming handler. If the handler returns a value instead, that value is the only item."""
-    kind = requests.media_type(answer)
+    kind = requests.media_type(response)
     if kind == "application/json":
-        if answer.read():
-            yield answer.json()
+        if response.read():
+            yield response.json()
     elif kind == "application/x-ndjson":
-        for item in lines_of(answer):
+        for item in lines_of(response):
             yield item
     else:
-        for piece in answer.iter_text() if kind.startswith("text/") else answer.iter_bytes():
+        for piece in response.iter_text() if kind.startswith("text/") else response.iter_bytes():
             yield piece

@@ -228,14 +228,14 @@ class WorkflowMethods(Feature):
             perform_action(self._api, "Stop", run.name, {"message": "aborted by its creator"}, False, 0)
 
     def _workflow_run_when(
-        self, name: str, holds: Callable[[WorkflowRunInfo], bool], timeout: float | None
+        self, name: str, predicate: Callable[[WorkflowRunInfo], bool], timeout: float | None
     ) -> WorkflowRunInfo:
         """Returns the run when it meets the condition, or in its current state after the timeout."""
         # Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it runs.
-        if holds(first := self.get_workflow_run(name)):
+        if predicate(first := self.get_workflow_run(name)):
             return first
         try:
-            return info_of(self._api.wait_for("workflowruns", name, lambda run: holds(info_of(run)), timeout))
+            return info_of(self._api.wait_for("workflowruns", name, lambda run: predicate(info_of(run)), timeout))
         except TimeoutError:
             return self.get_workflow_run(name)
 

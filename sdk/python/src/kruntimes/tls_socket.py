@@ -91,7 +91,7 @@ class ThreadSafeSocket:
         with self._lock:
             self._inner.close()
 
-    def _when_ready(self, operation: Callable[[], T], usual: int) -> T:
+    def _when_ready(self, operation: Callable[[], T], default_event: int) -> T:
         started = monotonic()
         while True:
             with self._lock:
@@ -102,7 +102,7 @@ class ThreadSafeSocket:
                 except ssl.SSLWantWriteError:
                     event = selectors.EVENT_WRITE
                 except BlockingIOError:
-                    event = usual  # after a shutdown, the socket no longer uses TLS
+                    event = default_event  # after a shutdown, the socket no longer uses TLS
                 descriptor = self._inner.fileno()
             timeout = self._timeout
             if timeout is not None and monotonic() - started >= timeout:
