@@ -137,11 +137,9 @@ export function nextOf(program: Command, before: readonly string[]): Next {
     // The remaining words belong to the user's program.
     if (word === "--") return programArguments;
     if (word.startsWith("-")) {
-      const [name, inline] = splitFlag(word);
-      const option = command.options.find(({ short, long }) => short === name || long === name);
-      const long = option?.long ?? name;
+      const { long, inline, takesValue } = parseFlag(command, word);
       seen.add(long);
-      if (option === undefined || !(option.required || option.optional)) continue;
+      if (!takesValue) continue;
       // Bash completes what follows `--flag=` as a separate word.
       const value = inline === "" && at === before.length - 1 ? undefined : (inline ?? before[++at]);
       if (value === undefined) return afterFlag(long, subjectOf(path, args, seen) ?? run, clusterOf(flags));
@@ -157,6 +155,20 @@ export function nextOf(program: Command, before: readonly string[]): Next {
     command = next;
     path.push(next.name());
   }
+  return nextWord({ command, path, args, flags, seen });
+}
+
+interface ParsedLine {
+  readonly command: Command;
+  readonly path: readonly string[];
+  readonly args: readonly string[];
+  readonly flags: ReadonlyMap<string, string>;
+  /** The long names of all flags on the line, including flags without a value. */
+  readonly seen: ReadonlySet<string>;
+}
+
+/** Determines the completions where a subcommand, an argument or a flag can follow. */
+function nextWord({ command, path, args, flags, seen }: ParsedLine): Next {
   const expected = argumentKinds[path.join(" ")] ?? [];
   const isList = command.registeredArguments.at(-1)?.variadic === true;
   const kind = expected[args.length] ?? (isList ? expected.at(-1) : undefined);
@@ -178,6 +190,13 @@ export function nextOf(program: Command, before: readonly string[]): Next {
     taken: args,
     cluster: clusterOf(flags),
   };
+}
+
+function parseFlag(command: Command, word: string): { long: string; inline: string | undefined; takesValue: boolean } {
+  const [name, inline] = splitFlag(word);
+  const option = command.options.find(({ short, long }) => short === name || long === name);
+  const takesValue = option !== undefined && (option.required || option.optional);
+  return { long: option?.long ?? name, inline, takesValue };
 }
 
 /** Splits `--flag=value`, `-n=value` and `-nvalue`. */

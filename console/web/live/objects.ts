@@ -52,8 +52,7 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
         }
         for (const deletedKey of serverMessage.gone ?? []) objects.delete(deletedKey);
         if (serverMessage.synced) {
-          if (relisted !== undefined)
-            for (const old of [...objects.keys()]) if (!relisted.has(old)) objects.delete(old);
+          if (relisted !== undefined) retainOnly(objects, relisted);
           relisted = undefined;
           synced = true;
         }
@@ -71,6 +70,12 @@ export function useObjects<T extends KubeObject>(selection: Selection | undefine
   }, [key]);
   // Do not show objects that were received for a different selection.
   return state.key === key ? state.value : none;
+}
+
+function retainOnly(objects: Map<string, unknown>, keys: ReadonlySet<string>): void {
+  for (const key of [...objects.keys()]) {
+    if (!keys.has(key)) objects.delete(key);
+  }
 }
 
 /** Watches one object. `isMissing` is set once the object is known not to exist. */

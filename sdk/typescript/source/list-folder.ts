@@ -1,4 +1,5 @@
 /** Adapter: selects the files of a folder that belong in a source. */
+import type { Stats } from "node:fs";
 import { lstat, readdir, readFile, realpath, stat } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
 import ignore, { type Ignore } from "ignore";
@@ -55,6 +56,24 @@ export async function listFolder(
   let entries = 0;
   let bytes = 0;
 
+  function countEntry(): void {
+    if (++entries > sourceLimits.entries) {
+      throw new SourceFolderError(
+        `${directory} has more than ${sourceLimits.entries} files and directories; ${trimAdvice}`,
+      );
+    }
+  }
+
+  function addFile(path: string, real: string, info: Stats): void {
+    if (!info.isFile()) throw invalid(path, "is a socket, a pipe or a device");
+    bytes += info.size;
+    if (bytes > sourceLimits.bytes) {
+      const limit = `${sourceLimits.bytes / 2 ** 20} MiB`;
+      throw new SourceFolderError(`${directory} exceeds the limit of ${limit} at ${path}; ${trimAdvice}`);
+    }
+    files.push({ path, file: real, sizeBytes: info.size, isExecutable: (info.mode & 0o100) !== 0 });
+  }
+
   /** @param parents the real paths of the directories that lead here, ending with the directory to list */
   async function walk(parents: readonly string[], prefix: string, inherited: readonly Rules[]): Promise<void> {
     const currentDirectory = parents.at(-1) ?? root;
@@ -75,29 +94,23 @@ export async function listFolder(
       if (violation !== undefined) throw invalid(path, `cannot be included, because ${violation.message}`);
       const real = linkInfo.isSymbolicLink() ? await follow(root, file, path) : file;
       const info = linkInfo.isSymbolicLink() ? await stat(real) : linkInfo;
-      if (++entries > sourceLimits.entries) {
-        throw new SourceFolderError(
-          `${directory} has more than ${sourceLimits.entries} files and directories; ${trimAdvice}`,
-        );
-      }
+      countEntry();
       if (info.isDirectory()) {
-        if (parents.includes(real)) throw invalid(path, "is a symbolic link to a directory that contains it");
-        if (parents.length >= sourceLimits.depth) throw invalid(path, `is more than ${parents.length - 1} levels deep`);
+        checkNesting(parents, real, path);
         await walk([...parents, real], `${path}/`, rules);
         continue;
       }
-      if (!info.isFile()) throw invalid(path, "is a socket, a pipe or a device");
-      bytes += info.size;
-      if (bytes > sourceLimits.bytes) {
-        const limit = `${sourceLimits.bytes / 2 ** 20} MiB`;
-        throw new SourceFolderError(`${directory} exceeds the limit of ${limit} at ${path}; ${trimAdvice}`);
-      }
-      files.push({ path, file: real, sizeBytes: info.size, isExecutable: (info.mode & 0o100) !== 0 });
+      addFile(path, real, info);
     }
   }
 
   await walk([root], "", await rulesAbove(root));
   return { files, leftOut };
+}
+
+function checkNesting(parents: readonly string[], real: string, path: string): void {
+  if (parents.includes(real)) throw invalid(path, "is a symbolic link to a directory that contains it");
+  if (parents.length >= sourceLimits.depth) throw invalid(path, `is more than ${parents.length - 1} levels deep`);
 }
 
 const invalid = (path: string, problem: string) =>

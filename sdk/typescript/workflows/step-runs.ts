@@ -68,8 +68,15 @@ interface Walk {
   readonly top?: { readonly job: string; readonly attempt: number };
 }
 
+interface Children {
+  readonly runs: readonly Child<Run>[];
+  readonly workflowRuns: readonly Child<WorkflowRun>[];
+  /** All children, each with the attempt that created it. */
+  readonly asCreated: readonly Child<Run | WorkflowRun>[];
+}
+
 function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): void {
-  const { family, steps, missingAttempts, path } = walk;
+  const { family } = walk;
   const jobs = run.status?.jobs ?? {};
   const runs = childrenBy(run, family.runs);
   const created = childrenBy(run, family.workflowRuns);
@@ -78,44 +85,62 @@ function collect(run: WorkflowRun, walk: Walk, order: readonly string[] = []): v
     const { workflowRunName, attempt = 1 } = jobs[child.job] ?? {};
     return workflowRunName === child.object.metadata.name ? { ...child, attempt } : child;
   });
-  const before = [...runs, ...created];
-  for (const id of jobIds([...order, ...Object.keys(jobs), ...before.map(({ job }) => job)])) {
-    const status = jobs[id];
-    const current = status === undefined ? undefined : (status.attempt ?? 1);
-    const titled = status?.steps?.filter(({ title }) => title !== undefined);
-    const titles = new Map(titled?.map((step) => [step.name, printable(shownStepName(step))]));
-    // After a Retry from the failed step, the current attempt includes Runs of earlier attempts.
-    const listed = new Set<string>();
-    if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));
-    for (const attempt of attemptsOf(id, before, current)) {
-      // The children were read after the status, so they can include an attempt that has started since. Matrix instances are
-      // exempt, because a Retry can move an instance to an ID that has had more attempts.
-      if (current !== undefined && attempt > current && id === groupOf(id) && !hasEnded(run.status?.phase ?? "Pending"))
-        continue;
-      const earlier = walk.earlier || attempt !== current;
-      const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
-      const top = walk.top ?? { job: id, attempt };
-      const add = (runName: string, step: string, unconfirmed = false) => {
-        const label = [...path, name, titles.get(step) ?? step].join("/");
-        steps.push({ runName, path: [...path, name, step], label, ...top, earlier, unconfirmed });
-      };
-      const isOf = (child: Child<KubeObject>) =>
-        child.job === id && child.attempt === attempt && !listed.has(child.object.metadata.name);
-      if (status !== undefined && attempt === current) addCurrent(status, add);
-      else for (const { object } of runs.filter(isOf).toSorted(byStart)) add(object.metadata.name, stepOf(object));
-      for (const { object } of path.length + 1 < maxLevels ? workflowRuns.filter(isOf) : []) {
-        // For the current attempt, the status names the authoritative child.
-        if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
-        collect(object, { ...walk, path: [...path, name], earlier, top });
-      }
+  const asCreated = [...runs, ...created];
+  const children: Children = { runs, workflowRuns, asCreated };
+  for (const id of jobIds([...order, ...Object.keys(jobs), ...asCreated.map(({ job }) => job)])) {
+    collectJob(run, id, children, walk);
+    collectMissingAttempts(jobs, id, asCreated, walk);
+  }
+}
+
+/** Collects the step Runs of every attempt of one job. */
+function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreated }: Children, walk: Walk): void {
+  const { steps, path } = walk;
+  const status = run.status?.jobs?.[id];
+  const current = status === undefined ? undefined : (status.attempt ?? 1);
+  const titled = status?.steps?.filter(({ title }) => title !== undefined);
+  const titles = new Map(titled?.map((step) => [step.name, printable(shownStepName(step))]));
+  // After a Retry from the failed step, the current attempt includes Runs of earlier attempts.
+  const listed = new Set<string>();
+  if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));
+  for (const attempt of attemptsOf(id, asCreated, current)) {
+    // The children were read after the status, so they can include an attempt that has started since. Matrix instances are
+    // exempt, because a Retry can move an instance to an ID that has had more attempts.
+    if (current !== undefined && attempt > current && id === groupOf(id) && !hasEnded(run.status?.phase ?? "Pending"))
+      continue;
+    const earlier = walk.earlier || attempt !== current;
+    const name = attempt > 1 || attempt !== current ? attemptName(id, attempt) : id;
+    const top = walk.top ?? { job: id, attempt };
+    const add = (runName: string, step: string, unconfirmed = false) => {
+      const label = [...path, name, titles.get(step) ?? step].join("/");
+      steps.push({ runName, path: [...path, name, step], label, ...top, earlier, unconfirmed });
+    };
+    const isOf = (child: Child<KubeObject>) =>
+      child.job === id && child.attempt === attempt && !listed.has(child.object.metadata.name);
+    if (status !== undefined && attempt === current) addCurrent(status, add);
+    else for (const { object } of runs.filter(isOf).toSorted(byStart)) add(object.metadata.name, stepOf(object));
+    for (const { object } of path.length + 1 < maxLevels ? workflowRuns.filter(isOf) : []) {
+      // For the current attempt, the status names the authoritative child.
+      if (attempt === current && status?.workflowRunName !== object.metadata.name) continue;
+      collect(object, { ...walk, path: [...path, name], earlier, top });
     }
-    // A job with `batch` has no Runs that could be missing.
-    if ((status?.batchName ?? jobs[`${id}.0`]?.batchName) !== undefined) continue;
-    const { attempts = [], former = [] } = status ?? {};
-    for (const { number } of [...attempts, ...former.flatMap((instance) => instance.attempts)].filter(hasRun)) {
-      const isThere = before.some((child) => groupOf(child.job) === groupOf(id) && covers(child, number));
-      if (!isThere) missingAttempts.push([...path, attemptName(groupOf(id), number)].join("/"));
-    }
+  }
+}
+
+/** Records the attempts of a job that started and have no Runs now. */
+function collectMissingAttempts(
+  jobs: Readonly<Record<string, JobStatus>>,
+  id: string,
+  children: Children["asCreated"],
+  { missingAttempts, path }: Walk,
+): void {
+  const status = jobs[id];
+  // A job with `batch` has no Runs that could be missing.
+  if ((status?.batchName ?? jobs[`${id}.0`]?.batchName) !== undefined) return;
+  const { attempts = [], former = [] } = status ?? {};
+  for (const { number } of [...attempts, ...former.flatMap((instance) => instance.attempts)].filter(hasRun)) {
+    const hasChild = children.some((child) => groupOf(child.job) === groupOf(id) && covers(child, number));
+    if (!hasChild) missingAttempts.push([...path, attemptName(groupOf(id), number)].join("/"));
   }
 }
 
