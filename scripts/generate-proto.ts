@@ -127,9 +127,7 @@ function fieldsOf(
     const name = camelCase(field.name);
     const nested = message.nestedType.find((type) => type.name === field.typeName.split(".").at(-1));
     if (nested !== undefined) {
-      if (!nested.options?.mapEntry) throw new Error(`${fieldPath}: declare nested messages at the top level`);
-      if (nested.field.some((part) => types[part.type] !== "string"))
-        throw new Error(`${fieldPath}: only map<string, string>`);
+      checkMapEntry(nested, fieldPath);
       return { number: field.number, name, type: "map" };
     }
     const type = types[field.type];
@@ -156,6 +154,13 @@ function fieldsOf(
       ...(oneof === undefined ? {} : { oneof }),
     };
   });
+}
+
+/** The only nested messages that the codec supports are the entries of a string map. */
+function checkMapEntry(nested: MessageDescriptor, fieldPath: string): void {
+  if (!nested.options?.mapEntry) throw new Error(`${fieldPath}: declare nested messages at the top level`);
+  if (nested.field.some((part) => types[part.type] !== "string"))
+    throw new Error(`${fieldPath}: only map<string, string>`);
 }
 
 function methodOf(method: MethodDescriptor, service: string, file: FileDescriptor): Method {

@@ -101,6 +101,33 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
     seen.add(key);
     queues[rank]?.push(position);
   };
+  yield* enqueueStarts(before, after, enqueue);
+  let tried = 0;
+  for (const queue of queues) {
+    for (const from of queue) {
+      const latest = from.events.findLast(({ now }) => typeof now === "number")?.now;
+      for (const sample of events) {
+        const event = notEarlierThan(sample, latest);
+        if (tried === maxSequences) return tried;
+        tried++;
+        const position = advance(before, after, from, event);
+        if (position === undefined) continue;
+        const differing = differingKeys(position.before, position.after);
+        const keys = from.hadDiverged ? causedBy(event, [before, after], from, differing) : differing;
+        if (keys.length > 0) yield { ...position, keys };
+        enqueue({ ...position, hadDiverged: from.hadDiverged || differing.length > 0 });
+      }
+    }
+  }
+  return tried;
+}
+
+/** Enqueues a position for each start, and yields a difference if the initial snapshots differ. */
+function* enqueueStarts(
+  before: Statechart,
+  after: Statechart,
+  enqueue: (position: Position) => void,
+): Generator<Difference, void> {
   for (const [index, start] of after.starts.entries()) {
     const old = index === 0 ? before.starts[0] : translate(start, before);
     if (old === undefined) continue;
@@ -116,36 +143,28 @@ export function* differences(before: Statechart, after: Statechart): Generator<D
     if (keys.length > 0 && index === 0) yield { ...position, keys };
     enqueue({ ...position, hadDiverged: keys.length > 0 });
   }
-  let tried = 0;
-  for (const queue of queues) {
-    for (const from of queue) {
-      const latest = from.events.findLast(({ now }) => typeof now === "number")?.now;
-      for (const sample of events) {
-        // Each sample has a fixed time, but time must not go backwards within a sequence.
-        const event = sample.now < latest ? { ...sample, now: latest } : sample;
-        if (tried === maxSequences) return tried;
-        tried++;
-        const outcomes = {
-          before: apply(before, from.before.snapshot, event),
-          after: apply(after, from.after.snapshot, event),
-        };
-        if (outcomes.before === undefined && outcomes.after === undefined) continue;
-        const ignoredBy = outcomes.before === undefined ? "old" : outcomes.after === undefined ? "new" : undefined;
-        const position: Position = {
-          ...from,
-          events: [...from.events, event],
-          ignoredBy: [...from.ignoredBy, ignoredBy],
-          before: outcomes.before ?? outcomeOf(from.before.snapshot),
-          after: outcomes.after ?? outcomeOf(from.after.snapshot),
-        };
-        const differing = differingKeys(position.before, position.after);
-        const keys = from.hadDiverged ? causedBy(event, [before, after], from, differing) : differing;
-        if (keys.length > 0) yield { ...position, keys };
-        enqueue({ ...position, hadDiverged: from.hadDiverged || differing.length > 0 });
-      }
-    }
-  }
-  return tried;
+}
+
+/** Each sample has a fixed time, but time must not go backwards within a sequence. */
+function notEarlierThan(sample: AnyEventObject, latest: number | undefined): AnyEventObject {
+  return latest !== undefined && sample.now < latest ? { ...sample, now: latest } : sample;
+}
+
+/** Sends an event to both statecharts. Returns undefined if both ignore it. */
+function advance(before: Statechart, after: Statechart, from: Position, event: AnyEventObject): Position | undefined {
+  const outcomes = {
+    before: apply(before, from.before.snapshot, event),
+    after: apply(after, from.after.snapshot, event),
+  };
+  if (outcomes.before === undefined && outcomes.after === undefined) return undefined;
+  const ignoredBy = outcomes.before === undefined ? "old" : outcomes.after === undefined ? "new" : undefined;
+  return {
+    ...from,
+    events: [...from.events, event],
+    ignoredBy: [...from.ignoredBy, ignoredBy],
+    before: outcomes.before ?? outcomeOf(from.before.snapshot),
+    after: outcomes.after ?? outcomeOf(from.after.snapshot),
+  };
 }
 
 /**

@@ -148,10 +148,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   await world.user.of(namespaces).create({ metadata: { name: namespace } });
   const components = new Components(world, node, system.metadata.uid, defect);
   const disturbances = new Disturbances(world, node);
-  const workload = new (options.functions ? FunctionWorkload : options.batches ? BatchWorkload : Workload)(
-    world,
-    deeds,
-  );
+  const workload = createWorkload(world, options, deeds);
   const operations = new Operations(world, hasPlainRuns ? deeds : 0);
 
   const nodes = options.saving ? new Nodes(world) : undefined;
@@ -161,8 +158,10 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   await workload.begin(options.autoscaling ?? false);
   operations.begin();
   // No deliberate bug concerns schedules, which make a world several minutes longer.
-  if (hasPlainRuns && options.defect === undefined) await useSchedules(world, "large");
-  if (hasPlainRuns && options.defect === undefined) useRunbooks(world, "large");
+  if (hasPlainRuns && options.defect === undefined) {
+    await useSchedules(world, "large");
+    useRunbooks(world, "large");
+  }
   if (nodes) await useSaving(world, nodes);
   if (archive) useArchive(world, archive);
   await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
@@ -207,6 +206,16 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     applied: world.applied,
     asked: world.network.asked,
   };
+}
+
+function createWorkload(
+  world: World,
+  options: SimulationOptions,
+  deeds: number,
+): FunctionWorkload | BatchWorkload | Workload {
+  if (options.functions) return new FunctionWorkload(world, deeds);
+  if (options.batches) return new BatchWorkload(world, deeds);
+  return new Workload(world, deeds);
 }
 
 /** Advances time to `until` (milliseconds since the start), or to the first violation. */

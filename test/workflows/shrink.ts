@@ -32,10 +32,7 @@ const fixedKeys = new Set([
 /** Yields copies of a value that each lack one part, starting with the largest parts. */
 function* simplifications(value: unknown, key = ""): Generator<unknown> {
   if (typeof value === "string" && key === "run") {
-    const [first = "", ...lines] = value.split("\n");
-    for (const index of lines.keys()) yield [first, ...lines.toSpliced(index, 1)].join("\n");
-    const words = first.split(",");
-    for (let index = 1; index < words.length; index++) yield [words.toSpliced(index, 1).join(), ...lines].join("\n");
+    yield* scriptSimplifications(value);
   } else if (typeof value === "string") {
     if (["value", "text", "SAW"].includes(key) && value.includes("${{")) yield "constant";
   } else if (Array.isArray(value)) {
@@ -43,15 +40,26 @@ function* simplifications(value: unknown, key = ""): Generator<unknown> {
     for (const [index, item] of value.entries())
       for (const simpler of simplifications(item)) yield value.with(index, simpler);
   } else if (typeof value === "object" && value !== null) {
-    const entries = Object.entries(value);
-    const variable = entries
-      .filter(([name]) => !fixedKeys.has(name) && !(key === "suspend" && name === "outputs"))
-      .reverse();
-    for (const [name] of variable)
-      if (!essentialKeys.has(name)) yield Object.fromEntries(entries.filter(([other]) => other !== name));
-    for (const [name, item] of variable)
-      for (const simpler of simplifications(item, name)) yield { ...value, [name]: simpler };
+    yield* objectSimplifications(value, key);
   }
+}
+
+function* scriptSimplifications(script: string): Generator<string> {
+  const [first = "", ...lines] = script.split("\n");
+  for (const index of lines.keys()) yield [first, ...lines.toSpliced(index, 1)].join("\n");
+  const words = first.split(",");
+  for (let index = 1; index < words.length; index++) yield [words.toSpliced(index, 1).join(), ...lines].join("\n");
+}
+
+function* objectSimplifications(value: object, key: string): Generator<object> {
+  const entries = Object.entries(value);
+  const variable = entries
+    .filter(([name]) => !fixedKeys.has(name) && !(key === "suspend" && name === "outputs"))
+    .reverse();
+  for (const [name] of variable)
+    if (!essentialKeys.has(name)) yield Object.fromEntries(entries.filter(([other]) => other !== name));
+  for (const [name, item] of variable)
+    for (const simpler of simplifications(item, name)) yield { ...value, [name]: simpler };
 }
 
 /** Removes parts of a scenario until no further part can be removed. `stillFails` must return false for an invalid scenario. */

@@ -40,8 +40,7 @@ export async function checkDecisions(options: DecisionOptions): Promise<boolean>
   for (const { suite, file } of testFiles()) {
     if (file in progress.tests && !options.retest?.test(file)) continue;
     progress.tests[file] = await record(worker, { suite, file });
-    for (const result of Object.values(progress.results))
-      result.passed = result.passed.filter((name) => !name.startsWith(file));
+    forgetPassedTests(progress, file);
     save(path, progress);
   }
 
@@ -54,8 +53,23 @@ export async function checkDecisions(options: DecisionOptions): Promise<boolean>
       : undefined;
     const tests = ownWorker ? allTests : allTests.filter(({ reached }) => reached.includes(id));
     const result = progress.results[id] ?? { passed: [] };
+    const scheduled = schedule(tests, /^machines\/([^/]+)/.exec(file)?.[1] ?? "");
+    await runUntilCaught(id, scheduled, result, ownWorker);
+    progress.results[id] = result;
+    save(path, progress);
+    console.log(`${id} ${description}\n  ${verdictOf(result, tests.length)}`);
+  }
+  return summarize(mutants, progress);
+
+  /** Runs tests against a mutant until one fails or the time is spent, and records the outcomes in `result`. */
+  async function runUntilCaught(
+    id: string,
+    tests: Iterable<RecordedTest>,
+    result: Result,
+    ownWorker: TestWorker | undefined,
+  ): Promise<void> {
     let spent = 0;
-    for (const test of schedule(tests, /^machines\/([^/]+)/.exec(file)?.[1] ?? "")) {
+    for (const test of tests) {
       if (result.failure !== undefined || spent >= options.seconds) break;
       spent += test.seconds;
       if (result.passed.includes(nameOf(test))) continue;
@@ -63,11 +77,12 @@ export async function checkDecisions(options: DecisionOptions): Promise<boolean>
       if (message === undefined) result.passed.push(nameOf(test));
       else if (ownWorker || (await isConfirmed(worker, test, id))) result.failure = { test: nameOf(test), message };
     }
-    progress.results[id] = result;
-    save(path, progress);
-    console.log(`${id} ${description}\n  ${verdictOf(result, tests.length)}`);
   }
-  return summarize(mutants, progress);
+}
+
+function forgetPassedTests(progress: Progress, file: string): void {
+  for (const result of Object.values(progress.results))
+    result.passed = result.passed.filter((name) => !name.startsWith(file));
 }
 
 async function begin({ only, decisions = 0, seed }: DecisionOptions): Promise<Progress> {

@@ -11,6 +11,7 @@ import {
   type HandlesEvent,
   has,
   isSameMessage,
+  type Move,
   number,
   type Oracle,
   type Status,
@@ -160,24 +161,7 @@ export const persistentWorkspaceOracle: Oracle = {
     ]);
     return claims({
       ...shared,
-      "a requested save holds Runs": event.type !== "SAVE_NEEDED" || isSaving(after),
-      "a saved workspace holds Runs": !saveOf(after).archive || "request" in saveOf(after),
-      "the archive is recorded": event.type !== "SAVED" || saveOf(after).archive === field(event, "archive"),
-      "Saved is True exactly while an archive is recorded":
-        (condition(after, "Saved")?.status === "True") === "archive" in saveOf(after),
-      "a failed save is explained, and lets Runs continue":
-        !["SAVE_FAILED", "SAVE_UNSUPPORTED"].includes(event.type) ||
-        (!saveOf(after).request &&
-          String(field(event, "message")).startsWith(String(saveOf(after).error?.slice(0, 100)))),
-      "a delayed transfer is explained, and continues":
-        event.type !== "TRANSFER_DELAYED" || (showsDelay(after, event) && isSaving(after) === isSaving(before)),
-      "a lost workspace is not being restored":
-        after.phase !== "Lost" || condition(after, "Restored")?.reason !== "Restoring",
-      "a discarded save leaves nothing": event.type !== "SAVE_UNNEEDED" || !has(after, "save"),
-      "only a successful restore lets Runs start":
-        has(after, "restoreTime") === (has(before, "restoreTime") || event.type === "RESTORED"),
-      "a failed restore is recorded as the reason, and leaves no finalizer":
-        event.type !== "RESTORE_FAILED" || (after.reason === "RestoreFailed" && effects.includes("removeFinalizer")),
+      ...saveClaims(move),
       "a bound Pod never changes": !has(before, "boundPodUID") || before.boundPodUID === after.boundPodUID,
       "nothing is bound twice": after.phase !== "Bound" || before.phase === "Bound" || before.phase === "Pending",
       "a released workspace is never bound again": before.phase !== "Released" || after.phase !== "Bound",
@@ -211,3 +195,27 @@ export const persistentWorkspaceOracle: Oracle = {
     });
   },
 };
+
+/** The claims about saving and restoring files. */
+function saveClaims({ before, after, event, effects }: Move): Record<string, boolean> {
+  return {
+    "a requested save holds Runs": event.type !== "SAVE_NEEDED" || isSaving(after),
+    "a saved workspace holds Runs": !saveOf(after).archive || "request" in saveOf(after),
+    "the archive is recorded": event.type !== "SAVED" || saveOf(after).archive === field(event, "archive"),
+    "Saved is True exactly while an archive is recorded":
+      (condition(after, "Saved")?.status === "True") === "archive" in saveOf(after),
+    "a failed save is explained, and lets Runs continue":
+      !["SAVE_FAILED", "SAVE_UNSUPPORTED"].includes(event.type) ||
+      (!saveOf(after).request &&
+        String(field(event, "message")).startsWith(String(saveOf(after).error?.slice(0, 100)))),
+    "a delayed transfer is explained, and continues":
+      event.type !== "TRANSFER_DELAYED" || (showsDelay(after, event) && isSaving(after) === isSaving(before)),
+    "a lost workspace is not being restored":
+      after.phase !== "Lost" || condition(after, "Restored")?.reason !== "Restoring",
+    "a discarded save leaves nothing": event.type !== "SAVE_UNNEEDED" || !has(after, "save"),
+    "only a successful restore lets Runs start":
+      has(after, "restoreTime") === (has(before, "restoreTime") || event.type === "RESTORED"),
+    "a failed restore is recorded as the reason, and leaves no finalizer":
+      event.type !== "RESTORE_FAILED" || (after.reason === "RestoreFailed" && effects.includes("removeFinalizer")),
+  };
+}

@@ -129,14 +129,7 @@ export const runOracle: Oracle = {
         after.nominatedPodUID === (move.event.type === "NOMINATE" ? field(move.event, "podUID") : undefined),
       ...common({ terminal }, move),
       ...finished({ terminal }, move, "Succeeded"),
-      "a placed Run has its Pod and its UID": !placed || (has(after, "assignedPod") && has(after, "assignedPodUID")),
-      "a Pending Run has no Pod": after.phase !== "Pending" || (!has(after, "assignedPod") && !has(after, "startTime")),
-      "a Paused Run has saved files and no Pod":
-        after.phase !== "Paused" ||
-        (has(after, "snapshot") && !has(after, "assignedPod") && !has(after, "assignedPodUID")),
-      "saved files are kept until the session is Ready again or has ended":
-        !has(before, "snapshot") ||
-        has(after, "snapshot") !== (after.phase === "Ready" || terminal.includes(after.phase)),
+      ...podClaims(move, placed),
       "an attempt is spent exactly by a claim": number(after.attempt) === number(before.attempt) + (claimed ? 1 : 0),
       "the epoch rises exactly with an assignment":
         number(after.assignmentEpoch) === number(before.assignmentEpoch) + (assigned ? 1 : 0),
@@ -162,17 +155,37 @@ export const runOracle: Oracle = {
       "a success has exit code 0": after.phase !== "Succeeded" || after.exitCode === 0,
       "only a running attempt installs": after.reason !== "InstallingDependencies" || after.phase === "Running",
       "an attempt does not inherit the time of an installation": !claimed || !has(after, "installedTime"),
-      "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),
-      "artifacts are those of the last attempt, and are reported with its result":
-        !has(after, "artifactRefs") ||
-        (["Succeeded", "Failed", "Timeout", "Cancelled"].includes(after.phase) &&
-          JSON.stringify(after.artifactRefs) === JSON.stringify(field(move.event, "artifactRefs"))),
-      "outputs are those of the last attempt, and are told with its end":
-        !has(after, "outputs") ||
-        (terminal.includes(after.phase) &&
-          JSON.stringify(after.outputs) === JSON.stringify(field(move.event, "outputs"))),
-      "an end of a claimed attempt has a duration":
-        !terminal.includes(after.phase) || has(after, "duration") === has(after, "startTime"),
+      ...resultClaims(move),
     });
   },
 };
+
+/** The claims about the result of a Run. */
+function resultClaims({ after, event }: Move): Record<string, boolean> {
+  return {
+    "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),
+    "artifacts are those of the last attempt, and are reported with its result":
+      !has(after, "artifactRefs") ||
+      (["Succeeded", "Failed", "Timeout", "Cancelled"].includes(after.phase) &&
+        JSON.stringify(after.artifactRefs) === JSON.stringify(field(event, "artifactRefs"))),
+    "outputs are those of the last attempt, and are told with its end":
+      !has(after, "outputs") ||
+      (terminal.includes(after.phase) && JSON.stringify(after.outputs) === JSON.stringify(field(event, "outputs"))),
+    "an end of a claimed attempt has a duration":
+      !terminal.includes(after.phase) || has(after, "duration") === has(after, "startTime"),
+  };
+}
+
+/** The claims about where a Run and its files are. */
+function podClaims({ before, after }: Move, placed: boolean): Record<string, boolean> {
+  return {
+    "a placed Run has its Pod and its UID": !placed || (has(after, "assignedPod") && has(after, "assignedPodUID")),
+    "a Pending Run has no Pod": after.phase !== "Pending" || (!has(after, "assignedPod") && !has(after, "startTime")),
+    "a Paused Run has saved files and no Pod":
+      after.phase !== "Paused" ||
+      (has(after, "snapshot") && !has(after, "assignedPod") && !has(after, "assignedPodUID")),
+    "saved files are kept until the session is Ready again or has ended":
+      !has(before, "snapshot") ||
+      has(after, "snapshot") !== (after.phase === "Ready" || terminal.includes(after.phase)),
+  };
+}

@@ -222,7 +222,6 @@ const jobRules: Oracle = {
   check: (move) => {
     const { before, after, effects } = move;
     const steps = stepsOf(after);
-    const isEnd = ends.includes(after.phase);
     const isRepeat = isActive(before) && after.phase === "Queued";
     return claims({
       ...common({ terminal: ends }, move),
@@ -257,22 +256,7 @@ const jobRules: Oracle = {
         effects.includes("saveWorkspace") === (move.event.type === "GATE_WAITING"),
       "a job that stays says why":
         move.event.type !== "SAVE_PROBLEM" || after.cannotMove === field(move.event, "message"),
-      "no step outlives its job": !isEnd || steps.every(hasEnded),
-      "a job succeeds only by its steps": after.phase !== "Succeeded" || (steps.length > 0 && steps.every(endedWell)),
-      "a job with a bad step does not succeed":
-        after.phase !== "Succeeded" || !steps.some((each) => each.phase === "Failed" && each.continued !== true),
-      "steps are listed when the job is ready":
-        after.phase === "Waiting" ? has(after, "steps") === has(before, "steps") : isEnd || steps.length > 0,
-      "a step never disappears": steps.length >= stepsOf(before).length,
-      "an artifact is never withdrawn, but by another attempt":
-        isRepeat ||
-        Object.keys((before.artifacts ?? {}) as object).every((name) => name in ((after.artifacts ?? {}) as object)),
-      "a skipped job never began": after.phase !== "Skipped" || !has(after, "startTime"),
-      "an end without success has a reason and a message":
-        !isEnd || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
-      "outputs are told with the end": reportsOutputs(move),
-      "only a failure is passed over":
-        !has(after, "continued") || after.phase === "Failed" || move.event.type === "SKIP_REQUESTED",
+      ...jobResultClaims(move, isRepeat),
     });
   },
 };
@@ -294,3 +278,28 @@ export const jobOracle = deciding(
   },
   jobRules,
 );
+
+/** The claims about the steps and the result of a job. */
+function jobResultClaims(move: Move, isRepeat: boolean): Record<string, boolean> {
+  const { before, after } = move;
+  const steps = stepsOf(after);
+  const isEnd = ends.includes(after.phase);
+  return {
+    "no step outlives its job": !isEnd || steps.every(hasEnded),
+    "a job succeeds only by its steps": after.phase !== "Succeeded" || (steps.length > 0 && steps.every(endedWell)),
+    "a job with a bad step does not succeed":
+      after.phase !== "Succeeded" || !steps.some((each) => each.phase === "Failed" && each.continued !== true),
+    "steps are listed when the job is ready":
+      after.phase === "Waiting" ? has(after, "steps") === has(before, "steps") : isEnd || steps.length > 0,
+    "a step never disappears": steps.length >= stepsOf(before).length,
+    "an artifact is never withdrawn, but by another attempt":
+      isRepeat ||
+      Object.keys((before.artifacts ?? {}) as object).every((name) => name in ((after.artifacts ?? {}) as object)),
+    "a skipped job never began": after.phase !== "Skipped" || !has(after, "startTime"),
+    "an end without success has a reason and a message":
+      !isEnd || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
+    "outputs are told with the end": reportsOutputs(move),
+    "only a failure is passed over":
+      !has(after, "continued") || after.phase === "Failed" || move.event.type === "SKIP_REQUESTED",
+  };
+}

@@ -44,6 +44,16 @@ export function discardedAttemptRules(world: World): Rule {
       const artifacts = Object.values(status.artifacts ?? {}).filter((ref) => !producers.has(runUidOf(ref)));
       check(subject, [...Object.keys(status.outputs ?? {}), ...artifacts.map(({ name }) => name)]);
     }
+    discardReplacedRuns(flow, old, reopened, continued);
+  }
+
+  function discardReplacedRuns(
+    flow: WorkflowRun,
+    old: WorkflowRun,
+    reopened: readonly JobView[],
+    continued: readonly JobView[],
+  ): void {
+    const isRetry = attemptOf(flow) > attemptOf(old);
     const kept = jobsOf(world, flow)
       .filter(({ key }) => !reopened.some((job) => job.key === key))
       .concat(continued)

@@ -32,6 +32,18 @@ export const retryRules = (world: World): Rule => ({
   }),
 });
 
+/** A job of the previous attempt, and how a Retry or Skip affects it. */
+interface RetriedJob {
+  readonly job: JobView;
+  /** The same job or matrix instance in the new attempt. */
+  readonly successors: readonly JobView[];
+  readonly isStale: boolean;
+  readonly hasGate: boolean;
+  readonly cleanup: ReturnType<typeof cleanupAfter>;
+  /** Whether the job has a gate before a job that reads the outputs that a Skip supplied. */
+  readonly guardsSupplied: boolean;
+}
+
 function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
   const retry: WorkflowActionSpec["retry"] =
     retryOfCaller(world, flow) ?? appliedBy(world, flow, old).find(({ action }) => action === "Retry")?.retry ?? {};
@@ -77,34 +89,49 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     if (hasGate && (guardsSupplied || precedes(id, (other) => usesInput(jobs[other])))) {
       world.check("an approval holds only for the approved inputs", kept === undefined, subject, details);
     }
-    if (kept !== undefined) {
-      // A Skip keeps the values of an earlier Skip, unless it skips a dependency of that job.
-      const staysSkipped =
-        status.reason === "SkippedByUser" &&
-        skipped.length > 0 &&
-        !dependenciesOf(jobs, id).some((need) => skipped.includes(need));
-      const wasStopped = status.phase === "Cancelled" || (status.phase === "Skipped" && status.reason === "Stopped");
-      const isUnanswered = wasStopped && job.key === id && spec.steps?.some(({ suspend }) => suspend?.approvers);
-      const isBypassed = isUnanswered && skipped.length === 0 && precedes(id, runsAgain);
-      const isValid =
-        !isBypassed &&
-        (!isStale || staysSkipped) &&
-        !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
-        !readsChangedStrategy(job, kept, old, flow) &&
-        successors.some((each) => jsonEqual(each.status, status));
-      world.check("a kept result is still valid", isValid, subject, details);
-    }
+    const retried = { job, successors, isStale, hasGate, cleanup, guardsSupplied };
+    if (kept !== undefined) checkKeptResult(retried, kept);
     const next = successors.find((each) => each.status.steps !== undefined && !hasEnded(each.status.phase));
-    if (next !== undefined) {
-      const keepsSteps = next.status.steps?.some(({ phase }) => phase === "Succeeded");
-      const isIntact = !cleanup.isUndone && !(keepsSteps && cleanup.mayBeUndone && !ignoresCleanup(world, flow, old));
-      world.check(
-        "a kept result is still valid",
-        retry.fromFailedStep === true && !isStale && isIntact,
-        subject,
-        details,
-      );
-    }
+    if (next !== undefined) checkContinuedJob(retried, next);
+    checkReopenedCall(retried);
+    // A job with a condition can be reopened only to be skipped.
+    const startsAgain = successors.length > 0 && kept === undefined && (next !== undefined || spec.if === undefined);
+    if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(world, job, next);
+    if (status.phase === "Succeeded") checkSuccessfulJob(retried, kept);
+  }
+
+  function checkKeptResult({ job, successors, isStale, cleanup }: RetriedJob, kept: JobView): void {
+    const { id, subject, spec, status } = job;
+    // A Skip keeps the values of an earlier Skip, unless it skips a dependency of that job.
+    const staysSkipped =
+      status.reason === "SkippedByUser" &&
+      skipped.length > 0 &&
+      !dependenciesOf(jobs, id).some((need) => skipped.includes(need));
+    const wasStopped = status.phase === "Cancelled" || (status.phase === "Skipped" && status.reason === "Stopped");
+    const isUnanswered = wasStopped && job.key === id && spec.steps?.some(({ suspend }) => suspend?.approvers);
+    const isBypassed = isUnanswered && skipped.length === 0 && precedes(id, runsAgain);
+    const isValid =
+      !isBypassed &&
+      (!isStale || staysSkipped) &&
+      !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
+      !readsChangedStrategy(job, kept, old, flow) &&
+      successors.some((each) => jsonEqual(each.status, status));
+    world.check("a kept result is still valid", isValid, subject, details);
+  }
+
+  function checkContinuedJob({ job: { subject }, isStale, cleanup }: RetriedJob, next: JobView): void {
+    const keepsSteps = next.status.steps?.some(({ phase }) => phase === "Succeeded");
+    const isIntact = !cleanup.isUndone && !(keepsSteps && cleanup.mayBeUndone && !ignoresCleanup(world, flow, old));
+    world.check(
+      "a kept result is still valid",
+      retry.fromFailedStep === true && !isStale && isIntact,
+      subject,
+      details,
+    );
+  }
+
+  function checkReopenedCall({ job, successors, isStale, cleanup, guardsSupplied }: RetriedJob): void {
+    const { subject, spec, status } = job;
     const reopened = successors.find((each) => each.key === job.key && !hasEnded(each.status.phase));
     const call = reopened?.status.opened?.call;
     if (call) world.check("a kept result is still valid", !isStale && !cleanup.isUndone, subject, details);
@@ -119,10 +146,11 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
       /run\./.test(JSON.stringify([spec.with, spec.if]));
     if (reopened && hasResults && !mayRestart && conditionValue(spec.if, { cancelled: false }) !== false)
       world.check("a successful job runs again only for a reason", call !== undefined, subject, details);
-    // A job with a condition can be reopened only to be skipped.
-    const startsAgain = successors.length > 0 && kept === undefined && (next !== undefined || spec.if === undefined);
-    if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(world, job, next);
-    if (status.phase !== "Succeeded") continue;
+  }
+
+  function checkSuccessfulJob(retried: RetriedJob, kept: JobView | undefined): void {
+    const { job, successors, isStale, hasGate, cleanup, guardsSupplied } = retried;
+    const { id, subject, spec } = job;
     const hasReason =
       cleanup.mayBeNeededAgain ||
       guardsSupplied ||

@@ -102,7 +102,11 @@ export function actionRules(world: World, report: Report): Rule {
     }
     if (phase === "Succeeded" && !repeatable.includes(spec.action))
       report("what changes a run is recorded", subject, `${phase} ${reason}`);
-    if (!isTarget) return;
+    if (isTarget) checkReason(subject, reason, flow);
+  }
+
+  /** Checks the reason of an action without a record against the state of its target. */
+  function checkReason(subject: string, reason: string, flow: WorkflowRun): void {
     const { creationTimestamp, deletionTimestamp } = flow.metadata;
     const age = world.clock.now() - (parseTime(creationTimestamp) ?? 0);
     // The target did not exist yet when it was looked up.
@@ -172,6 +176,12 @@ function effects(flow: WorkflowRun, old: WorkflowRunStatus | undefined, world: W
     status.observedSpecShutdown !== shutdown
   )
     found.push({ what: `shutdown ${shutdown}`, by: [shutdown] });
+  return [...found, ...gateEffects(status, old)];
+}
+
+/** Returns the gates that a write approves or stops. */
+function gateEffects(status: WorkflowRunStatus, old: WorkflowRunStatus | undefined): Effect[] {
+  const found: Effect[] = [];
   for (const [id, job] of Object.entries(status.jobs ?? {})) {
     for (const { name, phase, reason, gate } of job.steps ?? []) {
       const before = old?.jobs?.[id]?.steps?.find((step) => step.name === name);

@@ -88,15 +88,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     if (run.spec.mode?.task?.chunk !== undefined) return;
     const exit = exits.get(executionKey(id));
     const description = `${JSON.stringify(exit)}, and the Run says ${status.phase} ${reason} ${status.exitCode}`;
-    if (status.phase === "Succeeded") {
-      if (exit?.cause !== "exited" || exit.exitCode !== 0)
-        report("Succeeded means that the program exited with 0", subject, description);
-      const script = scripts.get(executionKey(id));
-      const names = (status.artifactRefs ?? []).map(({ name }) => name).sort();
-      if (!jsonEqual(names, [...(script?.artifacts ?? [])].sort())) {
-        report("artifacts are those of the program", subject, `${script?.artifacts}, not ${names}`);
-      }
-    }
+    if (status.phase === "Succeeded") checkSuccess(status, subject, id, description);
     checkOutputs(status, subject, executionKey(id));
     if (reason === "ExitNonZero" && (exit === undefined || exit.exitCode === 0)) {
       report("ExitNonZero means another exit code than 0", subject, description);
@@ -108,6 +100,17 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
       report("only a limit can be exceeded", subject, description);
     if (isTerminal(status.phase) && !takenAway.has(reason ?? "") && claims.get(executionKey(id)) === undefined) {
       report("an attempt that ended was claimed", subject, description);
+    }
+  }
+
+  function checkSuccess(status: RunStatus, subject: string, id: ExecutionId, description: string): void {
+    const exit = exits.get(executionKey(id));
+    if (exit?.cause !== "exited" || exit.exitCode !== 0)
+      report("Succeeded means that the program exited with 0", subject, description);
+    const script = scripts.get(executionKey(id));
+    const names = (status.artifactRefs ?? []).map(({ name }) => name).sort();
+    if (!jsonEqual(names, [...(script?.artifacts ?? [])].sort())) {
+      report("artifacts are those of the program", subject, `${script?.artifacts}, not ${names}`);
     }
   }
 

@@ -31,6 +31,10 @@ export function shutdownRules(report: Report): Rule {
       if (status.phase !== "Stopping" && status.phase !== "Failed")
         report("a run that is asked to end does not go on", subject, status.phase);
     }
+    checkNewWork(subject, status, old);
+  }
+
+  function checkNewWork(subject: string, status: WorkflowRunStatus, old: WorkflowRunStatus): void {
     for (const [id, job] of Object.entries(status.jobs ?? {})) {
       const fresh = begun(job, old.jobs?.[id]);
       // A matrix only lists its instances.
@@ -38,7 +42,8 @@ export function shutdownRules(report: Report): Rule {
       const what = `${fresh}: ${JSON.stringify(old.jobs?.[id])} to ${JSON.stringify(job)}`;
       const isHeld = old.phase === "Suspended" && status.phase === "Suspended";
       if (isHeld) report("nothing new begins in a suspended run", `${subject} job ${id}`, what);
-      if (now === "Terminate") report("nothing new begins in a terminated run", `${subject} job ${id}`, what);
+      if (status.shutdown === "Terminate")
+        report("nothing new begins in a terminated run", `${subject} job ${id}`, what);
     }
   }
 

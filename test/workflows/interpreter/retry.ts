@@ -25,6 +25,25 @@ import { mightBypass, stoppedForApproval } from "./stopped-gates.ts";
 import { isUndone, mayBeUndone, undoesOf, undoneAndNeeded } from "./undone.ts";
 import { declarationsOf, expandMatrix, resolveInputs } from "./values.ts";
 
+/** The jobs that a Retry runs again, grouped by cause, and the state that it builds for the next attempt. */
+interface RetryPlan {
+  readonly program: Program;
+  readonly retry: RetrySpec;
+  readonly applied: Set<string>;
+  readonly old: StoredRun;
+  /** The old results, with the new inputs and attempt number. */
+  readonly current: StoredRun;
+  readonly next: StoredRun;
+  readonly changedInputs: readonly string[];
+  readonly requested: readonly string[];
+  readonly changed: readonly string[];
+  readonly recomputed: readonly string[];
+  readonly gated: readonly string[];
+  readonly forCleanup: readonly string[];
+  readonly dependents: readonly string[];
+  isSelected(id: string, result: JobResult, index?: number): boolean;
+}
+
 /** Returns the state in which the next attempt starts, or undefined if the Retry is rejected. */
 export function applyRetry(
   program: Program,
@@ -106,82 +125,35 @@ export function applyRetry(
     requested.push(...stopped);
   }
   const dependents = dependentsOf([...requested, ...gated, ...forCleanup]);
-  const keepsInstances = (id: string) =>
-    resultOf(id).instances && ![...changed, ...dependents, ...gated, ...forCleanup].includes(id);
+  const plan: RetryPlan = {
+    program,
+    retry,
+    applied,
+    old,
+    current,
+    next,
+    changedInputs,
+    requested,
+    changed,
+    recomputed,
+    gated,
+    forCleanup,
+    dependents,
+    isSelected,
+  };
+  const keepsInstances = (id: string) => resultOf(id).instances && !rerunsWholeJob(plan, id);
   const isInvalid = (id: string) => !tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
   if (recomputed.filter(keepsInstances).some(isInvalid)) return undefined;
   for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
     if (jobs.length > 0) applied.add(`Retry: reruns jobs (${cause})`);
   }
   for (const id of ids) {
-    const result = resultOf(id);
-    const isOutdated = [...changed, ...dependents].includes(id);
-    for (const [index, { hasBatch, phase, matrix }] of (result.instances ?? [result]).entries()) {
-      if (matrix && (!keepsInstances(id) || (recomputed.includes(id) && hasMoved(current, id, index)))) continue;
-      if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated && !isUndone(old, id))
-        next.continuedBatches.add(instanceKey(id, matrix));
-    }
-    if (isOutdated || gated.includes(id) || forCleanup.includes(id)) continue;
-    if (!requested.includes(id)) next.jobs.set(id, result);
-    else {
-      for (const [index, instance] of result.instances?.entries() ?? []) {
-        if (isSelected(id, instance, index)) continue;
-        if (recomputed.includes(id) && usesChangedStrategy(current, id, index)) continue;
-        next.keptInstances.set(instanceKey(id, instance.matrix), instance);
-      }
-    }
+    continueBatches(plan, id);
+    keepResults(plan, id);
   }
   for (const id of ids.filter((each) => !next.jobs.has(each))) {
     if (!dependents.includes(id) && !isWanted(id)) continue;
-    const isStale =
-      changedInputs.length > 0 ||
-      gated.includes(id) ||
-      isUndone(old, id) ||
-      dependents.includes(id) ||
-      (forCleanup.includes(id) && "strategy" in specOf(id));
-    const followsCleanupJob = retry.fromFailedStep && !retry.ignoreCleanup && mayBeUndone(old, id);
-    const isWhole = [...changed, ...dependents, ...gated, ...forCleanup].includes(id);
-    const remaining =
-      recomputed.includes(id) && !isWhole && tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
-    for (const [index, result] of (resultOf(id).instances ?? [resultOf(id)]).entries()) {
-      const key = instanceKey(id, result.matrix);
-      if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
-      if (result.phase === "Succeeded" || next.keptInstances.has(key)) continue;
-      if (result.called) {
-        const { failedItems = false, fromFailedStep = false, ignoreCleanup = false, restartSuccessful } = retry;
-        const startsAgain =
-          followsCleanupJob ||
-          isUndone(old, id) ||
-          [...changed, ...dependents, ...gated, ...(result.matrix ? forCleanup : [])].includes(id) ||
-          (remaining && instanceKey(id, remaining[index]) !== key) ||
-          JSON.stringify(specOf(id).with ?? {}).includes("run.attempt") ||
-          (restartSuccessful && !failedItems && !fromFailedStep);
-        const inner =
-          !startsAgain &&
-          applyRetry(program, result.called, { failedItems, fromFailedStep, ignoreCleanup }, applied, true);
-        if (inner) next.continuedCalls.set(key, { last: result.called, next: inner });
-        else if (fromFailedStep) return undefined;
-      }
-      if (!retry.fromFailedStep) continue;
-      const { steps, isIntact } = stepsToKeep(program, specOf(id).steps ?? [], result);
-      const { workspace } = result;
-      const isOverridden =
-        anyStepRan(steps) && stepsToKeep(program, specOf(id).steps ?? [], result, retry.ignoreCleanup).isIntact;
-      if (workspace && (isIntact || isOverridden) && !isStale && specOf(id).isolation !== "Pod") {
-        const isMixed = mixesAttempts(program, specOf(id), workflow.env, steps);
-        if (isMixed || (followsCleanupJob && anyStepRan(steps))) {
-          if (isMixed) applied.add("Retry: a job would see two attempt numbers");
-          if (followsCleanupJob) applied.add("Retry: a job cannot continue after a cleanup job");
-          return undefined;
-        }
-        if (!isIntact) applied.add("Retry: ignores a cleanup step");
-        if (anyStepRan(steps)) applied.add("Retry: keeps the steps before a failed step");
-        next.continuedJobs.set(key, { steps, workspace, artifacts: workspace.artifacts });
-      } else if (anyStepRan(steps)) {
-        applied.add("Retry: a job cannot continue");
-        return undefined;
-      }
-    }
+    if (!continueJob(plan, id)) return undefined;
   }
   const producers = new Map(next.jobs);
   for (const id of recomputed.filter(keepsInstances).filter(isWanted)) {
@@ -194,6 +166,113 @@ export function applyRetry(
   if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
+}
+
+function rerunsWholeJob({ changed, dependents, gated, forCleanup }: RetryPlan, id: string): boolean {
+  return [...changed, ...dependents, ...gated, ...forCleanup].includes(id);
+}
+
+function followsCleanupJob({ retry, old }: RetryPlan, id: string): boolean {
+  return retry.fromFailedStep === true && !retry.ignoreCleanup && mayBeUndone(old, id);
+}
+
+/** Marks the Batches of a job that repeat only their failed items. */
+function continueBatches(plan: RetryPlan, id: string): void {
+  const { retry, old, current, next, changed, recomputed, dependents } = plan;
+  const result = required(old.jobs.get(id));
+  const keepsInstances = result.instances && !rerunsWholeJob(plan, id);
+  const isOutdated = [...changed, ...dependents].includes(id);
+  for (const [index, { hasBatch, phase, matrix }] of (result.instances ?? [result]).entries()) {
+    if (matrix && (!keepsInstances || (recomputed.includes(id) && hasMoved(current, id, index)))) continue;
+    if (retry.failedItems && hasBatch && phase !== "Succeeded" && !isOutdated && !isUndone(old, id))
+      next.continuedBatches.add(instanceKey(id, matrix));
+  }
+}
+
+/** Copies the results of a job or its instances to the next attempt, unless they run again. */
+function keepResults(plan: RetryPlan, id: string): void {
+  const { old, current, next, requested, recomputed, isSelected } = plan;
+  const result = required(old.jobs.get(id));
+  if (rerunsWholeJob(plan, id)) return;
+  if (!requested.includes(id)) {
+    next.jobs.set(id, result);
+    return;
+  }
+  for (const [index, instance] of result.instances?.entries() ?? []) {
+    if (isSelected(id, instance, index)) continue;
+    if (recomputed.includes(id) && usesChangedStrategy(current, id, index)) continue;
+    next.keptInstances.set(instanceKey(id, instance.matrix), instance);
+  }
+}
+
+/** Keeps the finished work inside a job that runs again. Returns false if the Retry must be rejected. */
+function continueJob(plan: RetryPlan, id: string): boolean {
+  const { retry, old, current, next, recomputed } = plan;
+  const spec = required(old.workflow.jobs[id]);
+  const job = required(old.jobs.get(id));
+  const remaining =
+    recomputed.includes(id) && !rerunsWholeJob(plan, id) && tryEvaluate(() => expandMatrix(spec, runContexts(current)));
+  for (const [index, result] of (job.instances ?? [job]).entries()) {
+    const key = instanceKey(id, result.matrix);
+    if (remaining && !remaining.some((matrix) => instanceKey(id, matrix) === key)) continue;
+    if (result.phase === "Succeeded" || next.keptInstances.has(key)) continue;
+    const hasNewIndex = remaining ? instanceKey(id, remaining[index]) !== key : false;
+    if (!continueCall(plan, id, result, hasNewIndex)) return false;
+    if (retry.fromFailedStep && !continueSteps(plan, id, result)) return false;
+  }
+  return true;
+}
+
+/** Applies the Retry to the workflow that a job called, if any. Returns false if the Retry must be rejected. */
+function continueCall(plan: RetryPlan, id: string, result: JobResult, hasNewIndex: boolean): boolean {
+  if (!result.called) return true;
+  const { program, retry, applied, old, next, changed, gated, forCleanup, dependents } = plan;
+  const spec = required(old.workflow.jobs[id]);
+  const { failedItems = false, fromFailedStep = false, ignoreCleanup = false, restartSuccessful } = retry;
+  const startsAgain =
+    followsCleanupJob(plan, id) ||
+    isUndone(old, id) ||
+    [...changed, ...dependents, ...gated, ...(result.matrix ? forCleanup : [])].includes(id) ||
+    hasNewIndex ||
+    JSON.stringify(spec.with ?? {}).includes("run.attempt") ||
+    (restartSuccessful && !failedItems && !fromFailedStep);
+  const inner =
+    !startsAgain && applyRetry(program, result.called, { failedItems, fromFailedStep, ignoreCleanup }, applied, true);
+  if (!inner) return !fromFailedStep;
+  next.continuedCalls.set(instanceKey(id, result.matrix), { last: result.called, next: inner });
+  return true;
+}
+
+/** Keeps the steps before the failed step. Returns false if the Retry must be rejected. */
+function continueSteps(plan: RetryPlan, id: string, result: JobResult): boolean {
+  const { program, retry, applied, old, next, changedInputs, gated, forCleanup, dependents } = plan;
+  const spec = required(old.workflow.jobs[id]);
+  const isStale =
+    changedInputs.length > 0 ||
+    gated.includes(id) ||
+    isUndone(old, id) ||
+    dependents.includes(id) ||
+    (forCleanup.includes(id) && "strategy" in spec);
+  const isAfterCleanup = followsCleanupJob(plan, id);
+  const { steps, isIntact } = stepsToKeep(program, spec.steps ?? [], result);
+  const { workspace } = result;
+  const isOverridden =
+    anyStepRan(steps) && stepsToKeep(program, spec.steps ?? [], result, retry.ignoreCleanup).isIntact;
+  if (workspace && (isIntact || isOverridden) && !isStale && spec.isolation !== "Pod") {
+    const isMixed = mixesAttempts(program, spec, old.workflow.env, steps);
+    if (isMixed || (isAfterCleanup && anyStepRan(steps))) {
+      if (isMixed) applied.add("Retry: a job would see two attempt numbers");
+      if (isAfterCleanup) applied.add("Retry: a job cannot continue after a cleanup job");
+      return false;
+    }
+    if (!isIntact) applied.add("Retry: ignores a cleanup step");
+    if (anyStepRan(steps)) applied.add("Retry: keeps the steps before a failed step");
+    next.continuedJobs.set(instanceKey(id, result.matrix), { steps, workspace, artifacts: workspace.artifacts });
+  } else if (anyStepRan(steps)) {
+    applied.add("Retry: a job cannot continue");
+    return false;
+  }
+  return true;
 }
 
 function isCleanupJob(run: StoredRun, job: JobSpec): boolean {

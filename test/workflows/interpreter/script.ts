@@ -1,6 +1,6 @@
 import { matchesGlob } from "node:path";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
-import { readScript } from "#test/simulation/script.ts";
+import { readScript, type Script } from "#test/simulation/script.ts";
 import { describeExecution, sourceFile } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
 import { type Result, type RunState, retryApplies, type StepScope } from "./state.ts";
@@ -28,13 +28,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     const { saw = "" } = outputs;
     executions.push(describeExecution(saw, downloads, workspace.files[sourceFile]));
     Object.assign(workspace.files, files);
-    const hasExited = time.after(program.durationMs + time.drawLatency(0.3));
-    yield anyOf(hasExited, time.after(timeoutOf(step)), isCancelled);
-    // A script can still exit while the request to stop it is on its way.
-    if (isCancelled()) yield anyOf(hasExited, time.latency());
-    const phase = hasExited() ? (program.exitCode ? "Failed" : "Succeeded") : isCancelled() ? "Cancelled" : "Failed";
-    if (phase === "Failed" && !hasExited()) applied.add("step: times out");
-    const causes = [hasExited() ? (program.exitCode ?? 0) : "Timeout"] as const;
+    const { phase, causes } = yield* waitForExit(scope, step, program);
     yield time.latency();
     if (phase !== "Failed" || attempt >= (step.retry?.attempts ?? 1) || !retryApplies(step.retry, causes)) {
       if (phase === "Succeeded") for (const name of artifacts) workspace.artifacts[name] = saw;
@@ -43,6 +37,24 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     applied.add("step: retry");
     yield anyOf(isCancelled, time.after(backoffOf(step.retry, attempt)));
   }
+}
+
+/** Waits until a script exits, times out or is cancelled. */
+function* waitForExit(
+  scope: StepScope,
+  step: StepSpec,
+  program: Script["program"],
+): Task<Pick<Result, "phase" | "causes">> {
+  const { isCancelled } = scope;
+  const { time, applied } = scope.run;
+  const hasExited = time.after(program.durationMs + time.drawLatency(0.3));
+  yield anyOf(hasExited, time.after(timeoutOf(step)), isCancelled);
+  // A script can still exit while the request to stop it is on its way.
+  if (isCancelled()) yield anyOf(hasExited, time.latency());
+  const phase = hasExited() ? (program.exitCode ? "Failed" : "Succeeded") : isCancelled() ? "Cancelled" : "Failed";
+  if (phase === "Failed" && !hasExited()) applied.add("step: times out");
+  const causes = [hasExited() ? (program.exitCode ?? 0) : "Timeout"] as const;
+  return { phase, causes };
 }
 
 /** A job moves before a script starts. The move takes time, and changes nothing else. */

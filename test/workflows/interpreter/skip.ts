@@ -74,8 +74,44 @@ export function applySkip(
     applied.add("Skip: supplies no values after the job's own gate");
     return undefined;
   }
-  const repeated = gated.filter((other) => other !== id);
   const notRunning = instances?.some(({ isFailFastVictim }) => isFailFastVictim) ? undefined : id;
+  const { repeated, continuing } = findRepeatedJobs(program, old, current, { id, gated, notRunning }, applied);
+  const reopened = reopenedBy(old, id, repeated);
+  const followsRepeat = [id, ...dependenciesOf(workflow, id)].some((other) => repeated.includes(other));
+  if (followsRepeat && (instances || mustRun(current, id, repeated, reopened))) {
+    applied.add("Skip: a job must run after a repeated job");
+    return undefined;
+  }
+  if (gated.some((other) => dependenciesOf(workflow, id).includes(other)))
+    applied.add("Skip: an earlier gate asks again");
+  for (const [other, result] of old.jobs) if (!reopened.includes(other)) next.jobs.set(other, result);
+  if (instances) next.startedMatrices.add(id);
+  else next.jobs.set(id, skipped);
+  if (!instances && attempts.has(id)) next.attempts.set(id, required(attempts.get(id)) + 1);
+  keepInstances(program, old, next, { id, selected, skipped }, applied);
+  for (const other of continuing) {
+    applied.add("Skip: a stopped gate asks again");
+    if (!dependenciesOf(workflow, other).some((need) => reopened.includes(need)))
+      keepFinishedWork(program, old, next, other, applied);
+  }
+  const producers = new Map(next.jobs);
+  if (instances && notRunning) producers.set(id, { ...skipped, instances: [...next.keptInstances.values()] });
+  if (lacksKeptArtifact(old, next, producers)) return undefined;
+  applied.add(instances ? "Skip: skips an instance" : "Skip: skips a job");
+  return next;
+}
+
+/** Returns the jobs that run again because a gate must ask again, or because a cleanup job undid them. */
+function findRepeatedJobs(
+  program: Program,
+  old: StoredRun,
+  current: StoredRun,
+  { id, gated, notRunning }: { id: string; gated: readonly string[]; notRunning: string | undefined },
+  applied: Set<string>,
+): { repeated: string[]; continuing: Set<string> } {
+  const { workflow } = old;
+  const { instances } = required(old.jobs.get(id));
+  const repeated = gated.filter((other) => other !== id);
   /** The repeated jobs that only finish their work, so that a gate asks. */
   const continuing = new Set<string>();
   for (const _round of old.jobs) {
@@ -89,18 +125,18 @@ export function applySkip(
     for (const other of stopped) continuing.add(other);
     for (const other of undone) continuing.delete(other);
   }
-  const reopened = reopenedBy(old, id, repeated);
-  const followsRepeat = [id, ...dependenciesOf(workflow, id)].some((other) => repeated.includes(other));
-  if (followsRepeat && (instances || mustRun(current, id, repeated, reopened))) {
-    applied.add("Skip: a job must run after a repeated job");
-    return undefined;
-  }
-  if (gated.some((other) => dependenciesOf(workflow, id).includes(other)))
-    applied.add("Skip: an earlier gate asks again");
-  for (const [other, result] of old.jobs) if (!reopened.includes(other)) next.jobs.set(other, result);
-  if (instances) next.startedMatrices.add(id);
-  else next.jobs.set(id, skipped);
-  if (!instances && attempts.has(id)) next.attempts.set(id, required(attempts.get(id)) + 1);
+  return { repeated, continuing };
+}
+
+/** Copies the instances of a skipped matrix to the next attempt. Instances that fail-fast cancelled run again. */
+function keepInstances(
+  program: Program,
+  old: StoredRun,
+  next: StoredRun,
+  { id, selected, skipped }: { id: string; selected: readonly JobResult[]; skipped: JobResult },
+  applied: Set<string>,
+): void {
+  const { instances } = required(old.jobs.get(id));
   for (const instance of instances ?? []) {
     const { matrix = {}, called, isFailFastVictim } = instance;
     const key = instanceKey(id, matrix);
@@ -108,16 +144,6 @@ export function applySkip(
     else if (called && !isUndone(old, id))
       next.continuedCalls.set(key, { last: called, next: required(applyRetry(program, called, {}, applied, true)) });
   }
-  for (const other of continuing) {
-    applied.add("Skip: a stopped gate asks again");
-    if (!dependenciesOf(workflow, other).some((need) => reopened.includes(need)))
-      keepFinishedWork(program, old, next, other, applied);
-  }
-  const producers = new Map(next.jobs);
-  if (instances && notRunning) producers.set(id, { ...skipped, instances: [...next.keptInstances.values()] });
-  if (lacksKeptArtifact(old, next, producers)) return undefined;
-  applied.add(instances ? "Skip: skips an instance" : "Skip: skips a job");
-  return next;
 }
 
 /** A stopped job keeps its successful instances and its child runs, as in a Retry. */

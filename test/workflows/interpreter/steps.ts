@@ -90,6 +90,20 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
       yield canStartWork(run);
       if (hadTimedOut || !scope.hasTimedOut()) return { ...finished, wasHeld: true };
     }
+    const wasHeld = yield* runOrSkip(step, earlier, addedMs);
+    // The Action was done before any Stop, so the job keeps its result too, unless another step would have run.
+    if (wasHeld && !scope.hasTimedOut()) {
+      ending = undefined;
+      ignoresStop = true;
+      if (specs.slice(index + 1).every(skipIfExcluded)) return summarize();
+      ignoresStop = false;
+    }
+  }
+  if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
+  return summarize();
+
+  /** Records the result of a step. Returns whether it began before any Stop, and a suspension then held its result. */
+  function* runOrSkip(step: StepSpec, earlier: Result | undefined, addedMs: number): Task<boolean> {
     const id = required(step.id);
     const isWanted = () => !isAborted() && holds(step.if, contexts(), status());
     const canCleanUp = () => !step.suspend && Object.values(steps).some(({ phase }) => phase !== "Skipped");
@@ -100,7 +114,7 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
       const isInterrupted = isEnding() && (isAborted() || !canCleanUp() || !hasStatusFunction(step.if));
       steps[id] = { ...earlier, phase: "Skipped", isInterrupted };
       extendCleanup(-addedMs);
-      continue;
+      return false;
     }
     if (!status().success) run.applied.add(isEnding() ? "step: cleans up" : "step: runs after a failure");
     const isCancelled = () => isEnding() && !isWanted();
@@ -116,15 +130,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
 
     steps[id] = { ...result, isTolerated: render(step["continue-on-error"], contexts()) === "true" };
     if (result.phase === "Failed" && steps[id].isTolerated) run.applied.add("step: continue-on-error");
-    // The Action was done before any Stop, so the job keeps its result too, unless another step would have run.
-    if (result.wasHeld && !wasEnding && !scope.hasTimedOut()) {
-      [ending, ignoresStop] = [undefined, true];
-      if (specs.slice(index + 1).every(skipIfExcluded)) return summarize();
-      ignoresStop = false;
-    }
+    return result.wasHeld === true && !wasEnding;
   }
-  if (isAborted() && !run.isTerminated()) run.applied.add("step: the time for cleanup ends");
-  return summarize();
 }
 
 function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {
