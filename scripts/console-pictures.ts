@@ -11,7 +11,7 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import type { New } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { ci, deploy, job } from "#test/integration/browser/sample-workflows.ts";
-import { ConsoleWorld } from "#test/integration/browser/world.ts";
+import { ConsoleFixture } from "#test/integration/browser/world.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 
 const directory = fileURLToPath(new URL("../docs/pictures", import.meta.url));
@@ -49,7 +49,7 @@ const release: New<Workflow> = {
   },
 };
 
-interface Shown {
+interface PageCapture {
   readonly styles: string;
   readonly markup: string;
   readonly width: number;
@@ -57,7 +57,7 @@ interface Shown {
 }
 
 /** Runs in the page and returns its content as a string. */
-const shownInPage = `(async () => {
+const capturePage = `(async () => {
   for (const input of document.querySelectorAll("input")) input.setAttribute("value", input.value);
   for (const option of document.querySelectorAll("option")) option.toggleAttribute("selected", option.selected);
   // A picture cannot store a scroll position, so the content moves instead.
@@ -77,7 +77,7 @@ const shownInPage = `(async () => {
 
 /** Writes the page as a standalone picture, with its styles but without external resources or scripts. */
 async function picture(page: Page, name: string): Promise<void> {
-  const { styles, markup, width, height } = await page.evaluate<Shown>(shownInPage);
+  const { styles, markup, width, height } = await page.evaluate<PageCapture>(capturePage);
   const own = styles.replaceAll(":root", ".picture").replaceAll("&", "&amp;").replaceAll("<", "&lt;");
   const svg = [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">`,
@@ -90,18 +90,18 @@ async function picture(page: Page, name: string): Promise<void> {
 }
 
 await mkdir(directory, { recursive: true });
-const world = await ConsoleWorld.start();
-for (const workflow of [release, deploy, ci]) await world.cluster.create(workflows, workflow);
+const fixture = await ConsoleFixture.start();
+for (const workflow of [release, deploy, ci]) await fixture.cluster.create(workflows, workflow);
 const start = (workflow: string, inputs: Record<string, string>) =>
-  world.cluster.create(workflowRuns, {
+  fixture.cluster.create(workflowRuns, {
     metadata: { name: `${workflow}-1`, namespace },
     spec: { workflowRef: { name: workflow }, inputs },
   });
 await start("ci", { branch: "main" });
-await world.cluster.workflowFinished("ci-1");
+await fixture.cluster.workflowFinished("ci-1");
 await start("release", { version: "1.20" });
 
-const page = await world.open("/ns/default/workflowruns/ci-1", { viewport: { width: 1366, height: 720 } });
+const page = await fixture.open("/ns/default/workflowruns/ci-1", { viewport: { width: 1366, height: 720 } });
 const visit = (path: string) => page.goto(new URL(`/ns/default/${path}`, page.url()).href);
 await page.getByRole("cell", { name: "96 kB" }).waitFor();
 await page.getByText("Reading annotations").waitFor({ state: "detached" });
@@ -121,4 +121,4 @@ await visit("workflows/release");
 await page.getByRole("button", { name: "Run release" }).waitFor();
 await page.locator(".run-grid td a").first().waitFor();
 await picture(page, "start");
-await world.stop();
+await fixture.stop();

@@ -15,7 +15,7 @@ interface FuzzOptions {
 }
 
 const names = targets.map(({ name }) => name);
-const { minutes, path, ...given } = new Command("npm run fuzz --")
+const { minutes, path, ...input } = new Command("npm run fuzz --")
   .description("Feeds unexpected input to the parsers of untrusted data.")
   .option("--minutes <n>", "total time for all targets", positiveNumber, 1)
   .addOption(new Option("--target <name>", "only run this target").choices(names))
@@ -27,11 +27,11 @@ const { minutes, path, ...given } = new Command("npm run fuzz --")
   .option("--path <path>", "repeat one input, using the path that a failure printed")
   .parse()
   .opts<FuzzOptions>();
-if (path !== undefined && (given.target === undefined || given.seed === undefined)) {
+if (path !== undefined && (input.target === undefined || input.seed === undefined)) {
   throw new Error("--path needs the --target and the --seed that it was found with");
 }
-const seed = given.seed ?? Math.floor(Math.random() * 2 ** 31);
-const chosen = targets.filter(({ name }) => given.target === undefined || name === given.target);
+const seed = input.seed ?? Math.floor(Math.random() * 2 ** 31);
+const chosen = targets.filter(({ name }) => input.target === undefined || name === input.target);
 
 const module = import.meta.resolve("#test/fuzz/targets.ts");
 const forMs = path === undefined ? (minutes * 60_000) / chosen.length : undefined;

@@ -56,7 +56,8 @@ function modelType(schema: TSchema): string {
 /** Returns the expression that converts a JSON value to the type of its field. */
 function converted(schema: TSchema, json: string, depth = 0): string {
   if (isModel(schema)) return `${schema.title}.from_json(${json})`;
-  const [key, item] = depth === 0 ? ["key", "item"] : [`key${depth}`, `item${depth}`];
+  const key = depth === 0 ? "key" : `key${depth}`;
+  const item = depth === 0 ? "item" : `item${depth}`;
   const inner: TSchema | undefined = schema.items ?? valuesOf(schema);
   const each = inner === undefined ? item : converted(inner, item, depth + 1);
   if (schema.type === "array") return each === item ? `tuple(${json})` : `tuple(${each} for ${item} in ${json})`;

@@ -13,7 +13,7 @@ export function cpuSeconds(): number {
   return (user + system) / 1e6;
 }
 
-/** Answers the calls of a `LimitedWorker`. Call it in the thread. */
+/** Handles the calls of a `LimitedWorker`. Call it in the thread. */
 export function serve(functions: Functions): void {
   parentPort?.on("message", async ({ name, argument }) => {
     try {

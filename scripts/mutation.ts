@@ -4,20 +4,20 @@
  */
 import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";
-import { chartNames, huntCharts } from "./mutation/charts.ts";
-import { type Area, areaNames, type Hunt, type HuntOptions, huntCode } from "./mutation/code.ts";
+import { statechartNames, testStatechartMutants } from "./mutation/charts.ts";
+import { type Area, type AreaResult, areaNames, type CodeMutationOptions, testCodeMutants } from "./mutation/code.ts";
 import { checkDecisions, type DecisionOptions } from "./mutation/decisions/check.ts";
 import { checkDiff } from "./mutation/diff.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 
-interface MutationOptions extends HuntOptions, DecisionOptions {
+interface MutationOptions extends CodeMutationOptions, DecisionOptions {
   readonly in?: ReadonlySet<Area>;
   readonly diff?: true;
 }
 
 const command = new Command("npm run test:mutation --")
   .description("Runs mutation tests: changes the program, and checks that the tests detect each change.")
-  .addArgument(new Argument("[chart]", "only mutate this statechart").choices(chartNames))
+  .addArgument(new Argument("[chart]", "only mutate this statechart").choices(statechartNames))
   .option("--in <areas>", `only mutate the code in these areas: ${areaNames.join(", ")}`, namesOf(areaNames))
   .option(
     "--faults <n>",
@@ -45,25 +45,25 @@ const command = new Command("npm run test:mutation --")
   )
   .parse();
 const options = command.opts<MutationOptions>();
-const [chart] = command.processedArgs as [string | undefined];
+const [statechart] = command.processedArgs as [string | undefined];
 
 // Components that run a mutated statechart may cause unhandled rejections.
 process.on("unhandledRejection", () => {});
 
 /** The minimum fraction of code mutants that the tests must kill. */
-const leastFound = 0.95;
+const minCaught = 0.95;
 
-async function huntSample(): Promise<boolean> {
-  const hunts: Hunt[] = [];
-  for await (const hunt of huntCode(options.in ?? new Set(areaNames), options)) {
-    hunts.push(hunt);
-    for (const survivor of hunt.survivors) console.log(`survived: ${survivor}`);
+async function testSample(): Promise<boolean> {
+  const results: AreaResult[] = [];
+  for await (const result of testCodeMutants(options.in ?? new Set(areaNames), options)) {
+    results.push(result);
+    for (const survivor of result.survivors) console.log(`survived: ${survivor}`);
   }
-  const rows = hunts.map(({ area, faults, survivors, equivalent }) =>
+  const rows = results.map(({ area, faults, survivors, equivalent }) =>
     [area, faults, survivors.length, equivalent].map(String),
   );
   console.log(markdownTable(["code", "faults", "survivors", "of no effect"], rows));
-  const sum = (of: (hunt: Hunt) => number) => hunts.reduce((total, hunt) => total + of(hunt), 0);
+  const sum = (of: (result: AreaResult) => number) => results.reduce((total, result) => total + of(result), 0);
   const found =
     1 -
     sum(({ survivors }) => survivors.length) /
@@ -72,13 +72,13 @@ async function huntSample(): Promise<boolean> {
         sum(({ faults }) => faults),
       );
   console.log(`${(found * 100).toFixed(1)} % found`);
-  return found >= leastFound;
+  return found >= minCaught;
 }
 
 if (options.decisions ?? options.only) process.exitCode = (await checkDecisions(options)) ? 0 : 1;
-else if (options.diff) process.exitCode = (await checkDiff(chart, options)) ? 0 : 1;
+else if (options.diff) process.exitCode = (await checkDiff(statechart, options)) ? 0 : 1;
 else {
-  const chartsHold = options.in !== undefined || (await huntCharts(chart));
-  const codeHolds = chart !== undefined || options.faults === 0 || (await huntSample());
-  process.exitCode = chartsHold && codeHolds ? 0 : 1;
+  const statechartsPass = options.in !== undefined || (await testStatechartMutants(statechart));
+  const codePasses = statechart !== undefined || options.faults === 0 || (await testSample());
+  process.exitCode = statechartsPass && codePasses ? 0 : 1;
 }

@@ -1,11 +1,11 @@
 import { InvalidArgumentError } from "commander";
 
-/** Returns a parser for an integer option of at least `least`. */
-export function wholeNumber(least = 0): (text: string) => number {
+/** Returns a parser for an integer option of at least `min`. */
+export function wholeNumber(min = 0): (text: string) => number {
   return (text) => {
     const number = Number(text);
-    if (Number.isSafeInteger(number) && number >= least && text.trim() !== "") return number;
-    throw new InvalidArgumentError(`It must be an integer of at least ${least}.`);
+    if (Number.isSafeInteger(number) && number >= min && text.trim() !== "") return number;
+    throw new InvalidArgumentError(`It must be an integer of at least ${min}.`);
   };
 }
 

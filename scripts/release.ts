@@ -36,22 +36,22 @@ export async function release({ directory, images, builder }: ReleaseOptions): P
     await packNpmPackage(root, directory);
     await buildWheel(root, join(scratch, "python.wheel"), directory);
     const { version } = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as { readonly version: string };
-    const bill = (name: string, sbom: Sbom) =>
+    const writeSbom = (name: string, sbom: Sbom) =>
       writeFile(join(directory, `${name}.cdx.json`), `${JSON.stringify(sbom, null, 1)}\n`);
-    await bill(
+    await writeSbom(
       `kruntimes-${version}`,
       JSON.parse(await readFile(join(root, "dist/app/sbom.cdx.json"), "utf8")) as Sbom,
     );
     for (const folder of ["kruntimes", "kruntimes-runtimes"]) {
       const chart = await packChart(join(root, "charts"), folder, join(directory, "charts"));
-      await bill(`charts/${chart.file.replace(/\.tgz$/, "")}`, chart.sbom);
+      await writeSbom(`charts/${chart.file.replace(/\.tgz$/, "")}`, chart.sbom);
     }
     const subject: Resource[] = [];
     for (const [name, file] of Object.entries(images)) {
       const parts = join(scratch, name);
       await mkdir(parts);
       const image = await readOciImage(resolve(file), parts, isPackageMetadata);
-      await bill(`image-${name}-${version}`, imageSbom(name, version, image));
+      await writeSbom(`image-${name}-${version}`, imageSbom(name, version, image));
       subject.push({ name, digest: { sha256: image.digest.replace("sha256:", "") } });
     }
     for (const name of await filesIn(directory)) {

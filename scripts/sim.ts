@@ -1,4 +1,4 @@
-/** `npm run sim -- --seeds N` simulates many worlds, and `--seed S --trace` shows one of them. See `--help` for more options. */
+/** `npm run sim -- --seeds N` runs many simulations, and `--seed S --trace` shows one of them. See `--help` for more options. */
 import { availableParallelism } from "node:os";
 import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";
@@ -9,7 +9,7 @@ import { compareFile, compareWorkflows } from "#test/workflows/compare-seeds.ts"
 import { namesOf, wholeNumber } from "./options.ts";
 import { Ledger } from "./sim/ledger.ts";
 import { outcomeOf, type SeedResult } from "./sim/outcome.ts";
-import { runWorlds } from "./sim/pool.ts";
+import { runSimulations } from "./sim/pool.ts";
 import { progressLine } from "./sim/progress.ts";
 
 interface SimOptions {
@@ -20,7 +20,7 @@ interface SimOptions {
   readonly workers: number;
   readonly resume?: string;
   readonly without?: ReadonlySet<FaultKind>;
-  readonly deeds?: number;
+  readonly maxOperations?: number;
   readonly autoscaling?: boolean;
   readonly saving?: boolean;
   readonly functions?: boolean;
@@ -43,7 +43,7 @@ const options = new Command("npm run sim --")
   .option("--workers <n>", "number of simulations to run in parallel", wholeNumber(1), availableParallelism())
   .option("--resume <file>", "record passing seeds in this file, and skip the seeds that it lists")
   .option("--without <faults>", `fault kinds to disable: ${faultKinds.join(", ")}`, namesOf(faultKinds))
-  .option("--deeds <n>", "maximum number of simulated user operations", wholeNumber())
+  .option("--max-operations <n>", "maximum number of simulated user operations", wholeNumber())
   .option("--saving", "move jobs with deleted Pods, drains and long gates, and turn on the retention")
   .option("--autoscaling", "enable autoscaling on the Runtimes")
   .option("--functions", "simulate users of Functions instead of tasks and workflows")
@@ -65,7 +65,7 @@ if (options.workflows !== undefined || options.workflowFile !== undefined) {
   process.exit(agrees ? 0 : 1);
 }
 
-const { without = new Set(), deeds = Number.POSITIVE_INFINITY, seconds, workers } = options;
+const { without = new Set(), maxOperations = Number.POSITIVE_INFINITY, seconds, workers } = options;
 const { autoscaling = false, saving = false, functions = false, batches = false, archive = false } = options;
 const from = options.seed ?? options.from;
 const count = options.seed === undefined ? options.seeds : 1;
@@ -82,19 +82,19 @@ const progressMs = 10_000;
 const violationsOf = ({ seed, violations }: SeedResult) =>
   violations.map(({ rule, subject, details }) => `seed ${seed}: ${rule}: ${subject}: ${details}`).join("\n");
 
-const begun = performance.now();
+const startedAt = performance.now();
 const failures: SeedResult[] = [];
 const faults = new Map<string, number>();
 const seen = new Map<string, number>();
 const applied = new Map<string, number>();
 let done = 0;
-let lasted = 0;
-let lastReportAt = begun;
+let durationMs = 0;
+let lastReportAt = startedAt;
 
 async function take(outcome: SeedResult): Promise<void> {
   const { seed, violations } = outcome;
   done++;
-  lasted += outcome.lasted;
+  durationMs += outcome.durationMs;
   for (const [kind, times] of outcome.faults) faults.set(kind, (faults.get(kind) ?? 0) + times);
   for (const [what, times] of outcome.seen) seen.set(what, (seen.get(what) ?? 0) + times);
   for (const [check, times] of outcome.applied) applied.set(check, (applied.get(check) ?? 0) + times);
@@ -102,26 +102,36 @@ async function take(outcome: SeedResult): Promise<void> {
   else {
     failures.push(outcome);
     const explains = !options.trace && failures.length <= maxExplained;
-    const again = { seed, without, deeds, seconds, autoscaling, saving, functions, batches, archive };
+    const again = { seed, without, maxOperations, seconds, autoscaling, saving, functions, batches, archive };
     console.log(explains ? await explainFailure(await simulate(again), again) : violationsOf(outcome));
   }
   const now = performance.now();
   if (now - lastReportAt < progressMs) return;
   lastReportAt = now;
-  console.error(progressLine({ done, total: seeds.length, failed: failures.length, ms: now - begun }));
+  console.error(progressLine({ done, total: seeds.length, failed: failures.length, ms: now - startedAt }));
 }
 
 if (options.trace) {
-  // People read traces, so the worlds run sequentially.
+  // People read traces, so the simulations run sequentially.
   for (const seed of seeds) {
-    const result = await simulate({ seed, without, deeds, seconds, autoscaling, saving, functions, batches, archive });
+    const result = await simulate({
+      seed,
+      without,
+      maxOperations,
+      seconds,
+      autoscaling,
+      saving,
+      functions,
+      batches,
+      archive,
+    });
     console.log(result.trace.lines.join("\n"));
     await take(outcomeOf(result));
   }
 } else
-  await runWorlds(
+  await runSimulations(
     seeds,
-    { without, deeds, seconds, autoscaling, saving, functions, batches, archive },
+    { without, maxOperations, seconds, autoscaling, saving, functions, batches, archive },
     Math.min(workers, seeds.length),
     take,
   );
@@ -134,9 +144,9 @@ const list = (counts: ReadonlyMap<string, number>) =>
 console.log(`faults:\n${list(faults)}`);
 console.log(["guarantees, and how often each check applied:", ...describeCoverage(applied)].join("\n  "));
 if (options.seen) console.log(`seen:\n${list(seen)}`);
-const ms = performance.now() - begun;
+const ms = performance.now() - startedAt;
 console.log(
-  `${progressLine({ done, total: seeds.length, failed: failures.length, ms })}, ${(lasted / 3_600_000).toFixed(2)} virtual hours in ${(ms / 1000).toFixed(1)} s`,
+  `${progressLine({ done, total: seeds.length, failed: failures.length, ms })}, ${(durationMs / 3_600_000).toFixed(2)} virtual hours in ${(ms / 1000).toFixed(1)} s`,
 );
 if (failures.length > 0) {
   console.log(`failed: ${failures.map(({ seed }) => seed).join(" ")}`);

@@ -9,7 +9,7 @@ import { earlyRemovals, newestRelease, noteOf, schemaPhases, staleNote } from ".
 
 const note = noteOf("1.0.0", lifecycles);
 
-test("the note has the charts that are the status of a kind, with their writers", () => {
+test("the note lists the statechart and the writers of each kind's status", () => {
   expect(Object.keys(note.charts).sort()).toEqual([
     "batch",
     "function",
@@ -22,17 +22,19 @@ test("the note has the charts that are the status of a kind, with their writers"
   expect(Object.keys(note.charts.run?.writers ?? {}).sort()).toEqual(["agent", "controller", "scheduler"]);
 });
 
-test("nothing that the last release could write is refused", () => {
+test("nothing that the last release could write is rejected", () => {
   expect(earlyRemovals(released, schemaPhases)).toEqual([]);
 });
 
-test("a release of the charts as they are can be followed by the charts as they are", () => {
+test("unchanged statecharts are compatible with their own release", () => {
   expect(earlyRemovals(note, schemaPhases)).toEqual([]);
 });
 
-test("a phase, or a chart, that goes together with its moves goes too early", () => {
-  const phasesOf = (chart: string) =>
-    chart === "run" ? ["Pending", "Scheduled", "Running", "Ready", "Finalizing", "Paused", "Succeeded"] : undefined;
+test("a phase or statechart cannot be removed in the same release as its transitions", () => {
+  const phasesOf = (statechart: string) =>
+    statechart === "run"
+      ? ["Pending", "Scheduled", "Running", "Ready", "Finalizing", "Paused", "Succeeded"]
+      : undefined;
   const { run, "workflow-run": workflowRun } = note.charts;
   if (run === undefined || workflowRun === undefined) throw new RangeError("charts");
   expect(earlyRemovals({ release: "1.0.0", charts: { run, "workflow-run": workflowRun } }, phasesOf)).toEqual([
@@ -45,26 +47,26 @@ test("a phase, or a chart, that goes together with its moves goes too early", ()
 
 const empty = '{"release":null,"charts":{}}';
 const one = JSON.stringify(note);
-const notes: Record<string, { note: string; newest: Parameters<typeof staleNote>[1]; complaints: number }> = {
-  "nothing was released yet": { note: empty, newest: undefined, complaints: 0 },
-  "the note is of the newest release": { note: one, newest: { tag: "v1.0.0", note: one }, complaints: 0 },
+const notes: Record<string, { note: string; newest: Parameters<typeof staleNote>[1]; problems: number }> = {
+  "nothing was released yet": { note: empty, newest: undefined, problems: 0 },
+  "the note is of the newest release": { note: one, newest: { tag: "v1.0.0", note: one }, problems: 0 },
   "the note is of the release that is being made": {
     note: one.replace("1.0.0", "1.1.0"),
     newest: { tag: "v1.0.0", note: one },
-    complaints: 0,
+    problems: 0,
   },
-  "the newest release had no notes yet": { note: empty, newest: { tag: "v0.1.0", note: undefined }, complaints: 0 },
+  "the newest release had no notes yet": { note: empty, newest: { tag: "v0.1.0", note: undefined }, problems: 0 },
   "the note was changed by hand": {
     note: one.replace('"Cancelled"', '"Canceled"'),
     newest: { tag: "v1.0.0", note: one },
-    complaints: 1,
+    problems: 1,
   },
-  "the note is of an older release": { note: one, newest: { tag: "v1.0.5", note: `${one}\n` }, complaints: 1 },
-  "a note without a release": { note: one, newest: undefined, complaints: 1 },
+  "the note is of an older release": { note: one, newest: { tag: "v1.0.5", note: `${one}\n` }, problems: 1 },
+  "a note without a release": { note: one, newest: undefined, problems: 1 },
 };
 
-test.each(Object.entries(notes))("%s", (_, { note: text, newest, complaints }) => {
-  expect(staleNote(text, newest, "1.1.0")).toHaveLength(complaints);
+test.each(Object.entries(notes))("%s", (_, { note: text, newest, problems }) => {
+  expect(staleNote(text, newest, "1.1.0")).toHaveLength(problems);
 });
 
 let root: string | undefined;

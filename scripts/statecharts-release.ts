@@ -1,7 +1,7 @@
 /**
- * `npm run statecharts:release` notes what the charts admit as what this release admits: part of making a release. With
- * `--check` it writes nothing and fails when the note is not that of the newest release, or when something that the
- * release could write is refused by now.
+ * `npm run statecharts:release` records the transitions that this release allows. Run it when you make a release. With
+ * `--check` it writes nothing and fails if the note does not describe the newest release, or if something that the
+ * release could write is now rejected.
  */
 import { execFileSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
@@ -14,9 +14,9 @@ import type { Released } from "#machines/released.ts";
 
 const path = "machines/released/charts.json";
 
-/** What a release of these charts admits. Charts that are not the status of a kind have no rule. */
-export function noteOf(release: string, charts: readonly Lifecycle[]): Released {
-  const own = charts.filter(({ persistence }) => persistence?.path === "");
+/** Returns the transitions that a release allows. Only statecharts that describe a kind's status have a rule. */
+export function noteOf(release: string, statecharts: readonly Lifecycle[]): Released {
+  const own = statecharts.filter(({ persistence }) => persistence?.path === "");
   return {
     release,
     charts: Object.fromEntries(
@@ -29,37 +29,37 @@ export function noteOf(release: string, charts: readonly Lifecycle[]): Released 
 }
 
 /**
- * What the release could write and these schemas refuse. Moves are no cause for that, since rules and policies admit
- * them as long as the note has them; a chart or a phase that is gone is.
- * @param phasesOf the phases in the schema of the status that a chart is; undefined when there is no such chart.
+ * Returns the removed statecharts and phases that the release could still write. Removed transitions are not reported,
+ * because the rules and policies allow them as long as the note lists them.
+ * @param phasesOf returns the phases in a statechart's status schema, or undefined if there is no such statechart.
  */
 export function earlyRemovals(
-  { release, charts }: Released,
-  phasesOf: (chart: string) => readonly string[] | undefined,
+  { release, charts: statecharts }: Released,
+  phasesOf: (statechart: string) => readonly string[] | undefined,
 ): string[] {
-  return Object.entries(charts).flatMap(([chart, { table }]) => {
-    const phases = phasesOf(chart);
+  return Object.entries(statecharts).flatMap(([statechart, { table }]) => {
+    const phases = phasesOf(statechart);
     if (phases === undefined)
-      return [`release ${release} uses the ${chart} statechart, so keep it for one more release`];
+      return [`release ${release} uses the ${statechart} statechart, so keep it for one more release`];
     const written = new Set([...Object.keys(table.moves), ...Object.values(table.moves).flat()]);
     return [...written]
       .filter((phase) => !phases.includes(phase))
       .map(
         (phase) =>
-          `release ${release} writes the phase ${phase} of ${chart}: the schema must keep that phase for one more release`,
+          `release ${release} writes the phase ${phase} of ${statechart}: the schema must keep that phase for one more release`,
       );
   });
 }
 
-/** The phases that the schema of a chart's status admits. */
-export function schemaPhases(chart: string): readonly string[] | undefined {
-  const kind = lifecycles.find(({ name }) => name === chart)?.persistence?.kind;
+/** The phases that the schema of a statechart's status allows. */
+export function schemaPhases(statechart: string): readonly string[] | undefined {
+  const kind = lifecycles.find(({ name }) => name === statechart)?.persistence?.kind;
   if (kind === undefined) return undefined;
   const phase: { readonly enum?: readonly string[] } | undefined = kinds[kind].status?.properties.phase;
   return phase?.enum ?? [];
 }
 
-/** Whether the note is that of the newest release. */
+/** Whether the note describes the newest release. */
 export function staleNote(
   note: string,
   newest: { readonly tag: string; readonly note: string | undefined } | undefined,
@@ -98,12 +98,12 @@ async function main(root: string): Promise<void> {
     return;
   }
   const note = await readFile(join(root, path), "utf8");
-  const complaints = [
+  const problems = [
     ...staleNote(note, newestRelease(root), version),
     ...earlyRemovals(JSON.parse(note) as Released, schemaPhases),
   ];
-  for (const line of complaints) console.error(line);
-  process.exitCode = complaints.length === 0 ? 0 : 1;
+  for (const line of problems) console.error(line);
+  process.exitCode = problems.length === 0 ? 0 : 1;
 }
 
 if (import.meta.main) await main(join(import.meta.dirname, ".."));

@@ -34,7 +34,7 @@ test.each(lifecycles)(
   },
 );
 
-test("a chart that changes makes its page stale", async () => {
+test("changing a statechart makes its page stale", async () => {
   const run = lifecycles.find(({ name }) => name === "run");
   if (run === undefined) throw new RangeError("run");
   const config = run.machine.config as { states: Record<string, { description?: string }> };

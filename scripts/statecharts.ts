@@ -18,16 +18,16 @@ import { SourceTree } from "./statecharts-diff/source-tree.ts";
 const folder = "docs/statecharts";
 
 /** Every generated file: path from the root of the repository to text. */
-export async function renderAll(charts: readonly Lifecycle[] = lifecycles): Promise<Map<string, string>> {
-  const files = new Map([[`${folder}/README.md`, index(charts)]]);
+export async function renderAll(statecharts: readonly Lifecycle[] = lifecycles): Promise<Map<string, string>> {
+  const files = new Map([[`${folder}/README.md`, index(statecharts)]]);
   const diagrams = new Map<string, Diagram>();
   const tree = SourceTree.read(dirname(import.meta.dirname));
-  for (const each of charts) {
+  for (const each of statecharts) {
     const nested = nest(each.machine, each.persistence !== undefined);
     const whole = await layOut(graphOf(nested));
     const pictures = await picturesOf(nested, whole);
     for (const picture of pictures) files.set(`${folder}/${picture.name}.svg`, svgOf(picture));
-    files.set(`${folder}/${each.name}.md`, chart(each, describe(each.machine), pictures, tree));
+    files.set(`${folder}/${each.name}.md`, statechart(each, describe(each.machine), pictures, tree));
     // The console only shows statecharts that are stored in a status.
     if (each.persistence !== undefined) diagrams.set(each.name, whole);
   }
@@ -45,8 +45,8 @@ ${entries.join("\n")}};
 `;
 }
 
-function index(charts: readonly Lifecycle[]): string {
-  const rows = charts.map((each) => {
+function index(statecharts: readonly Lifecycle[]): string {
+  const rows = statecharts.map((each) => {
     const model = describe(each.machine);
     const counts = [`${model.states.length}`, `${model.transitions.length}`];
     return [`[${each.name}](${each.name}.md)`, model.description, storedIn(each), ...counts];
@@ -92,7 +92,7 @@ Only sessions and functions use the Run phases \`Ready\` and \`Finalizing\`. Ins
 `;
 }
 
-function chart(each: Lifecycle, model: StatechartModel, pictures: readonly Picture[], tree: SourceTree): string {
+function statechart(each: Lifecycle, model: StatechartModel, pictures: readonly Picture[], tree: SourceTree): string {
   return `# ${each.name}
 
 ${model.description}
@@ -171,7 +171,7 @@ function parentTable({ machine }: Lifecycle): string {
   return rows.length === 0 ? "" : `\n${markdownTable(["Parent state", "Contains", "Meaning"], rows)}`;
 }
 
-/** The reasons that a chart may record, with what they mean. */
+/** The reasons that a statechart may record, with their meanings. */
 function reasonTable({ transitions }: StatechartModel): string {
   const named = [...new Set(transitions.flatMap((transition) => transition.reasons))].sort();
   if (named.length === 0) return "This statechart records no reasons.\n";
@@ -196,7 +196,7 @@ const sharedCases: Readonly<Record<string, string>> = {
 
 const exists = (path: string): boolean => existsSync(join(import.meta.dirname, "..", path));
 
-/** Where a chart is tested, from the root of the repository. */
+/** The paths of a statechart's tests, relative to the repository root. */
 export function testsOf({ name, persistence }: Lifecycle): readonly (readonly [path: string, what: string])[] {
   const family = families[name] ?? name;
   const cases = sharedCases[family] ?? `machines/${family}/machine.test.ts`;

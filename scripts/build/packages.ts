@@ -21,8 +21,8 @@ export async function compiledPackages(modules: readonly string[]): Promise<read
   );
   const found = await Promise.all(
     [...directories].map(async (directory) => {
-      const about = JSON.parse(await readFile(join(directory, "package.json"), "utf8")) as CompiledPackage;
-      return { ...about, directory };
+      const manifest = JSON.parse(await readFile(join(directory, "package.json"), "utf8")) as CompiledPackage;
+      return { ...manifest, directory };
     }),
   );
   const each = new Map(found.map((one) => [`${one.name} ${one.version}`, one]));

@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { adapters, check, touchesWorld } from "./architecture.ts";
+import { adapters, check, performsIo } from "./architecture.ts";
 
 const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "an import against the layer order is rejected": {
@@ -37,12 +37,15 @@ const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "the clock is a port": {
     file: "controllers/a.ts",
     text: "const now = Date.now();\nconst later = new Date();",
-    want: ["Date.now touches the world; use Clock.now()", "new Date() touches the world; use Clock.now()"],
+    want: [
+      "Date.now accesses the system directly; use Clock.now()",
+      "new Date() accesses the system directly; use Clock.now()",
+    ],
   },
   "a timer is a port, a method of that name is none": {
     file: "controllers/a.ts",
     text: "setTimeout(f, 1);\nserver.setTimeout(5);\nsetTimeout(seconds: number): void;",
-    want: ["setTimeout( touches the world; use Clock.after()"],
+    want: ["setTimeout( accesses the system directly; use Clock.after()"],
   },
   "a client of the network is an adapter's": {
     file: "controllers/a.ts",
@@ -76,6 +79,6 @@ test("every listed adapter has side effects, so no pure file is exempt from the 
     execFileSync("git", ["ls-files", "--cached", "--others", path], { encoding: "utf8" })
       .split("\n")
       .filter((file) => file.endsWith(".ts") && !file.endsWith(".test.ts") && existsSync(file));
-  const idle = adapters.filter((path) => !filesOf(path).some((file) => touchesWorld(readFileSync(file, "utf8"))));
+  const idle = adapters.filter((path) => !filesOf(path).some((file) => performsIo(readFileSync(file, "utf8"))));
   expect(idle).toEqual([]);
 });

@@ -220,7 +220,7 @@ export const adapters: readonly string[] = [
   "cli/mcp/http.ts",
 ];
 
-const worldModules = new Set([
+const ioModules = new Set([
   "fs",
   "fs/promises",
   "net",
@@ -241,7 +241,7 @@ const worldModules = new Set([
   "timers/promises",
 ]);
 
-const worldCalls: readonly { readonly pattern: RegExp; readonly instead: string }[] = [
+const ioCalls: readonly { readonly pattern: RegExp; readonly instead: string }[] = [
   { pattern: /\bDate\.now\b/, instead: "Clock.now()" },
   { pattern: /\bnew Date\(\s*\)/, instead: "Clock.now()" },
   { pattern: /\bperformance\.now\b/, instead: "Clock.monotonic()" },
@@ -275,15 +275,15 @@ export function importsOf(source: string): { name: string; line: number }[] {
   }));
 }
 
-const isIn = (file: string, place: string) => (place.endsWith("/") ? file.startsWith(place) : file === place);
-const isAdapter = (file: string) => adapters.some((place) => isIn(file, place));
+const isIn = (file: string, prefix: string) => (prefix.endsWith("/") ? file.startsWith(prefix) : file === prefix);
+const isAdapter = (file: string) => adapters.some((prefix) => isIn(file, prefix));
 
 /** Reports whether a file has side effects. A file without any does not belong in {@link adapters}. */
-export function touchesWorld(text: string): boolean {
+export function performsIo(text: string): boolean {
   const source = withoutComments(text);
   return (
-    importsOf(source).some(({ name }) => worldModules.has(name.replace(/^node:/, ""))) ||
-    worldCalls.some(({ pattern }) => pattern.test(source))
+    importsOf(source).some(({ name }) => ioModules.has(name.replace(/^node:/, ""))) ||
+    ioCalls.some(({ pattern }) => pattern.test(source))
   );
 }
 
@@ -298,7 +298,7 @@ export function check(file: string, text: string): Finding[] {
   const allowed = [
     "util",
     ...below,
-    ...Object.entries(hosts).flatMap(([place, more]) => (isIn(file, place) ? more : [])),
+    ...Object.entries(hosts).flatMap(([prefix, more]) => (isIn(file, prefix) ? more : [])),
   ];
   const source = withoutComments(text);
   const findings: Finding[] = [];
@@ -314,19 +314,19 @@ export function check(file: string, text: string): Finding[] {
     if (only !== undefined && !only.some((one) => name === one || name.startsWith(`${one}/`))) {
       find(line, `${layer} must not import the package ${name}`);
     }
-    if (worldModules.has(name.replace(/^node:/, "")) && !isAdapter(file)) {
+    if (ioModules.has(name.replace(/^node:/, "")) && !isAdapter(file)) {
       find(
         line,
         `${name} belongs into an adapter; take a port instead (scripts/lint/architecture.ts lists the adapters)`,
       );
     }
   }
-  const mayWatch = !watching.refusedIn.some((place) => isIn(file, place)) || watching.but.includes(file);
-  const calls = isAdapter(file) ? [] : worldCalls;
+  const mayWatch = !watching.refusedIn.some((prefix) => isIn(file, prefix)) || watching.but.includes(file);
+  const calls = isAdapter(file) ? [] : ioCalls;
   for (const [index, content] of source.split("\n").entries()) {
     for (const { pattern, instead } of calls) {
       const match = pattern.exec(content);
-      if (match) find(index + 1, `${match[0].trim()} touches the world; use ${instead}`);
+      if (match) find(index + 1, `${match[0].trim()} accesses the system directly; use ${instead}`);
     }
     if (!mayWatch && watching.pattern.test(content)) find(index + 1, "following and waiting belong in sdk/typescript/");
   }

@@ -1,9 +1,9 @@
 import { markdownTable } from "#machines/lib/table.ts";
 import { modelled } from "#test/model/models.ts";
-import { type Finder, huntAll, type Tally } from "#test/model/mutation.ts";
+import { type Finder, type Tally, testAllMutants } from "#test/model/mutation.ts";
 
 /** Names of all statecharts. */
-export const chartNames = modelled.map(({ name }) => name);
+export const statechartNames = modelled.map(({ name }) => name);
 
 /**
  * Mutates the statecharts in memory, one mutation at a time, and runs the generated tests against each mutant. It deletes each
@@ -12,32 +12,32 @@ export const chartNames = modelled.map(({ name }) => name);
  *
  * @returns true if no mutant was missed or survived
  */
-export async function huntCharts(only?: string): Promise<boolean> {
-  const charts = modelled.filter(({ name }) => only === undefined || name === only);
-  const begun = performance.now();
+export async function testStatechartMutants(only?: string): Promise<boolean> {
+  const statecharts = modelled.filter(({ name }) => only === undefined || name === only);
+  const startedAt = performance.now();
   const tallies: Tally[] = [];
-  for (const of of charts) {
+  for (const of of statecharts) {
     console.error(`Testing the mutants of ${of.name}`);
-    tallies.push(await huntAll(of));
+    tallies.push(await testAllMutants(of));
   }
 
   const finders: readonly Finder[] = ["pure", "status", "components"];
-  const rows = tallies.map(({ chart, faults, by, survivors }) => {
+  const rows = tallies.map(({ statechart, faults, by, survivors }) => {
     const found = finders.map((finder) => {
       const { tried, missed } = by[finder];
       return tried === 0 ? "-" : `${tried - missed.length}/${tried}`;
     });
-    return [chart, String(faults), ...found, String(survivors.length)];
+    return [statechart, String(faults), ...found, String(survivors.length)];
   });
   console.log(markdownTable(["chart", "faults", ...finders, "survivors"], rows));
 
-  const complaints = tallies.flatMap(({ by, survivors }) => [
+  const problems = tallies.flatMap(({ by, survivors }) => [
     ...survivors.map((name) => `survived: ${name}`),
     ...finders.flatMap((finder) => by[finder].missed.map((name) => `missed by the replay "${finder}": ${name}`)),
   ]);
-  for (const line of complaints) console.log(line);
+  for (const line of problems) console.log(line);
   const faults = tallies.reduce((sum, tally) => sum + tally.faults, 0);
   const survivors = tallies.reduce((sum, tally) => sum + tally.survivors.length, 0);
-  console.log(`${faults} faults, ${survivors} survivors, ${Math.round((performance.now() - begun) / 1000)} s`);
-  return complaints.length === 0;
+  console.log(`${faults} faults, ${survivors} survivors, ${Math.round((performance.now() - startedAt) / 1000)} s`);
+  return problems.length === 0;
 }

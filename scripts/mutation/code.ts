@@ -21,7 +21,7 @@ const areas = {
 export type Area = keyof typeof areas;
 export const areaNames = Object.keys(areas).filter((name): name is Area => name in areas);
 
-export interface Hunt {
+export interface AreaResult {
   readonly area: Area;
   readonly faults: number;
   /** Each entry has the location, the original code and the replacement. */
@@ -30,7 +30,7 @@ export interface Hunt {
   readonly equivalent: number;
 }
 
-export interface HuntOptions {
+export interface CodeMutationOptions {
   readonly faults: number;
   readonly seed: number;
   /** A directory for Stryker's results. It tries a fault again only when its code or its tests have changed. */
@@ -38,21 +38,21 @@ export interface HuntOptions {
 }
 
 /** Samples mutants from the code, applies those in the selected areas one at a time, and runs the tests that cover them. */
-export async function* huntCode(
+export async function* testCodeMutants(
   chosen: ReadonlySet<Area>,
-  { faults, seed, resume }: HuntOptions,
-): AsyncGenerator<Hunt> {
+  { faults, seed, resume }: CodeMutationOptions,
+): AsyncGenerator<AreaResult> {
   const files = areaNames.flatMap((area) => globSync(`${area}/**/*.ts`)).filter(isSource);
   const sites: MutationSite[] = [];
   for (const file of files.sort()) sites.push(...(await mutationSitesOf(file)));
   const drawn = sample(sites, faults, seed);
   for (const area of chosen) {
-    const here = drawn.filter(({ file }) => file.startsWith(`${area}/`));
-    if (here.length > 0) yield await hunt(area, here, resume);
+    const areaSites = drawn.filter(({ file }) => file.startsWith(`${area}/`));
+    if (areaSites.length > 0) yield await testArea(area, areaSites, resume);
   }
 }
 
-async function hunt(area: Area, sites: readonly MutationSite[], resume: string | undefined): Promise<Hunt> {
+async function testArea(area: Area, sites: readonly MutationSite[], resume: string | undefined): Promise<AreaResult> {
   const results = await new Stryker({
     mutate: sites.map(({ file, range }) => `${file}:${range}`),
     testFiles: [...areas[area]],
@@ -77,10 +77,10 @@ async function hunt(area: Area, sites: readonly MutationSite[], resume: string |
   // The results also include earlier runs, which may have used another sample.
   const isDrawn = (fileName: string, line: number) =>
     sites.some(({ file, lines: [first, last] }) => resolve(file) === fileName && first <= line && line <= last);
-  const tried = results.filter(
+  const testedMutants = results.filter(
     ({ status, fileName, location }) => status !== "Ignored" && isDrawn(resolve(fileName), location.start.line),
   );
-  const missed = tried
+  const missed = testedMutants
     .filter(({ status }) => status === "Survived" || status === "NoCoverage")
     .map(({ fileName, location: { start, end }, replacement }) => {
       const file = relative(process.cwd(), fileName);
@@ -89,16 +89,18 @@ async function hunt(area: Area, sites: readonly MutationSite[], resume: string |
         .slice(start.line - 1, end.line);
       return { file, number: start.line, line: lines.join("\n").trim(), replacement: replacement ?? "" };
     });
-  const seen = missed.filter((one) => !equivalents.some((other) => isSame(one, other)));
+  const survivors = missed.filter((one) => !equivalents.some((other) => isSame(one, other)));
   return {
     area,
-    faults: tried.length,
-    survivors: seen.map(({ file, number, line, replacement }) => `${file}:${number}: ${line}\n    has: ${replacement}`),
-    equivalent: missed.length - seen.length,
+    faults: testedMutants.length,
+    survivors: survivors.map(
+      ({ file, number, line, replacement }) => `${file}:${number}: ${line}\n    has: ${replacement}`,
+    ),
+    equivalent: missed.length - survivors.length,
   };
 }
 
-type Fault = Readonly<Record<"file" | "line" | "replacement", string>>;
+type ReportedMutant = Readonly<Record<"file" | "line" | "replacement", string>>;
 
-const isSame = (fault: Fault, { file, line, replacements }: Equivalent) =>
-  fault.file === file && fault.line === line && replacements.includes(fault.replacement);
+const isSame = (mutant: ReportedMutant, { file, line, replacements }: Equivalent) =>
+  mutant.file === file && mutant.line === line && replacements.includes(mutant.replacement);

@@ -8,7 +8,7 @@ import { compareStatecharts } from "../statecharts-diff/compare.ts";
 import { differences } from "../statecharts-diff/examples.ts";
 import { loadRevision, type Revision } from "../statecharts-diff/revision.ts";
 import { readStatechart, type Statechart } from "../statecharts-diff/statechart.ts";
-import type { HuntOptions } from "./code.ts";
+import type { CodeMutationOptions } from "./code.ts";
 import { MutatedSources } from "./mutated-sources.ts";
 
 const verdicts = ["in the diff", "fails to load", "outside the statecharts", "missed"] as const;
@@ -23,7 +23,7 @@ interface Result {
  * @param only the name of a statechart, to skip the transition mutants of the others
  * @returns whether the diff missed no mutant
  */
-export async function checkDiff(only: string | undefined, options: HuntOptions): Promise<boolean> {
+export async function checkDiff(only: string | undefined, options: CodeMutationOptions): Promise<boolean> {
   const revision = loadRevision(process.cwd());
   try {
     const results = { transitions: tryTransitions(revision, only), source: await trySource(revision, options) };
@@ -61,7 +61,7 @@ function tryTransitions({ directory, statecharts }: Revision, only: string | und
   });
 }
 
-async function trySource(revision: Revision, { faults, seed }: HuntOptions): Promise<Result[]> {
+async function trySource(revision: Revision, { faults, seed }: CodeMutationOptions): Promise<Result[]> {
   const sources = new MutatedSources(revision);
   if (compareStatecharts(revision.statecharts, sources.loadUnchanged()).length > 0) {
     throw new Error("the diff reports a change in a copy of the same source, so it would report any mutant");

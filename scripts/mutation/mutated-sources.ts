@@ -37,10 +37,10 @@ export class MutatedSources {
         const { line, column } = mutant.location.start;
         const name = `${file}:${line + 1}:${column + 1} replaced by ${mutant.replacement.replace(/\s+/g, " ")}`;
         const load = () => this.#load(file, applyMutant(text, mutant));
-        mutants.push({ name, load, lot: hash("sha256", `${seed} ${name}`) });
+        mutants.push({ name, load, rank: hash("sha256", `${seed} ${name}`) });
       }
     }
-    return mutants.sort((a, b) => a.lot.localeCompare(b.lot)).slice(0, count);
+    return mutants.sort((a, b) => a.rank.localeCompare(b.rank)).slice(0, count);
   }
 
   /** Loads every file again, without a change. */

@@ -49,7 +49,7 @@ export interface SourceMutant {
   readonly replacement: string;
 }
 
-/** Returns the mutants that Stryker generates for a file, except those of the excluded kinds. */
+/** Returns the mutants that Stryker generates for a file, except for the excluded kinds. */
 export async function mutantsOf(file: string, excluded: readonly string[]): Promise<SourceMutant[]> {
   const source = { name: file, mutate: true, content: readFileSync(file, "utf8") };
   const options = { plugins: null, excludedMutations: [...excluded], ignorers: [], noHeader: true };
@@ -89,10 +89,10 @@ const maxColumns = 10_000;
  * text, so a code change does not affect the rest of the sample.
  */
 export function sample(sites: readonly MutationSite[], faults: number, seed: number): MutationSite[] {
-  const lots = sites.map((site) => ({ place: site, lot: hash("sha256", `${seed}\0${site.file}\0${site.text}`) }));
+  const ranked = sites.map((site) => ({ site, rank: hash("sha256", `${seed}\0${site.file}\0${site.text}`) }));
   const drawn: MutationSite[] = [];
   let count = 0;
-  for (const { place: site } of lots.sort((a, b) => a.lot.localeCompare(b.lot))) {
+  for (const { site } of ranked.sort((a, b) => a.rank.localeCompare(b.rank))) {
     if (count >= faults) break;
     drawn.push(site);
     count += site.faults;

@@ -25,7 +25,7 @@ export function pythonSdkPage(generated: ReadonlyMap<string, string>): string {
   const modules = new Set([...exporting, ...generated.keys(), ...stored]);
   const definitions = [...modules].map(read).flatMap((source) => [...pythonDefinitions(source), ...aliasesIn(source)]);
   const names = [...index.slice(index.indexOf("__all__")).matchAll(/"(\w+)"/g)].map(([, name = ""]) => name);
-  /** The members of a class, including those of its base classes that are not exported. */
+  /** The members of a class, including the members of its base classes that are not exported. */
   const membersWithInherited = ({ signature, members }: Definition): Definition[] => {
     const bases = /^class \w+\(([^)]*)\)/m.exec(signature)?.[1]?.match(/\w+/g) ?? [];
     const hidden = bases.flatMap((base) => (names.includes(base) ? [] : (find(base) ?? [])));
@@ -56,8 +56,10 @@ export function pythonSdkPage(generated: ReadonlyMap<string, string>): string {
 }
 
 function section(heading: string, { signature, doc }: Definition): string[] {
-  const shown = signature.replace(/^@opens\n/m, "").replace(/^(class \w+)\([^)]*(?:Methods|Feature)\b[^)]*\)/m, "$1");
-  return [heading, "", ...codeBlock("python", shown), ...paragraph(escapeTags(doc))];
+  const displayedSignature = signature
+    .replace(/^@opens\n/m, "")
+    .replace(/^(class \w+)\([^)]*(?:Methods|Feature)\b[^)]*\)/m, "$1");
+  return [heading, "", ...codeBlock("python", displayedSignature), ...paragraph(escapeTags(doc))];
 }
 
 const docstring = String.raw`(?:\n *"""(?<doc>[\s\S]*?)""")?`;

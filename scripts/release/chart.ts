@@ -18,12 +18,12 @@ export interface PackedChart {
 
 /** Writes `NAME-VERSION.tgz` to a directory, like `helm package`. The output is reproducible. */
 export async function packChart(charts: string, folder: string, target: string): Promise<PackedChart> {
-  const about = parse(await readFile(join(charts, folder, "Chart.yaml"), "utf8")) as {
+  const chartMetadata = parse(await readFile(join(charts, folder, "Chart.yaml"), "utf8")) as {
     readonly name: string;
     readonly version: string;
     readonly appVersion: string;
   };
-  const { name, version, appVersion } = about;
+  const { name, version, appVersion } = chartMetadata;
   const file = `${name}-${version}.tgz`;
   const paths = (await readdir(join(charts, folder), { recursive: true, withFileTypes: true }))
     .filter((entry) => entry.isFile())
@@ -42,6 +42,6 @@ export async function packChart(charts: string, folder: string, target: string):
 /** Returns every entry in the values that has a repository. */
 function imagesIn(values: unknown): readonly Image[] {
   if (typeof values !== "object" || values === null) return [];
-  const here = "repository" in values && typeof values.repository === "string" ? [values as Image] : [];
-  return [...here, ...Object.values(values).flatMap(imagesIn)];
+  const ownImages = "repository" in values && typeof values.repository === "string" ? [values as Image] : [];
+  return [...ownImages, ...Object.values(values).flatMap(imagesIn)];
 }

@@ -56,9 +56,9 @@ async function readLayer(
       const path = entry.path.replace(/^\.?\//, "");
       const removed = /^(.*\/)?\.wh\.([^/]+)$/.exec(path);
       if (removed !== null) {
-        const gone = removed[2] === ".wh..opq" ? (removed[1] ?? "") : `${removed[1] ?? ""}${removed[2]}`;
+        const removedPath = removed[2] === ".wh..opq" ? (removed[1] ?? "") : `${removed[1] ?? ""}${removed[2]}`;
         for (const known of [...files.keys()])
-          if (known === gone || known.startsWith(gone.replace(/\/?$/, "/"))) files.delete(known);
+          if (known === removedPath || known.startsWith(removedPath.replace(/\/?$/, "/"))) files.delete(known);
       }
       if (entry.type !== "File" || !isWanted(path)) {
         entry.resume();

@@ -1,13 +1,13 @@
 import type { SimulationResult } from "#test/simulation/simulate.ts";
 
-/** The result of a finished world. It omits the trace, which is too large to pass between threads. */
-export type SeedResult = Pick<SimulationResult, "seed" | "violations" | "faults" | "seen" | "applied" | "lasted">;
+/** The result of a finished simulation. It omits the trace, which is too large to pass between threads. */
+export type SeedResult = Pick<SimulationResult, "seed" | "violations" | "faults" | "seen" | "applied" | "durationMs">;
 
-export const outcomeOf = ({ seed, violations, faults, seen, applied, lasted }: SimulationResult): SeedResult => ({
+export const outcomeOf = ({ seed, violations, faults, seen, applied, durationMs }: SimulationResult): SeedResult => ({
   seed,
   violations,
   faults,
   seen,
   applied,
-  lasted,
+  durationMs,
 });

@@ -3,16 +3,16 @@ import { Worker } from "node:worker_threads";
 import type { SimulationOptions } from "#test/simulation/simulate.ts";
 import type { SeedResult } from "./outcome.ts";
 
-/** Most of a world's allocations are short-lived, so a larger young generation reduces copying. */
+/** Most of a simulation's allocations are short-lived, so a larger young generation reduces copying. */
 const maxYoungGenerationSizeMb = 64;
 
 /**
- * Simulates worlds in threads. Each thread takes the next unclaimed seed, so worlds finish in any order.
+ * Runs simulations in threads. Each thread takes the next unclaimed seed, so simulations finish in any order.
  *
  * @param seeds consumed one at a time
  * @throws the error that terminates a thread
  */
-export async function runWorlds(
+export async function runSimulations(
   seeds: Iterable<number>,
   options: Omit<SimulationOptions, "seed">,
   threads: number,

@@ -1,7 +1,7 @@
 import { formatDuration } from "#util/duration.ts";
 
 export interface Progress {
-  /** The number of finished worlds and the total, excluding worlds from an earlier run. */
+  /** The number of finished simulations and the total, excluding simulations from an earlier run. */
   readonly done: number;
   readonly total: number;
   readonly failed: number;

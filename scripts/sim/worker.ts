@@ -1,4 +1,4 @@
-/** A worker thread that simulates the worlds that {@link runWorlds} assigns to it. */
+/** A worker thread that runs the simulations that {@link runSimulations} assigns to it. */
 import { parentPort } from "node:worker_threads";
 import { type SimulationOptions, simulate } from "#test/simulation/simulate.ts";
 import { outcomeOf } from "./outcome.ts";

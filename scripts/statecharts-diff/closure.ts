@@ -47,7 +47,7 @@ function connect(): Session {
   return opened;
 }
 
-/** A session with the current thread answers before `post` returns. It opens no port. */
+/** A session with the current thread responds before `post` returns. It opens no port. */
 function post<Result>(method: string, params: object): Result {
   session ??= connect();
   const reply: { error?: Error | null; result?: unknown } = {};

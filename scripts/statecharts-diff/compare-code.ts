@@ -29,7 +29,7 @@ export function compareCode(root: CodeChange, labelIsReported: boolean): CodeCha
       changes.push({ name, before, after, usedIn });
     for (const [key, used] of after.uses) {
       const old = partnerIn(before, key, used);
-      // An anonymous function inside a value, such as the argument of `emit`, goes by the name of the value.
+      // An anonymous function inside a value, such as the argument of `emit`, takes the name of the value.
       const usedName = after.source === undefined ? name : key;
       if (old === undefined) continue;
       visit({ name: usedName, before: old, after: used, usedIn: after.source ? after : usedIn }, isReported);

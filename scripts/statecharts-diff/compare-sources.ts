@@ -8,7 +8,8 @@ const programs = /^(machines|controllers|runtime|webhook)\//;
 export function changedFiles(before: SourceTree, after: SourceTree): string[] {
   const filesOf = (tree: SourceTree) => tree.withImports([...tree.files.keys()].filter((file) => programs.test(file)));
   return [...filesOf(before).union(filesOf(after))].sort().filter((file) => {
-    const [old = "", now = ""] = [before.files.get(file), after.files.get(file)];
+    const old = before.files.get(file) ?? "";
+    const now = after.files.get(file) ?? "";
     return old !== now && normalize(old) !== normalize(now);
   });
 }

@@ -27,7 +27,7 @@ export interface Change {
   readonly code?: CodeChange & { readonly isOnlyInGuards: boolean };
 }
 
-export interface ChartDiff {
+export interface StatechartDiff {
   readonly name: string;
   readonly before?: Statechart;
   readonly after?: Statechart;
@@ -37,9 +37,9 @@ export interface ChartDiff {
 }
 
 /** Returns the statecharts that differ, in the order of `after`. Removed statecharts come last. */
-export function compareStatecharts(before: readonly Statechart[], after: readonly Statechart[]): ChartDiff[] {
+export function compareStatecharts(before: readonly Statechart[], after: readonly Statechart[]): StatechartDiff[] {
   return pairUp(before, after, [({ name }) => name])
-    .map((pair): ChartDiff => {
+    .map((pair): StatechartDiff => {
       const { name } = latest(pair);
       if (pair.before !== undefined && pair.after !== undefined) return compareStatechart(pair.before, pair.after);
       const change: Change = { kind: "statechart", type: typeOf(pair), name, fields: [], transitions: [] };
@@ -58,15 +58,15 @@ export function isRewording({ type, kind, fields }: Change): boolean {
   return type === "changed" && kind !== "code" && fields.every(({ field }) => field === "description");
 }
 
-function compareStatechart(before: Statechart, after: Statechart): ChartDiff {
+function compareStatechart(before: Statechart, after: Statechart): StatechartDiff {
   const { name } = after;
   const pairs = pairTransitions(before.transitions, after.transitions);
-  const chartFields = ({ model }: Statechart) => ({
+  const statechartFields = ({ model }: Statechart) => ({
     id: [model.name],
     "initial state": [model.initial],
     description: [model.description],
   });
-  const fields = compareFields(chartFields(before), chartFields(after));
+  const fields = compareFields(statechartFields(before), statechartFields(after));
   const changes: Change[] = [
     { kind: "statechart", type: "changed", name, fields, transitions: [] },
     ...stateChanges(before.model.states, after.model.states),

@@ -13,8 +13,8 @@ const folderOf = (file: string, depth: number) => `${dirname(file).split("/", de
 const camelCase = (name: string) => name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 
 /** Returns the files that name the machine of a statechart, or the type of its events. */
-function driversOf({ files }: SourceTree, chart: string): string[] {
-  const mention = new RegExp(`\\b(${camelCase(chart)}Machine|${camelCase(`-${chart}`)}Event)\\b`);
+function driversOf({ files }: SourceTree, statechart: string): string[] {
+  const mention = new RegExp(`\\b(${camelCase(statechart)}Machine|${camelCase(`-${statechart}`)}Event)\\b`);
   return [...files]
     .filter(([file, text]) => (file.startsWith("machines/") || text.includes('"#machines/')) && mention.test(text))
     .map(([file]) => file)
@@ -22,8 +22,8 @@ function driversOf({ files }: SourceTree, chart: string): string[] {
 }
 
 /** Returns the tables that are annotated as `Observers` of a statechart, and the tables that they spread. */
-function observerTables(tree: SourceTree, chart: string): Declaration[] {
-  const annotation = new RegExp(`Observers<\\s*typeof ${camelCase(chart)}Machine\\b`);
+function observerTables(tree: SourceTree, statechart: string): Declaration[] {
+  const annotation = new RegExp(`Observers<\\s*typeof ${camelCase(statechart)}Machine\\b`);
   const tables = [...tree.files]
     .flatMap(([file, text]) => (annotation.test(text) ? tree.declarationsOf(file) : []))
     .filter(({ text }) => /^(export )?const /.test(text) && annotation.test(text));
@@ -45,16 +45,16 @@ function observerTables(tree: SourceTree, chart: string): Declaration[] {
 /** Returns the observers of each event. For an event without an observer, returns the code that constructs it. */
 export function eventSources(
   tree: SourceTree,
-  chart: string,
+  statechart: string,
   events: readonly string[],
 ): Record<string, EventSource[]> {
-  const tables = observerTables(tree, chart);
-  const drivers = driversOf(tree, chart);
+  const tables = observerTables(tree, statechart);
+  const drivers = driversOf(tree, statechart);
   const components = drivers.filter((file) => !file.startsWith("machines/")).map((file) => folderOf(file, 2));
   const neighbors = [...tree.files.keys()].filter((file) => components.some((folder) => file.startsWith(folder)));
   const imported = [...tree.withImports(drivers)];
   const candidates = [
-    drivers.filter((file) => file !== `machines/${chart}/machine.ts`),
+    drivers.filter((file) => file !== `machines/${statechart}/machine.ts`),
     imported.filter((file) => neighbors.includes(file)),
     neighbors,
     imported,

@@ -1,6 +1,6 @@
 /** Draws the neighborhood of the changes to a statechart as a Mermaid flowchart, which GitHub renders in comments. */
 import { isTerminalState, type TransitionModel } from "#machines/lib/describe.ts";
-import { type Change, type ChartDiff, isRewording, latest } from "./compare.ts";
+import { type Change, isRewording, latest, type StatechartDiff } from "./compare.ts";
 
 type Mark = Change["type"] | "unchanged";
 
@@ -16,7 +16,7 @@ const styles: Readonly<Record<Mark, { color: string; arrow: string; sign: string
 const maxChangesWithContext = 8;
 
 /** Returns `undefined` if there is nothing to draw. */
-export function picture(diff: ChartDiff): string | undefined {
+export function picture(diff: StatechartDiff): string | undefined {
   // A helper that most transitions use has no neighborhood, and drawing its users would hide the other changes.
   const isWidespread = ({ kind, transitions }: Change) => kind === "code" && transitions.length > maxChangesWithContext;
   const changes = diff.changes.filter((change) => !isRewording(change) && !isWidespread(change));
@@ -44,7 +44,7 @@ export function picture(diff: ChartDiff): string | undefined {
 }
 
 /** Selects the changed transitions, the other branches of their events, and the transitions that lead to their states. */
-function markTransitions(diff: ChartDiff, changes: readonly Change[]): (readonly [TransitionModel, Mark])[] {
+function markTransitions(diff: StatechartDiff, changes: readonly Change[]): (readonly [TransitionModel, Mark])[] {
   const changed = new Set(changes.flatMap(({ transitions }) => transitions));
   const marked = [...changed].flatMap(({ before, after }): (readonly [TransitionModel, Mark])[] => {
     if (after !== undefined && before?.to === after.to) return [[after, "changed"]];

@@ -4,7 +4,7 @@ import type { AnyEventObject } from "xstate";
 import { stringify } from "yaml";
 import { markdownTable } from "#machines/lib/table.ts";
 import type { SourceLocation } from "./code.ts";
-import { type Change, type ChartDiff, codeKey, type FieldChange, isRewording, latest } from "./compare.ts";
+import { type Change, codeKey, type FieldChange, isRewording, latest, type StatechartDiff } from "./compare.ts";
 import type { CodeChange } from "./compare-code.ts";
 import type { SourceChange } from "./compare-sources.ts";
 import type { WorkflowComparison } from "./compare-workflows.ts";
@@ -25,7 +25,7 @@ const metadataFields: ReadonlySet<string> = new Set(["writers", "reasons", "reop
 
 /** @param workflows absent if no code changed in the programs that run the statecharts */
 export function report(
-  diffs: readonly ChartDiff[],
+  diffs: readonly StatechartDiff[],
   base: string,
   workflows?: WorkflowComparison,
   sources: readonly SourceChange[] = [],
@@ -37,12 +37,12 @@ export function report(
     headline(diffs, base, workflows),
     ...(diffs.length === 0 ? [] : [diffs.map(summary).join("\n"), legend]),
     ...(workflows === undefined ? [] : [...workflowSection(workflows, sources), ...sourceSection(sources, workflows)]),
-    ...diffs.flatMap((diff) => [`## ${diff.name}`, ...chartSection(diff, shownCode)]),
+    ...diffs.flatMap((diff) => [`## ${diff.name}`, ...statechartSection(diff, shownCode)]),
   ];
   return `${blocks.map((block) => block.trimEnd()).join("\n\n")}\n`;
 }
 
-function headline(diffs: readonly ChartDiff[], base: string, workflows?: WorkflowComparison): string {
+function headline(diffs: readonly StatechartDiff[], base: string, workflows?: WorkflowComparison): string {
   if (workflows?.kind === "different") return `# Workflows behave differently than in ${base}`;
   if (diffs.length > 0) return `# Statechart changes since ${base}`;
   if (workflows !== undefined) return `# Code outside the statecharts changed since ${base}`;
@@ -99,7 +99,7 @@ function workflowSection(workflows: WorkflowComparison, sources: readonly Source
   ];
 }
 
-function summary({ name, changes, before, after }: ChartDiff): string {
+function summary({ name, changes, before, after }: StatechartDiff): string {
   if (before === undefined || after === undefined) return `- **${name}**: ${after ? "added" : "removed"}`;
   const reworded = changes.filter(isRewording).length;
   const counts = [count(changes.length - reworded, "change"), count(reworded, "reworded description")];
@@ -107,7 +107,7 @@ function summary({ name, changes, before, after }: ChartDiff): string {
 }
 
 /** @param shownCode the statechart under which each code change was first shown */
-function chartSection(diff: ChartDiff, shownCode: Map<string, string>): string[] {
+function statechartSection(diff: StatechartDiff, shownCode: Map<string, string>): string[] {
   const { before, after } = diff;
   if (before === undefined || after === undefined) return wholeStatechart(diff);
   const changes = diff.changes.filter((change) => !isRewording(change));
@@ -129,7 +129,7 @@ function chartSection(diff: ChartDiff, shownCode: Map<string, string>): string[]
   return [...blocks, ...rewordings(diff.changes.filter(isRewording))];
 }
 
-function wholeStatechart(diff: ChartDiff): string[] {
+function wholeStatechart(diff: StatechartDiff): string[] {
   const { model, transitions } = latest(diff);
   if (diff.after === undefined) return ["This statechart was removed."];
   const rows = transitions.map(({ from, event, guard, to, actionCalls, writers }) =>
@@ -230,8 +230,8 @@ function describeExample(example: Example, { starts }: Statechart): string[] {
   const failed = keys.includes("error");
   const isRedundant = (key: string) =>
     (key === "tags" && keys.includes("state")) || keys.some((other) => other.startsWith(`${key}.`));
-  const shown = [...new Set(["state", ...(failed ? ["error"] : keys.filter((key) => !isRedundant(key)))])];
-  const rows = shown.slice(0, maxResultRows).map((key) => [
+  const visibleKeys = [...new Set(["state", ...(failed ? ["error"] : keys.filter((key) => !isRedundant(key)))])];
+  const rows = visibleKeys.slice(0, maxResultRows).map((key) => [
     key.startsWith("context.") ? inlineCode(key.slice("context.".length)) : key,
     ...[before, after].map(({ result, transition }) => {
       const value = result.get(key);
@@ -240,7 +240,9 @@ function describeExample(example: Example, { starts }: Statechart): string[] {
     }),
   ]);
   const notes = [
-    ...(shown.length > rows.length ? [`The table omits ${count(shown.length - rows.length, "more field")}.`] : []),
+    ...(visibleKeys.length > rows.length
+      ? [`The table omits ${count(visibleKeys.length - rows.length, "more field")}.`]
+      : []),
     ...(example.hadDiverged ? ["The results already differ before the last event, because of another change."] : []),
     ...(example.isShared
       ? ["The last event also runs another change, which may cause some of these differences."]

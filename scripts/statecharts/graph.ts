@@ -40,14 +40,14 @@ export interface Graph {
 /** A guard moves to a second line if the event and the guard together have more characters than this. */
 const maxLineLength = 20;
 
-export function graphOf(chart: NestedStatechart, { collapsed = [], only, brief = false }: View = {}): Graph {
-  const parentsOf = (name: string) => chart.states.find((state) => state.name === name)?.parents ?? [];
+export function graphOf(statechart: NestedStatechart, { collapsed = [], only, brief = false }: View = {}): Graph {
+  const parentsOf = (name: string) => statechart.states.find((state) => state.name === name)?.parents ?? [];
   const visible = (name: string) => parentsOf(name).find((parent) => collapsed.includes(parent)) ?? name;
-  const position = (name: string) => chart.states.findIndex((state) => state.name === name);
+  const position = (name: string) => statechart.states.findIndex((state) => state.name === name);
 
-  const selected = only ?? chart.transitions;
+  const selected = only ?? statechart.transitions;
   const connected = new Set(selected.flatMap(({ from, to }) => [from, to, ...parentsOf(from), ...parentsOf(to)]));
-  const states = chart.states
+  const states = statechart.states
     .filter(({ name }) => visible(name) === name && (only === undefined || connected.has(name)))
     .map(({ name, kind, parents, substate }): GraphState => {
       const internal = brief ? [] : selected.filter(({ from, changesState }) => from === name && !changesState);
@@ -90,7 +90,7 @@ export function graphOf(chart: NestedStatechart, { collapsed = [], only, brief =
     const lines = brief ? briefLines(transitions) : fullLines(transitions, "event");
     return [{ sources, to: first.to, parent, isBackward: isBackward(first), lines }];
   });
-  return { initial: states.find(({ name }) => name === visible(chart.initial))?.name, states, arrows };
+  return { initial: states.find(({ name }) => name === visible(statechart.initial))?.name, states, arrows };
 }
 
 const flatIds = (transitions: readonly NestedTransition[]) => transitions.flatMap((each) => each.flatIds);

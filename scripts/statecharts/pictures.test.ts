@@ -8,15 +8,15 @@ import { graphOf } from "./graph.ts";
 import { crosses, layOut } from "./layout.ts";
 import { picturesOf, svgOf } from "./pictures.ts";
 
-const draw = async (chart: NestedStatechart) => picturesOf(chart, await layOut(graphOf(chart)));
+const draw = async (statechart: NestedStatechart) => picturesOf(statechart, await layOut(graphOf(statechart)));
 
 const to = (target: string) => ({ target, description: "Moves.", meta: { writer: "agent" } });
 
-const chartOf = (initial: string, chart: Parameters<typeof flatten>[0]) =>
-  nest(createMachine({ id: "test", description: "A test.", initial, states: flatten(chart) }));
+const statechartOf = (initial: string, statechart: Parameters<typeof flatten>[0]) =>
+  nest(createMachine({ id: "test", description: "A test.", initial, states: flatten(statechart) }));
 
 /** Every state leads to every later state, with long labels. */
-function wideChart(): NestedStatechart {
+function wideStatechart(): NestedStatechart {
   const names = ["A", "B", "C", "D", "E"];
   const states = names.map((name, index) => {
     const on = names
@@ -24,12 +24,12 @@ function wideChart(): NestedStatechart {
       .map((target) => [`${name}_${target}`, { ...to(target), guard: "long".repeat(12) }]);
     return [name, { description: "A state.", on: Object.fromEntries(on) }];
   });
-  return chartOf("A", { states: Object.fromEntries(states) });
+  return statechartOf("A", { states: Object.fromEntries(states) });
 }
 
 /** The statechart and a parent both have transitions to their own children. */
-const reentrantChart = () =>
-  chartOf("A", {
+const reentrantStatechart = () =>
+  statechartOf("A", {
     on: { RESET: to("A") },
     states: {
       A: { description: "A state.", on: { GO: to("B") } },
@@ -62,14 +62,14 @@ function isOnBorder(point: Point | undefined, box: Box | undefined): boolean {
   return contains(grown(box, 1), dot) && !contains(grown(box, -2), dot);
 }
 
-const charts = [
+const statecharts = [
   ...lifecycles.map(({ name, machine }) => ({ name, chart: nest(machine) })),
-  { name: "a statechart that is too wide for one picture", chart: wideChart() },
-  { name: "a statechart whose parents target their children", chart: reentrantChart() },
+  { name: "a statechart that is too wide for one picture", chart: wideStatechart() },
+  { name: "a statechart whose parents target their children", chart: reentrantStatechart() },
 ];
 
-describe.each(charts)("the pictures of $name", async ({ chart }) => {
-  const pictures = await draw(chart);
+describe.each(statecharts)("the pictures of $name", async ({ chart: statechart }) => {
+  const pictures = await draw(statechart);
   const diagrams = pictures.map(({ diagram }) => diagram);
 
   test("have labels of at least 11 px at a page width of 880 px", () => {
@@ -103,14 +103,23 @@ describe.each(charts)("the pictures of $name", async ({ chart }) => {
     for (const { states } of diagrams) {
       for (const state of states) {
         const enclosing = states.filter((other) => other !== state && contains(other, state)).map(({ name }) => name);
-        expect(enclosing).toEqual(chart.states.find(({ name }) => name === state.name)?.parents);
+        expect(enclosing).toEqual(statechart.states.find(({ name }) => name === state.name)?.parents);
       }
     }
   });
 
   test("show every transition once, as an arrow from the state that declares it to its target", () => {
     const details = diagrams.length > 1 ? diagrams.slice(1) : diagrams;
-    for (const { flatIds, event, guard = "", priority = "", branch, from, to, changesState } of chart.transitions) {
+    for (const {
+      flatIds,
+      event,
+      guard = "",
+      priority = "",
+      branch,
+      from,
+      to,
+      changesState,
+    } of statechart.transitions) {
       const isIt = ({ transitions }: { transitions: readonly string[] }) =>
         flatIds.every((id) => transitions.includes(id));
       const labels = details.flatMap(linesOf).filter((line) => line.style !== "guard" && isIt(line));
@@ -139,7 +148,7 @@ describe.each(charts)("the pictures of $name", async ({ chart }) => {
 });
 
 test("a statechart that is too wide is split into an overview and details", async () => {
-  const [overview, ...details] = await draw(wideChart());
+  const [overview, ...details] = await draw(wideStatechart());
   expect(overview?.title).toBe("Overview of the test statechart");
   expect(overview?.diagram.states).toHaveLength(5);
   expect(details.length).toBeGreaterThan(1);
@@ -147,13 +156,15 @@ test("a statechart that is too wide is split into an overview and details", asyn
 
 test("an overview names every event of an arrow", () => {
   const source = { description: "A state.", on: { CANCEL: to("B"), TIME_OUT: to("B") } };
-  const { arrows } = graphOf(chartOf("A", { states: { A: source, B: { description: "A state." } } }), { brief: true });
+  const { arrows } = graphOf(statechartOf("A", { states: { A: source, B: { description: "A state." } } }), {
+    brief: true,
+  });
   expect(arrows).toMatchObject([{ lines: [{ text: "CANCEL" }, { text: "TIME_OUT" }] }]);
 });
 
 test("states without a common parent share one label for the same transition", async () => {
   const state = { description: "A state.", on: { CANCEL: to("C") } };
-  const { arrows } = graphOf(chartOf("A", { states: { A: state, B: state, C: { description: "A state." } } }));
+  const { arrows } = graphOf(statechartOf("A", { states: { A: state, B: state, C: { description: "A state." } } }));
   expect(arrows).toMatchObject([{ sources: [{ name: "A" }, { name: "B" }], to: "C", lines: [{ text: "CANCEL" }] }]);
 });
 
@@ -165,7 +176,7 @@ test("labels show the order of inherited events and of branches, and the guards 
   ];
   const inner = { states: { A: { description: "A state.", on: { SEEN: branches } } }, on: { LAST: to("B") } };
   const outer = { on: { FIRST: to("B") }, states: { inner } };
-  const { states, arrows } = graphOf(chartOf("A", { states: { outer, B: { description: "A state." } } }));
+  const { states, arrows } = graphOf(statechartOf("A", { states: { outer, B: { description: "A state." } } }));
   const lines = [...states, ...arrows].flatMap(({ lines }) => lines).filter(({ style }) => style !== "name");
   expect(lines.map(({ order, text }) => order + text)).toEqual([
     "2a ↻ SEEN [waits]",
@@ -178,6 +189,6 @@ test("labels show the order of inherited events and of branches, and the guards 
 });
 
 test("names are escaped in the SVG file", async () => {
-  const pictures = await draw(chartOf("<A&B>", { states: { "<A&B>": { description: "A state." } } }));
+  const pictures = await draw(statechartOf("<A&B>", { states: { "<A&B>": { description: "A state." } } }));
   expect(pictures.map(svgOf).join()).toContain(">&#60;A&#38;B&#62;</text>");
 });

@@ -28,12 +28,12 @@ export interface Picture {
  * @param whole the layout of the whole statechart
  * @throws RangeError if even the overview or a single arrow is too wide
  */
-export async function picturesOf(chart: NestedStatechart, whole: Diagram): Promise<Picture[]> {
-  const { name } = chart;
+export async function picturesOf(statechart: NestedStatechart, whole: Diagram): Promise<Picture[]> {
+  const { name } = statechart;
   if (whole.width <= maxWidth) return [{ name, title: `The ${name} statechart`, diagram: whole }];
 
   const fitting = async (view: View) => {
-    const diagram = await layOut(graphOf(chart, view));
+    const diagram = await layOut(graphOf(statechart, view));
     return diagram.width <= maxWidth ? diagram : undefined;
   };
   const tooWide = (part: string): never => {
@@ -41,7 +41,7 @@ export async function picturesOf(chart: NestedStatechart, whole: Diagram): Promi
       `${name}: ${part} is too wide to be legible at ${pageWidth} px; use parent states or shorter names`,
     );
   };
-  const collapsed = chart.states
+  const collapsed = statechart.states
     .filter((state) => state.kind === "parent" && state.name !== name)
     .map((state) => state.name);
   const overview =
@@ -51,8 +51,8 @@ export async function picturesOf(chart: NestedStatechart, whole: Diagram): Promi
   // The transitions of one state and its substates form one decision, so they stay in one picture if they fit.
   const remaining: NestedTransition[][] = [];
   const sourceOf = ({ from, substate }: NestedTransition) =>
-    substate ? chart.states.find((state) => state.name === from)?.parents.at(-1) : from;
-  for (const only of Map.groupBy(chart.transitions, sourceOf).values()) {
+    substate ? statechart.states.find((state) => state.name === from)?.parents.at(-1) : from;
+  for (const only of Map.groupBy(statechart.transitions, sourceOf).values()) {
     remaining.push(...((await fitting({ only })) ? [only] : Map.groupBy(only, ({ to }) => to).values()));
   }
   while (remaining.length > 0) {

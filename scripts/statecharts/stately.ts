@@ -24,11 +24,14 @@ export interface StatelyState {
  * @param actionsOf returns the names of a transition's actions
  */
 export function statelyDefinition(
-  chart: NestedStatechart,
+  statechart: NestedStatechart,
   actionsOf: (transition: NestedTransition) => readonly string[],
 ): StatelyState {
-  const isRoot = ({ name, kind }: NestedState) => kind === "parent" && name === chart.name;
-  const initialPath = [...(chart.states.find(({ name }) => name === chart.initial)?.parents ?? []), chart.initial];
+  const isRoot = ({ name, kind }: NestedState) => kind === "parent" && name === statechart.name;
+  const initialPath = [
+    ...(statechart.states.find(({ name }) => name === statechart.initial)?.parents ?? []),
+    statechart.initial,
+  ];
 
   const exportTransition = (transition: NestedTransition): StatelyTransition => {
     const { changesState, to, guard, description, writers, reasons, reopens } = transition;
@@ -41,10 +44,12 @@ export function statelyDefinition(
     };
   };
   const exportState = ({ name, description, kind }: Omit<NestedState, "parents">): StatelyState => {
-    const children = chart.states.filter((state) => !isRoot(state) && (state.parents.at(-1) ?? chart.name) === name);
+    const children = statechart.states.filter(
+      (state) => !isRoot(state) && (state.parents.at(-1) ?? statechart.name) === name,
+    );
     // XState requires an initial child. JSON cannot derive a substate from the status, so a phase begins in its first one.
     const initial = children.find((child) => initialPath.includes(child.name)) ?? children[0];
-    const own = chart.transitions.filter(({ from }) => from === name);
+    const own = statechart.transitions.filter(({ from }) => from === name);
     const events = [...Map.groupBy(own, ({ event }) => event)];
     return {
       id: name,
@@ -59,5 +64,5 @@ export function statelyDefinition(
       }),
     };
   };
-  return exportState({ name: chart.name, description: chart.description, kind: "parent" });
+  return exportState({ name: statechart.name, description: statechart.description, kind: "parent" });
 }

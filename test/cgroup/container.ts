@@ -29,21 +29,21 @@ async function run(runUid: string, script: string, amounts: LimitAmounts = {}): 
   });
 }
 
-const [, , scene] = process.argv;
-if (scene !== "restarted") {
+const [, , scenario] = process.argv;
+if (scenario !== "restarted") {
   const take = (size: string) => `dd if=/dev/zero bs=${size} count=1 | sleep 1000`;
   const outrun = `${take("120M")} & until [ -L socket.largest ]; do sleep 0.1; done; kill -STOP ${process.pid};`;
-  const modest = run("modest", `until [ -e ${scene} ]; do sleep 0.2; done`);
+  const modest = run("modest", `until [ -e ${scenario} ]; do sleep 0.2; done`);
   await run(
     "greedy",
-    scene === "too-late"
+    scenario === "too-late"
       ? `${outrun} ${take("600M")}`
       : `${`${take("15M")} & `.repeat(10)} while sleep 0.5; do ${take("4M")} & done`,
   );
-  writeFileSync(`/tmp/${scene}`, "");
+  writeFileSync(`/tmp/${scenario}`, "");
   await modest;
 }
-if (scene === "writable") {
+if (scenario === "writable") {
   await run("memory", "dd if=/dev/zero of=/dev/null bs=60M count=1", { memory: 20 * 2 ** 20 });
   await run("processes", "for n in $(seq 50); do sleep 1000 & done; wait", { processes: 5 });
   await run("within", "true | true", { memory: 20 * 2 ** 20, processes: 5 });

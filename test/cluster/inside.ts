@@ -74,8 +74,8 @@ export function safeToEvict(runtime: New<Runtime>): New<Runtime> {
   return { ...runtime, spec: { ...runtime.spec, template } };
 }
 
-/** A script line that blocks until {@link letGo} is called. */
+/** A script line that blocks until {@link releaseHeld} is called. */
 export const held = "until [ -e /tmp/released ]; do sleep 0.1; done";
 
 /** Releases the scripts that are {@link held} in a Pod. */
-export const letGo = (pod: PodRef): Promise<string> => inPod(pod, "touch /tmp/released");
+export const releaseHeld = (pod: PodRef): Promise<string> => inPod(pod, "touch /tmp/released");

@@ -46,9 +46,9 @@ export async function certificate(directory: string, user: string): Promise<{ ce
   const request = join(directory, "user.csr");
   openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", key);
   openssl("req", "-new", "-key", key, "-subj", `/CN=${user}`, "-out", request);
-  const authority = join(dirname(inject("kubeconfig")), "pki/ca");
-  const cert = existsSync(`${authority}.key`)
-    ? openssl("x509", "-req", "-in", request, "-CA", `${authority}.crt`, "-CAkey", `${authority}.key`, "-days", "1")
+  const ca = join(dirname(inject("kubeconfig")), "pki/ca");
+  const cert = existsSync(`${ca}.key`)
+    ? openssl("x509", "-req", "-in", request, "-CA", `${ca}.crt`, "-CAkey", `${ca}.key`, "-days", "1")
     : Buffer.from(await requested(user, await readFile(request)), "base64");
   return { cert: cert.toString("base64"), key: (await readFile(key)).toString("base64") };
 }

@@ -4,7 +4,7 @@ import type { Exchange } from "#apiserver/http/recorder.ts";
 import { isObject } from "#util/json.ts";
 import { Symbols } from "./symbols.ts";
 
-/** Requests of one scenario in the order in which they were answered. */
+/** Requests of one scenario in the order of their responses. */
 export interface Recording {
   /** The recorded scenario, such as `kubectl apply -f runtime.yaml`. */
   readonly scenario: string;

@@ -112,21 +112,21 @@ export class Bindings {
   }
 
   #textDifferences(recorded: string, actual: unknown, path: string): string[] {
-    const wrong = [`${path}: ${JSON.stringify(actual)}, not ${JSON.stringify(recorded)}`];
-    if (typeof actual !== "string") return wrong;
-    if (recorded === "{time}") return time.test(actual) ? [] : wrong;
-    if (recorded === "{age}") return age.test(actual) ? [] : wrong;
+    const mismatch = [`${path}: ${JSON.stringify(actual)}, not ${JSON.stringify(recorded)}`];
+    if (typeof actual !== "string") return mismatch;
+    if (recorded === "{time}") return time.test(actual) ? [] : mismatch;
+    if (recorded === "{age}") return age.test(actual) ? [] : mismatch;
     const names = recorded.match(symbol) ?? [];
     const pattern = recorded.split(symbol).map(escaped).join("(.+?)");
     const match = new RegExp(`^${pattern}$`, "s").exec(actual);
-    if (match === null) return wrong;
+    if (match === null) return mismatch;
     const clash = names.some((name, index) => {
       const value = match[index + 1] ?? "";
       const bound = this.#values.get(name);
       if (bound === undefined) this.#values.set(name, value);
       return bound !== undefined && bound !== value;
     });
-    return clash ? wrong : [];
+    return clash ? mismatch : [];
   }
 }
 

@@ -24,7 +24,7 @@ export async function startReplica(
     ...deps,
     client: cluster.client,
     link: socketLink((uid) => nodeLayout(cluster.directory).serviceSocket(uid)),
-    authenticate: async (given) => (given === token ? tokenUser : undefined),
+    authenticate: async (presentedToken) => (presentedToken === token ? tokenUser : undefined),
     connectAs: () => httpTransport({ ...deps, server: cluster.cluster.url, credentials }),
     settings: {
       isolation: "None",

@@ -11,7 +11,7 @@ import { objectsOfGuide } from "#test/support/guide-objects.ts";
 beforeAll(() => installPlatform());
 
 const sleeping = { a: { "runs-on": "bash", steps: [{ name: "sleep", run: "sleep 300" }] } };
-const asks = (name: string, action: string) => ({
+const actionFor = (name: string, action: string) => ({
   metadata: { generateName: "ask-" } as unknown as ObjectMeta,
   spec: { workflowRef: { name }, action },
 });
@@ -29,25 +29,25 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
     { name: "ci", namespace: namespace.name },
     ({ status }) => status?.phase === "Running",
   );
-  const answer = async (action: string) => {
-    const manifest = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowAction", ...asks("ci", action) };
-    const made = await kubectl(["create", "-n", namespace.name, "-o", "name", "-f", "-"], {
+  const submitAction = async (action: string) => {
+    const manifest = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowAction", ...actionFor("ci", action) };
+    const created = await kubectl(["create", "-n", namespace.name, "-o", "name", "-f", "-"], {
       input: JSON.stringify(manifest),
     });
-    await kubectl(["wait", "-n", namespace.name, "--for=condition=Finished", "--timeout=20s", made.trim()]);
+    await kubectl(["wait", "-n", namespace.name, "--for=condition=Finished", "--timeout=20s", created.trim()]);
     const output = await kubectl([
       "get",
       "-n",
       namespace.name,
-      made.trim(),
+      created.trim(),
       "-o",
       "jsonpath={.status.phase} {.status.reason}",
     ]);
     return { output };
   };
-  const resumed = await answer("Resume");
+  const resumed = await submitAction("Resume");
   expect(resumed.output).toBe("Failed NothingToResume");
-  expect((await answer("Stop")).output).toBe("Succeeded ActionApplied");
+  expect((await submitAction("Stop")).output).toBe("Succeeded ActionApplied");
   const ended = await until(
     admin,
     workflowRuns,
@@ -55,7 +55,7 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
     ({ status }) => status?.phase === "Failed",
   );
   expect(ended.status?.reason).toBe("Stopped");
-  expect((await answer("Retry")).output).toBe("Succeeded ActionApplied");
+  expect((await submitAction("Retry")).output).toBe("Succeeded ActionApplied");
   const again = await until(
     admin,
     workflowRuns,
@@ -63,7 +63,7 @@ test("with kubectl create and wait, a Resume with nothing suspended completes at
     ({ status }) => status?.attempt === 2,
   );
   expect(again.status?.phase).toBe("Running");
-  expect((await answer("Terminate")).output).toBe("Succeeded ActionApplied");
+  expect((await submitAction("Terminate")).output).toBe("Succeeded ActionApplied");
 });
 
 test("Retry inputs are validated at admission against the frozen Workflow, and a valid Retry runs again", async () => {
@@ -81,7 +81,7 @@ test("Retry inputs are validated at admission against the frozen Workflow, and a
   // The live Workflow no longer matters.
   await admin.of(workflows).delete(workflow.metadata);
   const retry = (region: string) => {
-    const { metadata, spec } = asks("ci", "Retry");
+    const { metadata, spec } = actionFor("ci", "Retry");
     return admin.of(workflowActions).create({
       metadata: { ...metadata, namespace: namespace.name },
       spec: { ...spec, retry: { inputs: { region } } },
@@ -123,12 +123,15 @@ test("a user who can only create actions can stop but not edit a run, and a poli
     const create = (action: string) =>
       developer
         .of(workflowActions)
-        .create({ ...asks("ci", action), metadata: { ...asks("ci", action).metadata, namespace: namespace.name } });
+        .create({
+          ...actionFor("ci", action),
+          metadata: { ...actionFor("ci", action).metadata, namespace: namespace.name },
+        });
     // A policy takes a moment to take effect, so probe it with a run that does not exist.
     const probe = () =>
       developer.of(workflowActions).create({
-        ...asks("absent", "Terminate"),
-        metadata: { ...asks("absent", "Terminate").metadata, namespace: namespace.name },
+        ...actionFor("absent", "Terminate"),
+        metadata: { ...actionFor("absent", "Terminate").metadata, namespace: namespace.name },
       });
     await expect
       .poll(() => probe().catch((error: unknown) => String(error)), { timeout: 60_000 })
@@ -189,10 +192,10 @@ test("the guide's manifests are accepted, and its Roles are enough to act and re
     .create({ metadata: { name: "ci", namespace: namespace.name }, spec: { jobs: sleeping, suspend: true } });
   const can = async (verb: string, resource: string) =>
     (await attempt("kubectl", ["auth", "can-i", verb, resource, "-n", namespace.name, "--as=op"])).stdout.trim();
-  const action = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowAction", ...asks("ci", "Stop") };
+  const action = { apiVersion: "kruntimes.io/v1alpha1", kind: "WorkflowAction", ...actionFor("ci", "Stop") };
   const as = ["-n", namespace.name, "--as=op"];
-  const made = await kubectl(["create", ...as, "-o", "name", "-f", "-"], { input: JSON.stringify(action) });
-  await kubectl(["wait", ...as, "--for=condition=Succeeded", "--timeout=20s", made.trim()]);
+  const created = await kubectl(["create", ...as, "-o", "name", "-f", "-"], { input: JSON.stringify(action) });
+  await kubectl(["wait", ...as, "--for=condition=Succeeded", "--timeout=20s", created.trim()]);
   expect([await can("patch", "workflowruns"), await can("resume", "workflowruns")]).toEqual(["no", "no"]);
   const skip = { ...action, spec: { ...action.spec, action: "Skip", skip: { nodeFieldSelector: "name=a" } } };
   await expect(kubectl(["create", ...as, "-f", "-"], { input: JSON.stringify(skip) })).rejects.toThrow(
@@ -247,7 +250,10 @@ test("the chart's policy requires the action's verb on the WorkflowRun", async (
     const create = (target: string, action: string) =>
       stopper
         .of(workflowActions)
-        .create({ ...asks(target, action), metadata: { ...asks(target, action).metadata, namespace: namespace.name } });
+        .create({
+          ...actionFor(target, action),
+          metadata: { ...actionFor(target, action).metadata, namespace: namespace.name },
+        });
     await expect
       .poll(() => create("ci", "Terminate").catch((error: unknown) => String(error)), { timeout: 60_000 })
       .toContain("stopper may not terminate WorkflowRun ci");

@@ -29,7 +29,7 @@ const render = (chart: Chart, values: object, extra: readonly string[] = kubeVer
     },
   );
 
-const given = {
+const existingSecretValues = {
   tls: {
     source: "secret",
     existingSecret: "mine",
@@ -38,11 +38,11 @@ const given = {
 };
 
 /** Also provides the run-extension-api certificate. */
-const givenBoth = { webhook: given, runExtensionAPI: { tls: { existingSecret: "mine-too" } } };
+const bothSecretsValues = { webhook: existingSecretValues, runExtensionAPI: { tls: { existingSecret: "mine-too" } } };
 
 /** Values for each committed rendering, by name. CRDs and policies are omitted, because they are committed separately. */
 const renderings: Record<string, { chart: Chart; values: object }> = {
-  smallest: { chart: "kruntimes", values: givenBoth },
+  smallest: { chart: "kruntimes", values: bothSecretsValues },
   "cert-manager": {
     chart: "kruntimes",
     values: {
@@ -70,11 +70,11 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
       },
       controller: { jobWorkspaceTTL: "30m" },
       archive: { secretName: "database", clusterRetention: "24h", retention: "2160h" },
-      webhook: { ...given, failurePolicy: "Ignore", clientCAConfigMap: "api-server-callers" },
+      webhook: { ...existingSecretValues, failurePolicy: "Ignore", clientCAConfigMap: "api-server-callers" },
       runExtensionAPI: {
         replicas: 3,
         priorityClassName: "",
-        tls: { existingSecret: "logs", caBundle: given.tls.caBundle.replace("AAAA", "BBBB") },
+        tls: { existingSecret: "logs", caBundle: existingSecretValues.tls.caBundle.replace("AAAA", "BBBB") },
       },
       console: {
         enabled: true,
@@ -91,7 +91,7 @@ const renderings: Record<string, { chart: Chart; values: object }> = {
         enabled: true,
         url: "https://runtimes.example.com",
         allowedOrigins: ["https://app.example.com", "http://localhost:5173"],
-        tls: { existingSecret: "gateway", caBundle: given.tls.caBundle },
+        tls: { existingSecret: "gateway", caBundle: existingSecretValues.tls.caBundle },
       },
       agent: { imagePullSecrets: ["registry"], resources: { requests: { cpu: "10m" } } },
       receiver: {
@@ -162,7 +162,7 @@ test.each(Object.entries(renderings))("%s is rendered as committed", async (name
 });
 
 test("CRDs and policies are rendered in full, with the release's names filled in", async () => {
-  const { stdout } = await render("kruntimes", givenBoth);
+  const { stdout } = await render("kruntimes", bothSecretsValues);
   const objects = parseAllDocuments(stdout).map((document) => document.toJS());
   const named = (kind: string) =>
     objects.filter((object) => object?.kind === kind).map(({ metadata }) => metadata.name);
@@ -195,11 +195,11 @@ test("the webhook and run-extension-api certificates share one CA, generated onc
   const found = bundles.filter((bundle) => bundle !== undefined);
   expect(found.length).toBe(26);
   expect(new Set(found).size).toBe(1);
-  const authority = new X509Certificate(Buffer.from(found[0], "base64"));
+  const ca = new X509Certificate(Buffer.from(found[0], "base64"));
   for (const component of ["webhook", "run-extension-api"]) {
     const { data } = objects.find((object) => object?.metadata?.name === `kruntimes-${component}-tls`);
     const leaf = new X509Certificate(Buffer.from(data["tls.crt"], "base64"));
-    expect(leaf.verify(authority.publicKey)).toBe(true);
+    expect(leaf.verify(ca.publicKey)).toBe(true);
     expect(leaf.checkHost(`kruntimes-${component}.platform.svc`)).toBeDefined();
   }
 });
@@ -296,11 +296,11 @@ test.each([
 );
 
 test("runExtensionAPI.enabled=false omits all of its resources", async () => {
-  const { stdout } = await render("kruntimes", { webhook: given, runExtensionAPI: { enabled: false } });
+  const { stdout } = await render("kruntimes", { webhook: existingSecretValues, runExtensionAPI: { enabled: false } });
   expect(stdout).not.toMatch(/name: \S*run-extension-api|kind: APIService/);
 });
 
-const refusals: Record<string, { chart: Chart; values: object; message: string; extra?: readonly string[] }> = {
+const rejections: Record<string, { chart: Chart; values: object; message: string; extra?: readonly string[] }> = {
   "a misspelled value": {
     chart: "kruntimes",
     values: { scheduler: { replica: 2 } },
@@ -356,12 +356,12 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   },
   "a Secret for the webhook and none for the run-extension-api": {
     chart: "kruntimes",
-    values: { webhook: given },
+    values: { webhook: existingSecretValues },
     message: "runExtensionAPI.tls.existingSecret is required",
   },
   "a Secret for the webhook and none for the console": {
     chart: "kruntimes",
-    values: { ...givenBoth, console: { enabled: true } },
+    values: { ...bothSecretsValues, console: { enabled: true } },
     message: "console.tls.existingSecret is required",
   },
   "single sign-on without a client": {
@@ -371,7 +371,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   },
   "a Secret for the webhook and none for the gateway": {
     chart: "kruntimes",
-    values: { ...givenBoth, gateway: { enabled: true } },
+    values: { ...bothSecretsValues, gateway: { enabled: true } },
     message: "gateway.tls.existingSecret is required",
   },
   "an address of the gateway without TLS": {
@@ -401,7 +401,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   },
   "an authority beside cert-manager": {
     chart: "kruntimes",
-    values: { webhook: { tls: { source: "cert-manager", caBundle: given.tls.caBundle } } },
+    values: { webhook: { tls: { source: "cert-manager", caBundle: existingSecretValues.tls.caBundle } } },
     message: "webhook.tls.caBundle is set, but webhook.tls.source is cert-manager",
   },
   "an issuer without cert-manager": {
@@ -427,7 +427,7 @@ const refusals: Record<string, { chart: Chart; values: object; message: string; 
   },
 };
 
-test.each(Object.entries(refusals))(
+test.each(Object.entries(rejections))(
   "%s is rejected with a clear message",
   async (_, { chart, values, message, extra }) => {
     const { code, stderr } = await render(chart, values, extra);
@@ -462,7 +462,7 @@ interface Rendered {
 }
 
 test("every Deployment has a disruption budget, is spread, and requests resources", async () => {
-  const { stdout } = await render("kruntimes", givenBoth);
+  const { stdout } = await render("kruntimes", bothSecretsValues);
   const objects = parseAllDocuments(stdout).flatMap((document) => (document.toJS() ?? []) as Rendered);
   const budgets = objects.filter(({ kind }) => kind === "PodDisruptionBudget");
   const deployments = objects.filter(({ kind }) => kind === "Deployment");
@@ -488,10 +488,10 @@ test("installation fails before changing anything if cert-manager is required bu
   if (!stderr.includes("NotFound")) return; // an external cluster may have cert-manager
   await installPlatform();
   const args = ["upgrade", release, "charts/kruntimes", "-n", platformNamespace, "--dry-run=server"];
-  const refused = await attempt("helm", [...args, "--set", "webhook.tls.source=cert-manager"]);
-  expect(refused.code).toBe(1);
-  expect(refused.stderr).toMatch(/no matches for kind "(Certificate|Issuer)" in version "cert-manager.io\/v1"/);
-  expect(refused.stderr).toContain("ensure CRDs are installed first");
+  const rejected = await attempt("helm", [...args, "--set", "webhook.tls.source=cert-manager"]);
+  expect(rejected.code).toBe(1);
+  expect(rejected.stderr).toMatch(/no matches for kind "(Certificate|Issuer)" in version "cert-manager.io\/v1"/);
+  expect(rejected.stderr).toContain("ensure CRDs are installed first");
 });
 
 test.each([

@@ -13,7 +13,7 @@ import { finished, installPlatform } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace, until } from "#test/cluster/support.ts";
 import { ownCluster, volumeFor } from "#test/cluster/volumes.ts";
 import { exampleRepository, startGitServer, withRepository } from "#test/integration/support/git-server.ts";
-import { patientExample, playWishes } from "#test/support/actions-example.ts";
+import { applyExampleActions, patientExample } from "#test/support/actions-example.ts";
 import { withBucket } from "#test/support/s3/example.ts";
 import { startVersitygw } from "#test/support/s3/versitygw.ts";
 
@@ -133,9 +133,9 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
   );
 
   const named = (wanted: string) => objects.filter(({ kind }) => kind === wanted).map(({ metadata }) => metadata.name);
-  const given = named("WorkflowRun");
+  const declaredRuns = named("WorkflowRun");
   // If the example has no WorkflowRun, start its Workflows, as `krt workflow run` does.
-  const started = given.length > 0 ? [] : named("Workflow");
+  const started = declaredRuns.length > 0 ? [] : named("Workflow");
   for (const workflow of started) {
     await client.of(workflowRuns).create({
       metadata: { name: workflow, namespace: namespace.name },
@@ -152,7 +152,7 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
   }
   const ends: Promise<Run | WorkflowRun>[] = [
     ...named("Run").map((name) => finished(client, ref(name) as Run, 150_000)),
-    ...[...given, ...started].map((one) =>
+    ...[...declaredRuns, ...started].map((one) =>
       until(client, workflowRuns, ref(one).metadata, ({ status }) => status?.completionTime !== undefined, 150_000),
     ),
   ];
@@ -169,7 +169,7 @@ test("every WorkflowAction of the actions example is applied and has its effect"
   await using namespace = await testNamespace("actions");
   await apply(await patientExample(), namespace.name);
   const ref = (name: string) => ({ namespace: namespace.name, name });
-  await playWishes({
+  await applyExampleActions({
     client,
     namespace: namespace.name,
     run: (holds) =>

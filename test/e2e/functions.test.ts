@@ -15,7 +15,7 @@ import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { wheel } from "#test/integration/support/package-index.ts";
 
 const admin = adminClient();
-const patiently = { timeout: 60_000, interval: 250 };
+const polling = { timeout: 60_000, interval: 250 };
 const cleanup = new AsyncDisposableStack();
 let namespace: string;
 let directory: string;
@@ -89,14 +89,14 @@ test.concurrent("a user with the edit role deploys, calls, rolls back, scales an
   const [columns, row] = (await asEditor("get", "fn", "greet")).split("\n").map((line) => line.split(/\s+/));
   expect(columns).toEqual(["NAME", "RUNTIME", "PHASE", "READY", "UP-TO-DATE", "DESIRED", "REVISION", "REASON", "AGE"]);
   expect(row?.slice(0, 7)).toEqual(["greet", "python", "Deployed", "2", "2", "2", "3"]);
-  await expect.poll(() => outputOf(krt("logs", "function/greet")), patiently).toMatch(/greet-\S+ .*called$/m);
+  await expect.poll(() => outputOf(krt("logs", "function/greet")), polling).toMatch(/greet-\S+ .*called$/m);
 
   await asEditor("delete", "function/greet", "--timeout=2m");
   const owned = { namespace, labelSelector: replicaSelector("greet") };
-  await expect.poll(async () => (await admin.of(runs).list(owned)).items, patiently).toEqual([]);
+  await expect.poll(async () => (await admin.of(runs).list(owned)).items, polling).toEqual([]);
   const revisions = async () =>
     (await admin.of(controllerRevisions).list({ namespace })).items.map(({ metadata }) => metadata.name);
-  await expect.poll(revisions, patiently).not.toContainEqual(expect.stringContaining("greet"));
+  await expect.poll(revisions, polling).not.toContainEqual(expect.stringContaining("greet"));
 });
 
 test.concurrent("the permissions in the manual are enough to deploy and call, but not to upload", async () => {

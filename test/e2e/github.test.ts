@@ -12,7 +12,7 @@ import { adminClient, apply, image, nodeAddress, testNamespace } from "#test/clu
 import { tokenWith } from "#test/cluster/users.ts";
 import { claimOf, ownCluster, volumeFor } from "#test/cluster/volumes.ts";
 
-/** Answers the directory of a repository that is its own `origin`. */
+/** Returns the directory of a repository that is its own `origin`. */
 async function servedRepository(): Promise<string> {
   const cwd = await mkdtemp(join(tmpdir(), "krt-github-"));
   const server = createServer({ pauseOnConnect: true }, (socket) => {

@@ -54,7 +54,7 @@ function processesBelow(pid: number): string[] {
 async function startExecutor(
   root: string,
   env: Readonly<Record<string, string>> = {},
-  meanwhile?: (pid: number) => Promise<void>,
+  whileRunning?: (pid: number) => Promise<void>,
   flags: readonly string[] = [],
 ) {
   const work = await roots.writable(`work-${Math.random().toString(36).slice(2)}`);
@@ -71,7 +71,7 @@ async function startExecutor(
       if (log.includes('"serving"')) resolve();
     });
     child.once("exit", () => reject(new Error(`the executor ended: ${log}`)));
-    meanwhile?.(child.pid ?? 0).catch(reject);
+    whileRunning?.(child.pid ?? 0).catch(reject);
   });
   return {
     socket,
@@ -158,8 +158,8 @@ describe.each(["debian", "no-libstdc++", "musl"])("in the root %s", (name) => {
     const events = await eventsOf(client, id);
     client.close();
     expect(exitOf(events)).toMatchObject({ cause: "exited", exitCode: 0 });
-    const seen = outputOf(events).toString().split("\0");
-    expect(seen).toEqual(expect.arrayContaining(["NODE_OPTIONS=--no-such-option", "LD_DEBUG=statistics"]));
-    expect(seen.filter((entry) => entry.startsWith("KRUNTIMES_KEPT_"))).toEqual([]);
+    const fields = outputOf(events).toString().split("\0");
+    expect(fields).toEqual(expect.arrayContaining(["NODE_OPTIONS=--no-such-option", "LD_DEBUG=statistics"]));
+    expect(fields.filter((entry) => entry.startsWith("KRUNTIMES_KEPT_"))).toEqual([]);
   });
 });

@@ -85,7 +85,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
       { name: "PASSWORD", valueFrom: { secretKeyRef: expect.objectContaining({ key: "DB" }) } },
     ]);
     await untilGone(adminClient(), pods, pod.metadata);
-    // The warm Pod reads the stored logs, including that of the first step, which printed nothing.
+    // The warm Pod reads the stored logs, including the log of the first step, which printed nothing.
     const logs = await krt.run(["logs", "-n", namespace, `workflowrun/${step?.metadata.labels?.[labels.workflowRun]}`]);
     expect(logs, logs.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining("user 65532") });
     expect((await adminClient().of(persistentWorkspaces).list({ namespace })).items).toEqual([]);

@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
 import { bashRuntime, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, type TestNamespace, testNamespace, until } from "#test/cluster/support.ts";
-import { readCase, shownOf, start } from "#test/support/workflow-case.ts";
+import { readCase, start, summaryOf } from "#test/support/workflow-case.ts";
 
 const cases = [
   "graph-diamond",
@@ -41,5 +41,5 @@ test.each(cases)("%s ends on real Pods as it does on the embedded cluster", asyn
   expect(await started.get(name)).toBeUndefined();
   const ref = { namespace: namespace.name, name };
   const ended = await until(client, workflowRuns, ref, ({ status }) => status?.completionTime !== undefined);
-  expect(shownOf(ended), JSON.stringify(ended.status?.jobs)).toMatchObject(each.expect);
+  expect(summaryOf(ended), JSON.stringify(ended.status?.jobs)).toMatchObject(each.expect);
 });

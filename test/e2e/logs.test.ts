@@ -10,7 +10,7 @@ import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
-import { held, inPod, letGo } from "#test/cluster/inside.ts";
+import { held, inPod, releaseHeld } from "#test/cluster/inside.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import {
   bashRun,
@@ -77,7 +77,7 @@ test("a running Run can be followed to its end, and again from every cursor", as
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   const logs = logsOf(client);
   const followed = await logs.getLogs(namespace.name, "slow", { follow: true, cursor: fromStart }).stream();
-  await letGo({ namespace: namespace.name, name: pod });
+  await releaseHeld({ namespace: namespace.name, name: pod });
   const items = await collect(followed);
   const lines = [1, 2, 3, 4, 5].map((n) => `line ${n}`);
   expect(messages(items)).toEqual(lines);
@@ -119,9 +119,9 @@ test("a credential with only get on the named runs/log gets a snapshot through k
   expect(await krt.run(["logs", "done", ...flags])).toEqual({ code: 0, stdout: "all of it\n", stderr: "" });
 
   let go: Promise<unknown> | undefined;
-  const followed = await krt.run(["logs", "-f", "goes-on", ...flags], (shown) => {
+  const followed = await krt.run(["logs", "-f", "goes-on", ...flags], (printed) => {
     // The output arrives before the Run ends.
-    if (shown === "begun\n")
+    if (printed === "begun\n")
       go ??= kubectl(["exec", "-n", namespace.name, pod, "-c", "runtime", "--", "touch", "/tmp/go"]);
   });
   await go;
@@ -324,7 +324,7 @@ test("a 409 Conflict reports that the Run's Pod and its log were deleted", async
   await finished(client, await client.of(runs).create(bashRun(other.name, "short", "echo gone")));
   await kubectl(["delete", "pod", first?.metadata.name ?? "", "-n", other.name, "--grace-period=0", "--force"]);
   const logs = logsOf(client);
-  const ask = () =>
+  const readLogs = () =>
     logs
       .getLogs(other.name, "short")
       .do()
@@ -333,7 +333,7 @@ test("a 409 Conflict reports that the Run's Pod and its log were deleted", async
         () => "200",
         (error) => `${error.code} ${error.reason}`,
       );
-  await expect.poll(ask, { timeout: 60_000 }).toBe("409 Conflict");
+  await expect.poll(readLogs, { timeout: 60_000 }).toBe("409 Conflict");
   const token = await reader("of-gone", ["short"], other.name);
   await using krt = await KrtUser.make(() => ({ token }));
   const { code, stderr } = await krt.run(["logs", "short", "-n", other.name]);
@@ -375,11 +375,11 @@ test("each line reaches the client before the program prints the next", async ()
   const client = adminClient();
   const ticks = "for n in 1 2 3; do echo $n; until [ -e /tmp/seen-$n ]; do sleep 0.05; done; done";
   const { metadata } = await client.of(runs).create(bashRun(namespace.name, "ticks", ticks));
-  const seen: string[] = [];
+  const received: string[] = [];
   for await (const { message } of await logsOf(client).getLogs(namespace.name, "ticks", { follow: true }).stream()) {
-    seen.push(message);
+    received.push(message);
     const name = (await client.of(runs).get(metadata)).status?.assignedPod ?? "";
     await inPod({ namespace: namespace.name, name }, `touch /tmp/seen-${message}`);
   }
-  expect(seen).toEqual(["1", "2", "3"]);
+  expect(received).toEqual(["1", "2", "3"]);
 });

@@ -3,7 +3,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { crash, evict, held, letGo, safeToEvict } from "#test/cluster/inside.ts";
+import { crash, evict, held, releaseHeld, safeToEvict } from "#test/cluster/inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, podsOf, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 
@@ -31,7 +31,7 @@ test("a crashed agent resumes the running attempt without starting it again", as
   await crash({ namespace: namespace.name, name }, "runtimed");
   // Created while no agent is running to claim it.
   const next = await client.of(runs).create(bashRun(namespace.name, "next", "true"));
-  await letGo({ namespace: namespace.name, name });
+  await releaseHeld({ namespace: namespace.name, name });
   expect((await finished(client, run)).status).toMatchObject({
     phase: "Succeeded",
     attempt: 1,
@@ -89,15 +89,15 @@ test("when a Pod vanishes, its Runs move to another Pod or fail as PodDeleted, a
   const retryPolicy = { maxAttempts: 2, backoff: "100ms" };
   const again = await client.of(runs).create(bashRun(namespace.name, "again", script, { retryPolicy }));
   const { status: first } = await running(client, again.metadata);
-  const gone = first?.assignedPod ?? "";
-  await kubectl(["delete", "pod", gone, "-n", namespace.name, "--force", "--grace-period=0"]);
+  const lostPod = first?.assignedPod ?? "";
+  await kubectl(["delete", "pod", lostPod, "-n", namespace.name, "--force", "--grace-period=0"]);
   const { status } = await finished(client, again);
   expect(status).toMatchObject({
     phase: "Succeeded",
     attempt: 2,
-    attempts: [{ number: 1, reason: "PodDeleted", pod: gone }],
+    attempts: [{ number: 1, reason: "PodDeleted", pod: lostPod }],
   });
-  expect(status?.assignedPod).not.toBe(gone);
+  expect(status?.assignedPod).not.toBe(lostPod);
 });
 
 test("an evicted Pod can finish its Runs, and Runs that outlast the drain end as PodEvicted", async () => {
@@ -113,7 +113,7 @@ test("an evicted Pod can finish its Runs, and Runs that outlast the drain end as
     .create(bashRun(namespace.name, "again", 'test "$KRUNTIME_ATTEMPT" = 2 || sleep 600', { retryPolicy }));
   await Promise.all([short, long, again].map(({ metadata }) => running(client, metadata)));
   await expect.poll(async () => (await evict(namespace.name, name)).code, { timeout: 30_000 }).toBe(0);
-  await letGo({ namespace: namespace.name, name });
+  await releaseHeld({ namespace: namespace.name, name });
   expect((await finished(client, short)).status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: name });
   const ended = (await finished(client, long)).status;
   expect(ended, ended?.message).toMatchObject({ phase: "Failed", reason: "PodEvicted", attempt: 1 });

@@ -34,7 +34,7 @@ const inWorkspace = (namespace: string, name: string, workspace: string, runtime
   bashRun(namespace, name, "true", { workspace: { name: workspace }, runtime });
 
 /** Returns the API server's response: 201, or the code and message of the rejection. */
-async function answer(client: Client, run: New<Run>): Promise<{ code: number; text: string }> {
+async function tryCreate(client: Client, run: New<Run>): Promise<{ code: number; text: string }> {
   try {
     await client.of(runs).create(run);
     return { code: 201, text: "" };
@@ -48,7 +48,7 @@ async function answer(client: Client, run: New<Run>): Promise<{ code: number; te
 const allowed = (client: Client, run: (attempt: number) => New<Run>) => {
   let attempts = 0;
   return expect
-    .poll(async () => (await answer(client, run(attempts++))).code, { timeout: 60_000, interval: 200 })
+    .poll(async () => (await tryCreate(client, run(attempts++))).code, { timeout: 60_000, interval: 200 })
     .toBe(201);
 };
 
@@ -57,19 +57,19 @@ test("the example's roles grant access by name and by group, and deny everyone e
   const { name: n } = namespace;
   await apply(await example(), n);
   await allowed(ann(), (attempt) => inWorkspace(n, `ann-${attempt}`, "reports"));
-  expect(await answer(ann(), inWorkspace(n, "ann-releases", "releases"))).toMatchObject({
+  expect(await tryCreate(ann(), inWorkspace(n, "ann-releases", "releases"))).toMatchObject({
     code: 403,
     text: expect.stringContaining(
       `runs.kruntimes.io "ann-releases" is forbidden: user "ann" may not use PersistentWorkspace releases in namespace ${n}; this requires the verb "use" on persistentworkspaces/use`,
     ),
   });
   // The command from the guide.
-  const asks = ["auth", "can-i", "use", "persistentworkspaces.kruntimes.io/reports", "--subresource=use", "-n", n];
-  expect((await attempt("kubectl", [...asks, "--as=ann"])).stdout).toBe("yes\n");
-  expect((await attempt("kubectl", [...asks, "--as=bob"])).stdout).toBe("no\n");
+  const canIArgs = ["auth", "can-i", "use", "persistentworkspaces.kruntimes.io/reports", "--subresource=use", "-n", n];
+  expect((await attempt("kubectl", [...canIArgs, "--as=ann"])).stdout).toBe("yes\n");
+  expect((await attempt("kubectl", [...canIArgs, "--as=bob"])).stdout).toBe("no\n");
   // Permission to create Runs is enough only for Runs without a workspace.
-  expect(await answer(bob(), inWorkspace(n, "bob", "reports"))).toMatchObject({ code: 403 });
-  expect(await answer(bob(), bashRun(n, "bob-without", "true"))).toMatchObject({ code: 201 });
+  expect(await tryCreate(bob(), inWorkspace(n, "bob", "reports"))).toMatchObject({ code: 403 });
+  expect(await tryCreate(bob(), bashRun(n, "bob-without", "true"))).toMatchObject({ code: 201 });
   // The access review includes the requester's groups.
   await kubectl(["create", "rolebinding", "release-run", "-n", n, "--role=run-author", "--group=release"]);
   const releaser = clientAs({ user: "carl", groups: ["release"] });
@@ -79,23 +79,23 @@ test("the example's roles grant access by name and by group, and deny everyone e
 });
 
 test("a permission applies only in its namespace, and references never cross namespaces", async () => {
-  await using here = await testNamespace("use-here");
-  await using there = await testNamespace("use-there");
-  await apply(await example(), here.name);
-  await apply(await example(), there.name);
-  await kubectl(["delete", "rolebinding", "ann-uses-reports", "-n", there.name]);
-  await allowed(ann(), (attempt) => inWorkspace(here.name, `ann-${attempt}`, "reports"));
-  expect(await answer(ann(), inWorkspace(there.name, "ann", "reports"))).toMatchObject({ code: 403 });
-  await kubectl(["delete", "persistentworkspace", "reports", "-n", here.name, "--wait=false"]);
+  await using ownNamespace = await testNamespace("use-here");
+  await using otherNamespace = await testNamespace("use-there");
+  await apply(await example(), ownNamespace.name);
+  await apply(await example(), otherNamespace.name);
+  await kubectl(["delete", "rolebinding", "ann-uses-reports", "-n", otherNamespace.name]);
+  await allowed(ann(), (attempt) => inWorkspace(ownNamespace.name, `ann-${attempt}`, "reports"));
+  expect(await tryCreate(ann(), inWorkspace(otherNamespace.name, "ann", "reports"))).toMatchObject({ code: 403 });
+  await kubectl(["delete", "persistentworkspace", "reports", "-n", ownNamespace.name, "--wait=false"]);
 });
 
 test("a missing workspace or another Runtime's workspace is rejected with the field path, for any user", async () => {
   await using namespace = await testNamespace("use-missing");
   await apply(await example(), namespace.name);
   for (const client of [adminClient(), controller()]) {
-    const missing = await answer(client, inWorkspace(namespace.name, "a", "nowhere"));
+    const missing = await tryCreate(client, inWorkspace(namespace.name, "a", "nowhere"));
     expect(missing).toMatchObject({ code: 422, text: expect.stringContaining("spec.workspace.name: there is no") });
-    const other = await answer(client, inWorkspace(namespace.name, "a", "reports", "python"));
+    const other = await tryCreate(client, inWorkspace(namespace.name, "a", "reports", "python"));
     expect(other).toMatchObject({ code: 422, text: expect.stringContaining("belongs to Runtime bash") });
   }
 });
@@ -110,7 +110,7 @@ test("the edit role allows using a namespace's workspaces, and ServiceAccounts a
   const builder = clientAs({ user: account, groups: ["system:serviceaccounts"] });
   await kubectl(["create", "rolebinding", "builder", "-n", n, "--role=run-author", `--user=${account}`]);
   await allowed(builder, (attempt) => bashRun(n, `builder-${attempt}`, "true"));
-  expect(await answer(builder, inWorkspace(n, "builder", "reports"))).toMatchObject({ code: 403 });
+  expect(await tryCreate(builder, inWorkspace(n, "builder", "reports"))).toMatchObject({ code: 403 });
   await kubectl(["create", "rolebinding", "builder-uses", "-n", n, "--role=use-reports", `--user=${account}`]);
   await allowed(builder, (attempt) => inWorkspace(n, `builder-reports-${attempt}`, "reports"));
 });
@@ -132,9 +132,9 @@ test("apply, server-side apply, generated names and dry runs cannot bypass the r
     [["create", "--dry-run=server"], named],
   ];
   for (const [args, object] of ways) {
-    const refused = await attempt("kubectl", [...args, "-f", "-", "--as=bob"], { input: JSON.stringify(object) });
-    expect(refused.code, args.join(" ")).toBe(1);
-    expect(refused.stderr, args.join(" ")).toContain('user "bob" may not use PersistentWorkspace reports');
+    const rejected = await attempt("kubectl", [...args, "-f", "-", "--as=bob"], { input: JSON.stringify(object) });
+    expect(rejected.code, args.join(" ")).toBe(1);
+    expect(rejected.stderr, args.join(" ")).toContain('user "bob" may not use PersistentWorkspace reports');
   }
   // The workspace cannot be set later either. The CRD rejects that even for an administrator.
   const patch = { spec: { workspace: { name: "reports" } } };
@@ -212,22 +212,22 @@ test("the controller needs no permission for a workspace that it proves is the j
   ]);
   expect(cannot.stdout.trim()).toBe("no");
 
-  expect(await answer(controller(), childOf(build, "child"))).toMatchObject({ code: 201 });
+  expect(await tryCreate(controller(), childOf(build, "child"))).toMatchObject({ code: 201 });
 
   const cross = { ...childOf(deploy, "cross"), spec: childOf(build, "cross").spec };
   const stale = (build.workspace.metadata.ownerReferences ?? []).map((reference) => ({
     ...reference,
     uid: "00000000-0000-4000-8000-000000000000",
   }));
-  const refused: Record<string, [New<Run>, string]> = {
+  const rejected: Record<string, [New<Run>, string]> = {
     "another job's workspace": [cross, "do not have the same"],
     "no owner": [childOf(build, "x", { ownerReferences: [] }), "the Run is not controlled by a WorkflowRun"],
     "a stale owner": [childOf(build, "x", { ownerReferences: stale }), "belong to different WorkflowRuns"],
     "no labels": [childOf(build, "x", { labels: {} }), "is not the UID of the WorkflowRun"],
     "a user's workspace": [inWorkspace(n, "x", "reports"), "the Run is not controlled by a WorkflowRun"],
   };
-  for (const [what, [run, expectedMessage]] of Object.entries(refused)) {
-    expect(await answer(controller(), run), what).toMatchObject({
+  for (const [what, [run, expectedMessage]] of Object.entries(rejected)) {
+    expect(await tryCreate(controller(), run), what).toMatchObject({
       code: 403,
       text: expect.stringContaining(expectedMessage),
     });
@@ -241,12 +241,12 @@ test("copying labels and owner references does not grant the controller's exempt
   await apply(await example(), n);
   const { build } = await twoJobs(admin, n);
   await allowed(ann(), (attempt) => bashRun(n, `ann-${attempt}`, "true"));
-  expect(await answer(ann(), childOf(build, "copied"))).toMatchObject({
+  expect(await tryCreate(ann(), childOf(build, "copied"))).toMatchObject({
     code: 403,
     text: expect.stringContaining("ann may not set a WorkflowRun as the controller"),
   });
   const copied = (name: string) => childOf(build, name, { ownerReferences: [] });
-  expect(await answer(ann(), copied("copied"))).toMatchObject({
+  expect(await tryCreate(ann(), copied("copied"))).toMatchObject({
     code: 403,
     text: expect.stringContaining(`user "ann" may not use PersistentWorkspace ${build.workspace.metadata.name}`),
   });

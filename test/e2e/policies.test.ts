@@ -53,9 +53,9 @@ test("a token taken from a Pod gives access only to that Pod's Runs", async () =
 
   const end = (run: Run) =>
     thief.of(runs).update({ ...run, status: { ...run.status, phase: "Succeeded" } } as Run, "status");
-  const refused = await end(ofSecond).catch((error: unknown) => error);
-  expect(isForbidden(refused), String(refused)).toBe(true);
-  expect(String(refused)).toContain("an agent may only write the status of Runs that are assigned to its own Pod");
+  const rejected = await end(ofSecond).catch((error: unknown) => error);
+  expect(isForbidden(rejected), String(rejected)).toBe(true);
+  expect(String(rejected)).toContain("an agent may only write the status of Runs that are assigned to its own Pod");
   // The token may end its own Pod's Run, which is its purpose.
   expect((await end(ofFirst)).status?.phase).toBe("Succeeded");
   await expect(thief.of(runs).create(bashRun(namespace.name, "c", "true"))).rejects.toMatchObject({ code: 403 });
@@ -92,9 +92,9 @@ test("a namespace editor cannot write a status, but a user with the override ver
       "--type=merge",
       '--patch={"status":{"phase":"Cancelled"}}',
     ]);
-  const refused = await cancel();
-  expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain(`${user} (as agent) may not move this Run from Pending to Cancelled`);
+  const rejected = await cancel();
+  expect(rejected.code).toBe(1);
+  expect(rejected.stderr).toContain(`${user} (as agent) may not move this Run from Pending to Cancelled`);
 
   const verbs = "--verb=override,get,update,patch";
   await kubectl(["create", "role", "override", "-n", namespace.name, verbs, "--resource=runs.kruntimes.io/status"]);
@@ -103,8 +103,8 @@ test("a namespace editor cannot write a status, but a user with the override ver
   await expect.poll(async () => (await cancel()).code, { timeout: 60_000, interval: 200 }).toBe(0);
   expect(run.status?.phase).toBe("Pending");
   if (ownCluster) {
-    const noted = await overrideNoted(namespace.name);
-    expect(noted).toMatchObject({
+    const auditRecords = await auditedOverrides(namespace.name);
+    expect(auditRecords).toMatchObject({
       impersonatedUser: { username: user },
       objectRef: { resource: "runs", name: "a", subresource: "status" },
     });
@@ -132,9 +132,9 @@ test("only the controller can create the Run for a workflow's next step", async 
   await expect
     .poll(() => plant(`free-${attempts++}`, false).then(() => "created", String), { timeout: 60_000, interval: 200 })
     .toBe("created");
-  const refused = await plant("planted", true).catch((error: unknown) => error);
-  expect(isForbidden(refused), String(refused)).toBe(true);
-  expect(String(refused)).toContain(`${user} may not set a WorkflowRun as the controller`);
+  const rejected = await plant("planted", true).catch((error: unknown) => error);
+  expect(isForbidden(rejected), String(rejected)).toBe(true);
+  expect(String(rejected)).toContain(`${user} may not set a WorkflowRun as the controller`);
 });
 
 test("the controller can write only the Pods, ReplicaSets and bindings of Runtimes", async () => {
@@ -154,7 +154,7 @@ test("the controller can write only the Pods, ReplicaSets and bindings of Runtim
       [...args, "-n", n, `--as=${usernameOf("controller")}`],
       input === undefined ? {} : { input: JSON.stringify(input) },
     );
-  const refused: Record<string, Awaited<ReturnType<typeof attempt>>> = {
+  const rejected: Record<string, Awaited<ReturnType<typeof attempt>>> = {
     "may only write replicasets that belong to a Runtime": await asController(["create", "-f", "-"], {
       ...set,
       spec,
@@ -167,25 +167,25 @@ test("the controller can write only the Pods, ReplicaSets and bindings of Runtim
       "a=b",
     ]),
   };
-  for (const [message, { code, stderr }] of Object.entries(refused)) {
+  for (const [message, { code, stderr }] of Object.entries(rejected)) {
     expect(stderr).toContain(message);
     expect(code).toBe(1);
   }
 });
 
 /** Checks that the test cluster's audit log records one admitted override of the rules in the namespace. */
-async function overrideNoted(namespace: string): Promise<object> {
+async function auditedOverrides(namespace: string): Promise<object> {
   const path = join(dirname(inject("kubeconfig")), "log/audit.log");
   const key = `${release}-runs-status/against-the-rules`;
   for (let round = 0; round < 100; round++) {
     const lines = (await readFile(path, "utf8")).split("\n").filter((line) => line.includes(namespace));
     const events = lines.map((line) => JSON.parse(line) as AuditEvent);
-    const noted = events.filter(({ annotations }) => annotations?.[key] !== undefined);
-    for (const { annotations } of noted) expect(annotations?.[key]).toBe("Run from Pending to Cancelled");
-    const [admitted, ...more] = noted.filter(({ responseStatus }) => responseStatus?.code === 200);
+    const auditRecords = events.filter(({ annotations }) => annotations?.[key] !== undefined);
+    for (const { annotations } of auditRecords) expect(annotations?.[key]).toBe("Run from Pending to Cancelled");
+    const [admitted, ...more] = auditRecords.filter(({ responseStatus }) => responseStatus?.code === 200);
     if (admitted !== undefined) {
       expect(more).toEqual([]);
-      expect(noted.filter(({ responseStatus }) => responseStatus?.code === 403)).not.toEqual([]);
+      expect(auditRecords.filter(({ responseStatus }) => responseStatus?.code === 403)).not.toEqual([]);
       return admitted;
     }
     await new Promise((done) => setTimeout(done, 100));

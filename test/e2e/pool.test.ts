@@ -7,7 +7,7 @@ import type { Condition } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { networkPolicies, type Pod, pods, roleBindings, serviceAccounts } from "#kube/builtin.ts";
-import { held, letGo } from "#test/cluster/inside.ts";
+import { held, releaseHeld } from "#test/cluster/inside.ts";
 import {
   bashRun,
   bashRuntime,
@@ -26,7 +26,7 @@ const degraded = ({ status }: Runtime) => findCondition(status?.conditions as Co
 const available = ({ status }: Runtime) =>
   findCondition(status?.conditions as Condition[] | undefined, "Available")?.status === "True";
 
-interface Mistake {
+interface Misconfiguration {
   readonly change: Partial<Runtime["spec"]>;
   /** Labels to apply to the namespace first. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -54,7 +54,7 @@ const workspaceOf = (namespace: string, name: string) => ({
 const patchRuntime = (namespace: string, spec: object) =>
   kubectl(["patch", "runtime", "bash", "-n", namespace, "--type=merge", `--patch=${JSON.stringify({ spec })}`]);
 
-const mistakes: Record<string, Mistake> = {
+const misconfigurations: Record<string, Misconfiguration> = {
   "an image that does not exist": {
     change: container({ image: "localhost/no-such-image:1", imagePullPolicy: "Never" }),
     reason: "PodsFailing",
@@ -87,25 +87,27 @@ const mistakes: Record<string, Mistake> = {
   },
 };
 
-test.each(Object.entries(mistakes))(
+test.each(Object.entries(misconfigurations))(
   "%s is reported in status and Events, and recovers when it is corrected",
-  async (_what, mistake) => {
+  async (_what, misconfiguration) => {
     const client = adminClient();
     await using namespace = await testNamespace("mistake");
     const ref = { name: "bash", namespace: namespace.name };
-    if (mistake.reason === "NameCollision") {
+    if (misconfiguration.reason === "NameCollision") {
       await kubectl(["create", "serviceaccount", "runtime-bash", "-n", namespace.name]);
     }
-    await client.of(runtimes).create(bashRuntime(namespace.name, mistake.change));
-    const reported = await until(client, runtimes, ref, (one) => mistake.message.test(degraded(one)?.message ?? ""));
-    expect(degraded(reported)).toMatchObject({ status: "True", reason: mistake.reason });
+    await client.of(runtimes).create(bashRuntime(namespace.name, misconfiguration.change));
+    const reported = await until(client, runtimes, ref, (one) =>
+      misconfiguration.message.test(degraded(one)?.message ?? ""),
+    );
+    expect(degraded(reported)).toMatchObject({ status: "True", reason: misconfiguration.reason });
     await expect
       .poll(() => kubectl(["events", "-n", namespace.name, "--for=runtime.kruntimes.io/bash", "--types=Warning"]), {
         timeout: 60_000,
         interval: 500,
       })
-      .toContain(mistake.reason);
-    await mistake.repair(namespace.name);
+      .toContain(misconfiguration.reason);
+    await misconfiguration.repair(namespace.name);
     await until(client, runtimes, ref, (one) => available(one) && degraded(one)?.status === "False");
   },
 );
@@ -199,7 +201,7 @@ test("a Pod that is deleted with kubectl finishes its Runs first", async () => {
   const run = await client.of(runs).create(bashRun(namespace.name, "long", held));
   await until(client, runs, run.metadata, ({ status }) => status?.phase === "Running");
   await kubectl(["delete", "pod", "-n", namespace.name, pod?.metadata.name ?? "", "--wait=false"]);
-  await letGo({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
+  await releaseHeld({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
   const { status } = await finished(client, run);
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: pod?.metadata.name });
   // With no work left, the Pod does not wait out its grace period of several minutes.
@@ -220,7 +222,7 @@ test.each(["background", "foreground"])(
     await until(client, pods, own, ({ metadata }) => metadata.deletionTimestamp !== undefined);
     // The garbage collector has run.
     await until(client, serviceAccounts, identity, ({ metadata }) => metadata.ownerReferences?.length === 1);
-    await letGo(own);
+    await releaseHeld(own);
     expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
     await untilGone(client, pods, own, 20_000);
     await untilGone(client, serviceAccounts, identity);

@@ -11,8 +11,8 @@ async function permissionsOf(user: string, namespace: string): Promise<string[]>
   const groups = ["system:serviceaccounts", "system:authenticated"].map((group) => `--as-group=${group}`);
   const list = (as: readonly string[]) =>
     kubectl(["auth", "can-i", "--list", "--no-headers", "-n", namespace, ...as]).then(linesOf);
-  const everybodys = new Set(await list(["--as=nobody-special", ...groups]));
-  return (await list([`--as=${user}`, ...groups])).filter((line) => !everybodys.has(line)).sort();
+  const defaultPermissions = new Set(await list(["--as=nobody-special", ...groups]));
+  return (await list([`--as=${user}`, ...groups])).filter((line) => !defaultPermissions.has(line)).sort();
 }
 
 /** Lines have the form `RESOURCES [NAMES] [VERBS]`. A permission on a path has no resource. */

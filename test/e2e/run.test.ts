@@ -40,33 +40,33 @@ test("a program of a Run finds no token and cannot speak to the API server", asy
 
 test("kubectl reports each invalid field of a Run before it is stored", async () => {
   await using namespace = await testNamespace("refused");
-  const wrong = bashRun(namespace.name, "wrong", "true", {
+  const invalidRun = bashRun(namespace.name, "wrong", "true", {
     env: [{ name: "KRUNTIME_OUTPUTS", value: "x" }],
     retryPolicy: { maxAttempts: 2, backoff: "1000h" },
   });
-  const { code, stderr } = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(wrong) });
+  const { code, stderr } = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(invalidRun) });
   expect(code).toBe(1);
   expect(stderr).toContain('The Run "wrong" is invalid');
   expect(stderr).toMatch(/\* spec\.env\[0\]\.name: .*KRUNTIME_OUTPUTS/);
   expect(stderr).toMatch(/\* spec\.retryPolicy\.backoff: /);
   const absent = bashRun(namespace.name, "absent", "true", { workspace: { name: "nowhere" } });
-  const refused = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(absent) });
-  expect(refused.stderr).toContain("there is no PersistentWorkspace nowhere");
+  const rejected = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(absent) });
+  expect(rejected.stderr).toContain("there is no PersistentWorkspace nowhere");
 });
 
 test("a Run has no managedFields unless server-side apply is used, at creation or later", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("trimmed");
   await readyRuntime(client, bashRuntime(namespace.name));
-  const shown = ["--show-managed-fields", "-o", "json"];
+  const outputFlags = ["--show-managed-fields", "-o", "json"];
   async function write(verb: readonly string[], name: string, labels: object = {}) {
     const run = bashRun(namespace.name, name, "true");
     const input = JSON.stringify({ ...run, metadata: { ...run.metadata, labels } });
-    return JSON.parse(await kubectl([...verb, "-f", "-", ...shown], { input }));
+    return JSON.parse(await kubectl([...verb, "-f", "-", ...outputFlags], { input }));
   }
   const apply = ["apply", "--server-side"];
   await finished(client, await write(["create"], "created"));
-  const ended = JSON.parse(await kubectl(["get", "run", "created", "-n", namespace.name, ...shown]));
+  const ended = JSON.parse(await kubectl(["get", "run", "created", "-n", namespace.name, ...outputFlags]));
   expect(ended.metadata).not.toHaveProperty("managedFields");
   for (const name of ["created", "applied"]) {
     expect((await write(apply, name, { a: "1", b: "1" })).metadata.labels).toEqual({ a: "1", b: "1" });

@@ -119,18 +119,18 @@ test.runIf(ownCluster)("the image's programs fetch private repositories by commi
     host,
   });
   await using ssh = await startSshServer(host);
-  const made = {
+  const secretData = {
     https: { ...login, "ca.crt": git.ca },
     ssh: { "ssh-privatekey": ssh.key, known_hosts: ssh.knownHosts },
     stale: { ...login, password: "wr0ng-p4ss", "ca.crt": git.ca },
     stranger: { "ssh-privatekey": ssh.key, known_hosts: ssh.knownHosts.replace(/^\S+/, "example.com") },
   };
-  for (const [name, stringData] of Object.entries(made)) {
+  for (const [name, stringData] of Object.entries(secretData)) {
     await client.of(secrets).create({ metadata: { name, namespace: namespace.name }, stringData });
   }
-  await readyRuntime(client, bashRuntime(namespace.name, { secrets: Object.keys(made) }));
-  const fetched = async (secret: keyof typeof made) => {
-    const repoURL = "known_hosts" in made[secret] ? `${ssh.address}${git.repository}` : git.url;
+  await readyRuntime(client, bashRuntime(namespace.name, { secrets: Object.keys(secretData) }));
+  const fetched = async (secret: keyof typeof secretData) => {
+    const repoURL = "known_hosts" in secretData[secret] ? `${ssh.address}${git.repository}` : git.url;
     const source = { repoURL, commitSHA: git.commits[0] ?? "", credentialsSecretName: secret };
     const run = { ...bashRun(namespace.name, secret, ""), spec: { runtime: "bash", source } };
     return (await finished(client, await client.of(runs).create(run))).status;
@@ -141,9 +141,9 @@ test.runIf(ownCluster)("the image's programs fetch private repositories by commi
   expect(stale).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
   expect(stale?.message).toMatch(/Authentication failed/);
   expect(JSON.stringify(stale)).not.toContain("wr0ng");
-  const stranger = await fetched("stranger");
-  expect(stranger).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
-  expect(stranger?.message).toMatch(/Host key verification failed/);
+  const unknownHost = await fetched("stranger");
+  expect(unknownHost).toMatchObject({ phase: "Failed", reason: "SourceFailed" });
+  expect(unknownHost?.message).toMatch(/Host key verification failed/);
   const log = await kubectl([
     "logs",
     "-n",

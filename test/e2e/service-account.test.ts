@@ -9,7 +9,7 @@ beforeAll(() => installPlatform());
 
 const key = "eks.amazonaws.com/role-arn";
 const role = (arn: string | null) => ({ serviceAccount: { annotations: { [key]: arn } } });
-const patiently = { timeout: 60_000, interval: 250 };
+const polling = { timeout: 60_000, interval: 250 };
 
 test("annotations of a Runtime's ServiceAccount need permission, survive recreation, and replace the Pods", async () => {
   const admin = adminClient();
@@ -21,8 +21,8 @@ test("annotations of a Runtime's ServiceAccount need permission, survive recreat
   const editor = clientAs({ user: "editor" }).of(runtimes);
   const runtime = bashRuntime(namespace, { serviceAccount: { annotations: { [key]: "first" } } });
   const needsPatch = "requires the verb patch on ServiceAccount runtime-bash";
-  await expect.poll(() => author.create(runtime).catch(String), patiently).toContain(needsPatch);
-  await expect.poll(() => editor.create(runtime).then(() => "created", String), patiently).toBe("created");
+  await expect.poll(() => author.create(runtime).catch(String), polling).toContain(needsPatch);
+  await expect.poll(() => editor.create(runtime).then(() => "created", String), polling).toBe("created");
 
   const ref = { namespace, name: "runtime-bash" };
   const accountWith = (arn: string | undefined, notUid?: string) =>
@@ -46,7 +46,7 @@ test("annotations of a Runtime's ServiceAccount need permission, survive recreat
   await accountWith("second");
   const hasNewPod = async () =>
     (await podsOf(admin, namespace, "bash")).some(({ metadata }) => metadata.uid !== pod?.metadata.uid);
-  await expect.poll(hasNewPod, patiently).toBe(true);
+  await expect.poll(hasNewPod, polling).toBe(true);
 
   await admin.of(serviceAccounts).patch(ref, { metadata: { annotations: { manual: "kept" } } });
   await author.patch(runtime.metadata, { spec: role(null) });

@@ -10,7 +10,7 @@ import { KrtUser } from "#test/cluster/krt.ts";
 import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
 import { adminClient, type TestNamespace, testNamespace, untilGone } from "#test/cluster/support.ts";
 import { inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 let namespace: TestNamespace;
 beforeAll(async () => {
@@ -47,9 +47,9 @@ test("commands, files and terminals of a session work in a Pod", async () => {
 });
 
 test("krt needs both get on the named runs/session and get on runs", async () => {
-  await using mine = await openSession({ runtime: "bash", name: "mine" }, context());
+  await using ownSession = await openSession({ runtime: "bash", name: "mine" }, context());
   await using other = await openSession({ runtime: "bash", name: "other" }, context());
-  const one = { ...inSessions, resourceNames: [mine.run.name] };
+  const one = { ...inSessions, resourceNames: [ownSession.run.name] };
   const exec = async (user: string, rules: readonly object[], session: string) => {
     await using krt = await KrtUser.make(async () => ({ token: await tokenWith(namespace.name, user, rules) }));
     return await krt.run(["session", "exec", "-n", namespace.name, session, "--", "echo", "in"]);
@@ -67,7 +67,7 @@ test("by default a role with get on everything can connect, and krt doctor names
   expect((await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"])).stdout).toBe(
     "in\n",
   );
-  const { out } = await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
+  const { out } = await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
   expect(out).toContain(`sessions: Role ${namespace.name}/auditor can run commands in sessions`);
   expect(out).not.toMatch(/ClusterRole (system:|cluster-admin|edit|view)/);
 });
@@ -75,7 +75,7 @@ test("by default a role with get on everything can connect, and krt doctor names
 test("a program in the Pod cannot use the session port, which the NetworkPolicy opens only to the platform", async () => {
   await using session = await openSession({ runtime: "bash" }, context());
   const { metadata, status } = await session.run.get();
-  const asked = await session.exec([
+  const response = await session.exec([
     "curl",
     "-ks",
     "-w",
@@ -83,7 +83,7 @@ test("a program in the Pod cannot use the session port, which the NetworkPolicy 
     `${status?.endpoint?.url}/runs/${metadata.uid}/session`,
   ]);
   // Exit code 7 would mean that the port is closed.
-  expect([asked.stdout, asked.exitCode === 7]).toEqual(["000", false]);
+  expect([response.stdout, response.exitCode === 7]).toEqual(["000", false]);
   const { spec } = await adminClient().of(networkPolicies).get({ namespace: namespace.name, name: "runtime-bash" });
   const from = ["run-extension-api", "gateway"].map((component) => ({
     namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": platformNamespace } },

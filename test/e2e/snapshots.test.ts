@@ -16,9 +16,9 @@ const ending = new AsyncDisposableStack();
 let namespace: string;
 beforeAll(async () => {
   await installPlatform();
-  const made = await testNamespace("snapshots");
-  namespace = made.name;
-  ending.use(made);
+  const createdNamespace = await testNamespace("snapshots");
+  namespace = createdNamespace.name;
+  ending.use(createdNamespace);
   await apply([claimOf(namespace, "artifacts", ending.use(await volumeFor(namespace, "artifacts")))]);
   const artifactStore = { driver: "Filesystem" as const, filesystem: { volumeClaimName: "artifacts" } };
   await readyRuntime(adminClient(), bashRuntime(namespace, { artifactStore }));

@@ -117,8 +117,8 @@ test("an old agent finishes its work even though the current statechart lacks it
       ]);
     };
     const kind = `Union${name.slice(6)}`;
-    const made = ["a", "b"].map((each) => ({ apiVersion: `${group}/v1`, kind, metadata: { name: each } }));
-    await apply(made, namespace.name);
+    const manifests = ["a", "b"].map((each) => ({ apiVersion: `${group}/v1`, kind, metadata: { name: each } }));
+    await apply(manifests, namespace.name);
     // Make the scheduler's write before the policy takes effect.
     expect((await move("a", "Scheduled")).code).toBe(0);
     await apply([binding] as never);

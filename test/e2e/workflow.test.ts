@@ -17,8 +17,8 @@ const volumes = {
 
 test.each(Object.entries(volumes))(
   "the demo: jobs on shared files, an artifact from Pod to Pod, Runtimes from the chart, on %s",
-  async (_, given) => {
-    const { mode, chown, level } = given;
+  async (_, input) => {
+    const { mode, chown, level } = input;
     const client = adminClient();
     await using namespace = await testNamespace("demo", { "pod-security.kubernetes.io/enforce": level });
     await using volume = await volumeFor(namespace.name, "artifacts", { mode });

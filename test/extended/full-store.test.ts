@@ -40,7 +40,8 @@ test
     }
 
     // Runs keep trying to store their results after the first failure.
-    for (let [index, failures] = [0, 0]; failures < 5; index++) {
+    let failures = 0;
+    for (let index = 0; failures < 5; index++) {
       await put(`run-${index}`, objectBytes).catch((error: unknown) => {
         expect(error).toBeInstanceOf(StoreUnavailableError);
         failures++;

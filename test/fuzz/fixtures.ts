@@ -23,15 +23,15 @@ export const targets: readonly Target[] = [
     return "done";
   }),
   fixture("hungry", (input) => {
-    const hoard: number[][] = [];
-    while (input > 500) hoard.push(Array.from({ length: 10_000 }, () => Math.random()));
+    const retained: number[][] = [];
+    while (input > 500) retained.push(Array.from({ length: 10_000 }, () => Math.random()));
     return "done";
   }),
   fixture(
     "slow",
     (input) => {
-      const begun = process.threadCpuUsage().user;
-      while (input > 900 && process.threadCpuUsage().user - begun < 60_000);
+      const startedAt = process.threadCpuUsage().user;
+      while (input > 900 && process.threadCpuUsage().user - startedAt < 60_000);
       return "done";
     },
     50,

@@ -11,7 +11,7 @@ type Edit = (root: Json) => void;
 const deepMarker = "(very deep)";
 
 /** Values that tend to break code that expects something else. */
-const oddTexts = [
+const oddStrings = [
   "",
   "__proto__",
   "constructor",
@@ -29,7 +29,7 @@ const oddTexts = [
 ];
 export const oddValue: fc.Arbitrary<Json> = fc.oneof(
   fc.constantFrom<Json>(null, true, false, 0, -1, 0.5, 2 ** 31, 2 ** 53, 1e308),
-  fc.constantFrom<Json>(...oddTexts),
+  fc.constantFrom<Json>(...oddStrings),
   fc.constantFrom<Json>([], {}, [null], { a: null }, [[]]),
   fc.jsonValue({ maxDepth: 2 }),
 );
@@ -65,9 +65,9 @@ export function mutatedJson(examples: readonly Json[]): fc.Arbitrary<Json> {
     fc.tuple(where, where).map(
       ([at, from]): Edit =>
         (root) => {
-          const there = find(root, from);
-          if (there === undefined) return;
-          const copy = JSON.stringify(read(there));
+          const sourceSlot = find(root, from);
+          if (sourceSlot === undefined) return;
+          const copy = JSON.stringify(read(sourceSlot));
           on(
             at,
             set(() => JSON.parse(copy)),
@@ -75,7 +75,7 @@ export function mutatedJson(examples: readonly Json[]): fc.Arbitrary<Json> {
         },
     ),
     fc
-      .tuple(where, fc.constantFrom(...oddTexts, "name", "spec", "uid"))
+      .tuple(where, fc.constantFrom(...oddStrings, "name", "spec", "uid"))
       .map(([at, name]): Edit => on(at, rename(name))),
     fc.tuple(where, fc.constantFrom(2, 70, 1100)).map(
       ([at, times]): Edit =>

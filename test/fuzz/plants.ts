@@ -64,7 +64,7 @@ const api = server();
 const run = lifecycle("run");
 
 /** Keyed by a description of the bug. */
-export const plants: Readonly<Record<string, Target>> = {
+export const injectedBugs: Readonly<Record<string, Target>> = {
   "a message that is cut off is another error": wire({
     ...codec,
     decode: (name, bytes) => {

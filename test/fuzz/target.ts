@@ -59,8 +59,8 @@ export interface Target {
 }
 
 /** The maximum input length in a report, in characters. Shrunk inputs are far shorter. */
-const shownInput = 20_000;
-const shownError = 2000;
+const maxInputLength = 20_000;
+const maxErrorLength = 2000;
 /** Limits the shrinking time, because each try of a slow input is slow again. */
 const shrinkingMs = 60_000;
 
@@ -75,9 +75,9 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
     sliceRuns = 400,
     show = fc.stringify,
   } = definition;
-  const shown = (input: Input) => {
+  const formatInput = (input: Input) => {
     try {
-      return show(input).slice(0, shownInput);
+      return show(input).slice(0, maxInputLength);
     } catch {
       return "(nested too deeply to be shown)";
     }
@@ -127,7 +127,7 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
         failure: {
           seed,
           path: details.counterexamplePath ?? path ?? String(run),
-          input: input === undefined ? "undefined" : shown(input),
+          input: input === undefined ? "undefined" : formatInput(input),
           error: describe(details.errorInstance),
           shrinks: details.numShrinks,
         },
@@ -139,7 +139,7 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
         last = input;
       });
       await fc.check(remember, { seed, numRuns: run + 1 });
-      return last === undefined ? "undefined" : shown(last);
+      return last === undefined ? "undefined" : formatInput(last);
     },
   };
 }
@@ -147,7 +147,7 @@ export function defineTarget<Input>(definition: Definition<Input>): Target {
 /** Formats an error with its stack frames from this repository. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const message = `${error.name}: ${error.message}`.slice(0, shownError);
+  const message = `${error.name}: ${error.message}`.slice(0, maxErrorLength);
   const frames = (error.stack ?? "")
     .split("\n")
     .filter((line) => /^ {4}at /.test(line) && !/node_modules|node:internal/.test(line));

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { plants } from "./plants.ts";
+import { injectedBugs } from "./plants.ts";
 import { targets } from "./targets.ts";
 
 test.each(targets.map((target) => [`${target.name}: ${target.holds}`, target] as const))("%s", async (_, target) => {
@@ -8,12 +8,12 @@ test.each(targets.map((target) => [`${target.name}: ${target.holds}`, target] as
   expect(Object.keys(outcomes).sort()).toEqual([...target.outcomes].sort());
 });
 
-test.each(Object.entries(plants))("finds the planted bug: %s", async (_, target) => {
+test.each(Object.entries(injectedBugs))("finds the planted bug: %s", async (_, target) => {
   const { failure } = await target.run({ seed: 1, runs: 3000 });
   expect(failure).toMatchObject({ input: expect.stringMatching(/./), error: expect.stringMatching(/./) });
 });
 
 test("every target has a planted bug", () => {
-  const planted = new Set(Object.values(plants).map(({ name }) => name));
+  const planted = new Set(Object.values(injectedBugs).map(({ name }) => name));
   expect([...planted].sort()).toEqual(targets.map(({ name }) => name).sort());
 });

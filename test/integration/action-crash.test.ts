@@ -10,7 +10,7 @@ import { createInformer } from "#kube/informer.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "./support/control-plane.ts";
-import { Life } from "./support/life.ts";
+import { ControllerProcess } from "./support/life.ts";
 
 const namespace = "default";
 
@@ -21,28 +21,28 @@ interface ObservedStatus {
 }
 
 /** Sets up a running WorkflowRun, and records every observed state of the run and its actions. */
-async function world(
+async function fixture(
   jobs: Record<string, JobSpec> = { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } },
 ) {
   const plane = new ControlPlane();
-  const story: ObservedStatus[] = [];
-  const answers = new Map<string, string[]>();
+  const history: ObservedStatus[] = [];
+  const results = new Map<string, string[]>();
   const deps = { clock: plane.clock, random: seededRandom(9), logger: silentLogger };
-  const seen = createInformer(plane.client, workflowRuns, deps);
-  seen.onChange((_, next) => {
+  const runInformer = createInformer(plane.client, workflowRuns, deps);
+  runInformer.onChange((_, next) => {
     const { phase = "Pending", suspended = false, shutdown } = next?.status ?? {};
     const reported = { phase, suspended, shutdown };
-    if (next !== undefined && JSON.stringify(reported) !== JSON.stringify(story.at(-1))) story.push(reported);
+    if (next !== undefined && JSON.stringify(reported) !== JSON.stringify(history.at(-1))) history.push(reported);
   });
-  const asked = createInformer(plane.client, workflowActions, deps);
-  asked.onChange((old, next) => {
+  const actionInformer = createInformer(plane.client, workflowActions, deps);
+  actionInformer.onChange((old, next) => {
     const phase = next?.status?.phase;
     if (next === undefined || phase === undefined || phase === "Pending" || phase === old?.status?.phase) return;
-    answers.set(next.metadata.name, [...(answers.get(next.metadata.name) ?? []), `${phase} ${next.status?.reason}`]);
+    results.set(next.metadata.name, [...(results.get(next.metadata.name) ?? []), `${phase} ${next.status?.reason}`]);
   });
   const watching = new AbortController();
-  seen.start(watching.signal);
-  asked.start(watching.signal);
+  runInformer.start(watching.signal);
+  actionInformer.start(watching.signal);
   await plane.create(runtimes, {
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
@@ -52,12 +52,12 @@ async function world(
     metadata: { name: "inner", namespace },
     spec: { jobs: { a: { "runs-on": "bash", steps: twoSteps } } },
   });
-  const life = new Life(plane);
+  const controllerProcess = new ControllerProcess(plane);
   await plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: { jobs } });
   await plane.until(async () => (await plane.client.of(runs).list({ namespace })).items.length === 1);
-  life.end();
+  controllerProcess.end();
   await plane.settle();
-  const ask = (name: string, action: string, more: Partial<WorkflowActionSpec> = {}) =>
+  const createAction = (name: string, action: string, more: Partial<WorkflowActionSpec> = {}) =>
     plane.create(workflowActions, {
       metadata: { name, namespace },
       spec: { workflowRef: { name: "ci" }, action, ...more },
@@ -66,11 +66,11 @@ async function world(
     watching.abort();
     plane.stop();
   };
-  return { plane, story, answers, ask, stop };
+  return { plane, history, results, createAction, stop };
 }
 
 /** Kills the controller at each successive write, until it finishes its work without being killed. */
-async function everyDeath(work: (at: number) => Promise<boolean>, least: number): Promise<void> {
+async function forEveryCrash(work: (at: number) => Promise<boolean>, least: number): Promise<void> {
   for (let writes = 0; ; writes++) {
     if (writes > 40) throw new Error("it never gets to the end");
     if (await work(writes)) {
@@ -81,77 +81,77 @@ async function everyDeath(work: (at: number) => Promise<boolean>, least: number)
 }
 
 test("Suspend and Resume in one pass: the Suspend is not repeated after the Resume, whenever the controller dies", async () => {
-  await everyDeath(async (writes) => {
-    const { plane, story, answers, ask, stop } = await world();
-    await ask("a-suspend", "Suspend");
-    await ask("b-resume", "Resume");
-    await ask("c-nothing", "Resume");
-    const first = new Life(plane, writes);
+  await forEveryCrash(async (writes) => {
+    const { plane, history, results, createAction, stop } = await fixture();
+    await createAction("a-suspend", "Suspend");
+    await createAction("b-resume", "Resume");
+    await createAction("c-nothing", "Resume");
+    const first = new ControllerProcess(plane, writes);
     await plane.elapse(5000);
-    const died = first.isOver;
+    const hasCrashed = first.isOver;
     first.end();
-    const second = new Life(plane);
-    await plane.until(() => answers.size === 3);
+    const second = new ControllerProcess(plane);
+    await plane.until(() => results.size === 3);
     await plane.elapse(1000);
-    expect(Object.fromEntries(answers)).toEqual({
+    expect(Object.fromEntries(results)).toEqual({
       "a-suspend": ["Succeeded ActionApplied"],
       "b-resume": ["Succeeded ActionApplied"],
       "c-nothing": ["Failed NothingToResume"],
     });
-    expect(story.filter(({ suspended }) => suspended).length, `after ${writes} writes`).toBeLessThanOrEqual(1);
+    expect(history.filter(({ suspended }) => suspended).length, `after ${writes} writes`).toBeLessThanOrEqual(1);
     const run = await plane.client.of(workflowRuns).get({ name: "ci", namespace });
     expect(run.status).toMatchObject({ phase: "Running" });
     expect(run.status?.appliedActions).toBeUndefined();
     expect(run.metadata.labels).toMatchObject({ "workflows.kruntimes.io/action": "Resume" });
     second.end();
     stop();
-    return !died;
+    return !hasCrashed;
   }, 4);
 });
 
 test("a Terminate that ends the run is reported as applied, not as too late, whenever the controller dies", async () => {
-  await everyDeath(async (writes) => {
-    const { plane, story, answers, ask, stop } = await world();
-    await ask("end", "Terminate");
-    const first = new Life(plane, writes);
+  await forEveryCrash(async (writes) => {
+    const { plane, history, results, createAction, stop } = await fixture();
+    await createAction("end", "Terminate");
+    const first = new ControllerProcess(plane, writes);
     await plane.elapse(5000);
-    const died = first.isOver;
+    const hasCrashed = first.isOver;
     first.end();
-    const second = new Life(plane);
+    const second = new ControllerProcess(plane);
     const [child] = (await plane.client.of(runs).list({ namespace })).items;
     const ended = { phase: "Cancelled" as const, reason: "Cancelled", completionTime: "2026-01-01T00:00:09.000000Z" };
     if (child !== undefined) await plane.client.of(runs).update({ ...child, status: ended }, "status");
-    await plane.until(() => answers.size === 1 && story.at(-1)?.phase === "Failed");
+    await plane.until(() => results.size === 1 && history.at(-1)?.phase === "Failed");
     await plane.elapse(1000);
-    expect(answers.get("end")).toEqual(["Succeeded ActionApplied"]);
+    expect(results.get("end")).toEqual(["Succeeded ActionApplied"]);
     const run = await plane.client.of(workflowRuns).get({ name: "ci", namespace });
     expect(run.status).toMatchObject({ phase: "Failed", reason: "Terminated" });
     expect(run.status?.appliedActions).toBeUndefined();
     second.end();
     stop();
-    return !died;
+    return !hasCrashed;
   }, 3);
 });
 
 test("a Retry adds exactly one attempt and one Run, whenever the controller dies", async () => {
-  await everyDeath(async (writes) => {
-    const { plane, answers, ask, stop } = await world();
-    const before = new Life(plane);
+  await forEveryCrash(async (writes) => {
+    const { plane, results, createAction, stop } = await fixture();
+    const before = new ControllerProcess(plane);
     const [child] = (await plane.client.of(runs).list({ namespace })).items;
     const lost = { phase: "Failed" as const, reason: "RuntimeDeleted", completionTime: "2026-01-01T00:00:09.000000Z" };
     if (child !== undefined) await plane.client.of(runs).update({ ...child, status: lost }, "status");
     const phase = async () => (await plane.find(workflowRuns, "ci"))?.status?.phase;
     await plane.until(async () => (await phase()) === "Failed");
     before.end();
-    await ask("again", "Retry");
-    const first = new Life(plane, writes);
+    await createAction("again", "Retry");
+    const first = new ControllerProcess(plane, writes);
     await plane.elapse(5000);
-    const died = first.isOver;
+    const hasCrashed = first.isOver;
     first.end();
-    const second = new Life(plane);
-    await plane.until(() => answers.size === 1);
+    const second = new ControllerProcess(plane);
+    await plane.until(() => results.size === 1);
     await plane.elapse(5000);
-    expect(answers.get("again")).toEqual(["Succeeded ActionApplied"]);
+    expect(results.get("again")).toEqual(["Succeeded ActionApplied"]);
     const status = (await plane.find(workflowRuns, "ci"))?.status;
     expect(status, `after ${writes} writes`).toMatchObject({
       phase: "Running",
@@ -162,65 +162,65 @@ test("a Retry adds exactly one attempt and one Run, whenever the controller dies
     expect((await plane.client.of(runs).list({ namespace })).items).toHaveLength(2);
     second.end();
     stop();
-    return !died;
+    return !hasCrashed;
   }, 5);
 });
 
 test("old completed actions are collected, even if the controller dies while collecting them", async () => {
-  await everyDeath(async (writes) => {
-    const { plane, answers, ask, stop } = await world();
-    const before = new Life(plane, undefined, 10);
-    await ask("a", "Suspend");
-    await ask("b", "Rewind");
-    await plane.until(() => answers.size === 2);
+  await forEveryCrash(async (writes) => {
+    const { plane, results, createAction, stop } = await fixture();
+    const before = new ControllerProcess(plane, undefined, 10);
+    await createAction("a", "Suspend");
+    await createAction("b", "Rewind");
+    await plane.until(() => results.size === 2);
     await plane.elapse(100);
     before.end();
     const left = async () => (await plane.client.of(workflowActions).list({ namespace })).items.length;
-    const first = new Life(plane, writes, 10);
+    const first = new ControllerProcess(plane, writes, 10);
     await plane.elapse(9000);
     expect(await left()).toBe(2);
     await plane.elapse(5000);
-    const died = first.isOver;
+    const hasCrashed = first.isOver;
     first.end();
-    const second = new Life(plane, undefined, 10);
+    const second = new ControllerProcess(plane, undefined, 10);
     await plane.until(async () => (await left()) === 0);
     second.end();
     stop();
-    return !died;
+    return !hasCrashed;
   }, 2);
 });
 
 test("children of a suspended run start nothing until a Resume, whenever the controller dies", async () => {
-  await everyDeath(async (writes) => {
-    const { plane, answers, ask, stop } = await world({ call: { uses: "inner" } });
+  await forEveryCrash(async (writes) => {
+    const { plane, results, createAction, stop } = await fixture({ call: { uses: "inner" } });
     const children = async () => (await plane.client.of(runs).list({ namespace })).items;
-    await ask("hold", "Suspend");
-    const first = new Life(plane, writes);
+    await createAction("hold", "Suspend");
+    const first = new ControllerProcess(plane, writes);
     await plane.elapse(2000);
     const [child] = await children();
     const ended = { phase: "Succeeded" as const, attempt: 1, completionTime: "2026-01-01T00:00:09.000000Z" };
-    if (answers.has("hold") && child !== undefined) {
+    if (results.has("hold") && child !== undefined) {
       await plane.client.of(runs).update({ ...child, status: ended }, "status");
     }
     await plane.elapse(5000);
-    const died = first.isOver;
+    const hasCrashed = first.isOver;
     first.end();
-    const second = new Life(plane);
-    await plane.until(() => answers.size === 1);
+    const second = new ControllerProcess(plane);
+    await plane.until(() => results.size === 1);
     const [late] = await children();
     if (late !== undefined && late.status?.phase !== "Succeeded") {
       await plane.client.of(runs).update({ ...late, status: ended }, "status");
     }
     await plane.elapse(60_000);
     expect(await children(), `after ${writes} writes`).toHaveLength(1);
-    await ask("on", "Resume");
+    await createAction("on", "Resume");
     await plane.until(async () => (await children()).length === 2);
-    expect(Object.fromEntries(answers)).toEqual({
+    expect(Object.fromEntries(results)).toEqual({
       hold: ["Succeeded ActionApplied"],
       on: ["Succeeded ActionApplied"],
     });
     second.end();
     stop();
-    return !died;
+    return !hasCrashed;
   }, 4);
 });

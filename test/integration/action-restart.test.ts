@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "./support/control-plane.ts";
-import { Life } from "./support/life.ts";
+import { ControllerProcess } from "./support/life.ts";
 
 const namespace = "default";
 let plane: ControlPlane;
@@ -25,7 +25,7 @@ const begin = async () => {
   });
   await plane.until(async () => (await plane.client.of(runs).list({ namespace })).items.length === 1);
 };
-const ask = (name: string, action: string) =>
+const createAction = (name: string, action: string) =>
   plane.create(workflowActions, { metadata: { name, namespace }, spec: { workflowRef: { name: "ci" }, action } });
 const phaseOf = async (name: string) => (await plane.find(workflowActions, name))?.status?.phase;
 const count = async () => (await plane.client.of(workflowActions).list({ namespace })).items.length;
@@ -37,14 +37,14 @@ test("a requested termination reaches the running work, whenever the controller 
       metadata: { name: "bash", namespace },
       spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
     });
-    const before = new Life(plane);
+    const before = new ControllerProcess(plane);
     await begin();
     before.end();
-    await ask("end", "Stop");
-    const first = new Life(plane, writes);
+    await createAction("end", "Stop");
+    const first = new ControllerProcess(plane, writes);
     await plane.elapse(2000);
     first.end();
-    const second = new Life(plane);
+    const second = new ControllerProcess(plane);
     await plane.until(async () => (await phaseOf("end")) === "Succeeded");
     const [child] = (await plane.client.of(runs).list({ namespace })).items;
     expect(child?.spec.termination?.mode, `after ${writes} writes`).toBe("Immediate");
@@ -63,14 +63,14 @@ test("Events come from the controller that applied the action, not from one that
     });
     const reported: string[] = [];
     const recorder = { event: (_: unknown, __: string, reason: string) => void reported.push(reason) };
-    const before = new Life(plane);
+    const before = new ControllerProcess(plane);
     await begin();
     before.end();
-    await ask("hold", "Suspend");
-    const first = new Life(plane, writes, undefined, recorder);
+    await createAction("hold", "Suspend");
+    const first = new ControllerProcess(plane, writes, undefined, recorder);
     await plane.elapse(2000);
     first.end();
-    const second = new Life(plane, undefined, undefined, recorder);
+    const second = new ControllerProcess(plane, undefined, undefined, recorder);
     await plane.until(async () => (await phaseOf("hold")) === "Succeeded");
     await plane.elapse(2000);
     for (const reason of ["WorkflowActionApplied", "WorkflowActionSucceeded"]) {
@@ -84,9 +84,9 @@ test("Events come from the controller that applied the action, not from one that
 });
 
 test("two concurrent controllers do nothing twice, because a stale write is retried", async () => {
-  const old = new Life(plane);
+  const old = new ControllerProcess(plane);
   await begin();
-  const next = new Life(plane);
+  const next = new ControllerProcess(plane);
   await plane.elapse(1000);
   const suspended: boolean[] = [];
   plane.api.faults.onRequest = ({ verb, resource, subresource, body }) => {
@@ -96,7 +96,7 @@ test("two concurrent controllers do nothing twice, because a stale write is retr
   };
   const names = Array.from({ length: 12 }, (_, index) => `n${10 + index}`);
   for (const [index, name] of names.entries()) {
-    await ask(name, index % 2 === 0 ? "Suspend" : "Resume");
+    await createAction(name, index % 2 === 0 ? "Suspend" : "Resume");
     await plane.elapse(index % 3 === 0 ? 0 : 40);
   }
   await plane.until(async () => !(await Promise.all(names.map(phaseOf))).includes("Pending"), 300_000);
@@ -110,28 +110,28 @@ test("two concurrent controllers do nothing twice, because a stale write is retr
 });
 
 test("no action waits for more than a few seconds after a restart", async () => {
-  const before = new Life(plane);
+  const before = new ControllerProcess(plane);
   await begin();
   before.end();
-  await ask("hold", "Suspend");
+  await createAction("hold", "Suspend");
   await plane.elapse(3_600_000);
   expect(await phaseOf("hold")).toBe("Pending");
-  const begun = plane.clock.now();
-  const after = new Life(plane);
+  const startedAt = plane.clock.now();
+  const after = new ControllerProcess(plane);
   await plane.until(async () => (await phaseOf("hold")) === "Succeeded", 5000);
-  expect(plane.clock.now() - begun).toBeLessThan(5000);
+  expect(plane.clock.now() - startedAt).toBeLessThan(5000);
   after.end();
 });
 
 test("a new TTL applies to existing actions, and 1,000 expired actions are deleted within a minute of a restart", async () => {
-  const before = new Life(plane);
+  const before = new ControllerProcess(plane);
   await begin();
-  for (let index = 0; index < 1000; index++) await ask(`n${index}`, "Rewind");
+  for (let index = 0; index < 1000; index++) await createAction(`n${index}`, "Rewind");
   await plane.until(async () => (await phaseOf("n999")) === "Failed" && (await phaseOf("n0")) === "Failed");
   await plane.elapse(60_000);
   before.end();
   expect(await count()).toBe(1000);
-  const shorter = new Life(plane, undefined, 30);
+  const shorter = new ControllerProcess(plane, undefined, 30);
   await plane.elapse(60_000);
   expect(await count()).toBe(0);
   shorter.end();

@@ -10,7 +10,7 @@ import type { Environment } from "#cli/environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { tokenUser } from "#local/identities.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -25,7 +25,7 @@ afterEach(() => {
 afterAll(() => cluster.stop());
 
 const krt = (args: readonly string[], change?: Partial<Environment>) =>
-  krtHere(cluster.cluster.kubeconfig, ["workflow", ...args], change);
+  krtInProcess(cluster.cluster.kubeconfig, ["workflow", ...args], change);
 
 const oneStep = (script: string): JobSpec => ({ "runs-on": "bash", steps: [{ name: "one", run: script }] });
 
@@ -199,11 +199,11 @@ test("Ctrl-C while krt waits is not a timeout, and the action remains and is nam
   nobodyAnswers();
   const interrupted = new AbortController();
   const waiting = krt(["suspend", "left"], { interrupted: interrupted.signal });
-  const asked = async () => {
+  const listActions = async () => {
     const { items } = await cluster.client.of(workflowActions).list({ namespace });
     return items.some(({ spec }) => spec.workflowRef.name === "left");
   };
-  await expect.poll(asked, { interval: 20 }).toBe(true);
+  await expect.poll(listActions, { interval: 20 }).toBe(true);
   interrupted.abort();
   const ended = await waiting;
   expect(ended.code).toBe(130);
@@ -241,7 +241,7 @@ test("the log of a workflow with very short jobs has every line, in order for ea
   const ids = Array.from({ length: 20 }, (_, index) => `j${index}`);
   const jobs = Object.fromEntries(ids.map((id) => [id, oneStep(`echo ${id} begins; sleep 0.1; echo ${id} ends`)]));
   await cluster.create(workflowRuns, workflowRun("many", jobs));
-  const { code, out } = await krtHere(cluster.cluster.kubeconfig, ["logs", "-f", "workflowrun/many"]);
+  const { code, out } = await krtInProcess(cluster.cluster.kubeconfig, ["logs", "-f", "workflowrun/many"]);
   expect(code).toBe(0);
   const lines = out.trimEnd().split("\n");
   expect(lines).toHaveLength(40);

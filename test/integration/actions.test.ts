@@ -5,9 +5,9 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { patientExample, playWishes } from "#test/support/actions-example.ts";
+import { applyExampleActions, patientExample } from "#test/support/actions-example.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -18,7 +18,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...args]);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, ["workflow", ...args]);
 const sleeping: JobSpec = {
   "runs-on": "bash",
   steps: [{ name: "sleep", run: "trap 'echo was asked; exit 0' TERM; echo ready; sleep 300 & wait" }],
@@ -122,8 +122,8 @@ test("suspend, resume and a gate with an output, by hand", async () => {
   const opened = await krt("resume", "gated", "--node-field-selector", "name=a/approve", "--set-output", "who=alice");
   expect(opened).toMatchObject({ code: 0, out: expect.stringContaining("resumed a/approve") });
   expect(await phaseOf("gated")).toBe("Suspended");
-  const shown = await krt("resume", "gated", "-o", "jsonpath={.status.phase}");
-  expect(shown).toMatchObject({ code: 0, out: expect.stringMatching(/^(Running|Succeeded)/) });
+  const printed = await krt("resume", "gated", "-o", "jsonpath={.status.phase}");
+  expect(printed).toMatchObject({ code: 0, out: expect.stringMatching(/^(Running|Succeeded)/) });
   const run = await cluster.workflowFinished("gated");
   expect(run.status?.phase).toBe("Succeeded");
   expect(run.status?.jobs?.a?.steps?.[1]?.outputs).toEqual({ by: "alice" });
@@ -177,7 +177,7 @@ test("every action in the actions example succeeds and has its effect on the run
   // The Runtime already exists.
   await writeFile(file, example.slice(example.indexOf("---\n")));
   await cluster.apply(file);
-  await playWishes({
+  await applyExampleActions({
     client: cluster.client,
     namespace,
     run: (holds) => cluster.until(workflowRuns, "rollout", (run) => run.status !== undefined && holds(run.status, run)),

@@ -1,58 +1,60 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
-let world: AgentWorld;
+let fixture: AgentFixture;
 beforeEach(() => {
-  world = new AgentWorld();
+  fixture = new AgentFixture();
 });
 afterEach(() => {
-  world.crash();
-  world.api.close();
+  fixture.crash();
+  fixture.api.close();
 });
 
 async function assigned(name: string, spec: Partial<RunSpec> = {}) {
-  await world.createRun(name, spec);
-  return world.assign(name);
+  await fixture.createRun(name, spec);
+  return fixture.assign(name);
 }
-const errors = () => world.logger.lines.filter(({ level }) => level === "error");
+const errors = () => fixture.logger.lines.filter(({ level }) => level === "error");
 
 test("a program that cannot be followed fails its Run, and the log names that Run", async () => {
-  world.hold = (point) => (point === "executor.watch" ? Promise.reject(new Error("unheard of")) : undefined);
-  world.start();
+  fixture.hold = (point) => (point === "executor.watch" ? Promise.reject(new Error("unheard of")) : undefined);
+  fixture.start();
   const { metadata } = await assigned("a");
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
   expect(errors()[0]).toMatchObject({ run: "default/a", runUid: metadata.uid, attempt: 1 });
 });
 
 test("an agent that is stopped while reporting a result does not blame the API server", async () => {
-  world.watcher = (point) => {
-    if (point.startsWith("api.request P") && world.executor.starts.size === 1) world.crash();
+  fixture.watcher = (point) => {
+    if (point.startsWith("api.request P") && fixture.executor.starts.size === 1) fixture.crash();
   };
-  world.start();
+  fixture.start();
   await assigned("a");
-  await world.until(() => world.agent === undefined);
-  await world.clock.elapse(1000);
+  await fixture.until(() => fixture.agent === undefined);
+  await fixture.clock.elapse(1000);
   expect(errors()).toEqual([]);
 });
 
 test("an agent that is stopped while waiting for its executor stops polling", async () => {
-  const asked: string[] = [];
-  world.executor.crash();
-  world.start();
-  await world.clock.elapse(1010);
-  world.watcher = (point) => void asked.push(point);
-  world.agent?.stop();
-  await world.clock.elapse(1000);
-  expect(asked).toEqual([]);
+  const calls: string[] = [];
+  fixture.executor.crash();
+  fixture.start();
+  await fixture.clock.elapse(1010);
+  fixture.watcher = (point) => void calls.push(point);
+  fixture.agent?.stop();
+  await fixture.clock.elapse(1000);
+  expect(calls).toEqual([]);
 });
 
 test("a Run that is cancelled before its program starts reports why, without mentioning a program", async () => {
   const { metadata } = await assigned("a");
-  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate", message: "not needed" } } });
-  world.start();
-  expect(await world.untilOver("a")).toMatchObject({
+  await fixture.client
+    .of(runs)
+    .patch(metadata, { spec: { termination: { mode: "Immediate", message: "not needed" } } });
+  fixture.start();
+  expect(await fixture.untilOver("a")).toMatchObject({
     phase: "Cancelled",
     message: expect.stringMatching(/not needed$/),
   });
@@ -60,7 +62,7 @@ test("a Run that is cancelled before its program starts reports why, without men
 
 test("values from a Run with `shared` reach only later Runs with `shared`, whose own values win", async () => {
   const started: unknown[] = [];
-  world.hold = (point, [request]) => void (point === "executor.execute" && started.push(request));
+  fixture.hold = (point, [request]) => void (point === "executor.execute" && started.push(request));
   const writing = (content: string) => () => ({
     durationMs: 1,
     writesFiles: [
@@ -68,14 +70,14 @@ test("values from a Run with `shared` reach only later Runs with `shared`, whose
       { path: "$KRUNTIME_PATH", content: "/a\r\n/b\n" },
     ],
   });
-  world.programs.set("first", writing("A=handed\nB=handed\n")).set("second", writing("KRUNTIME_RUN_UID=x\n"));
-  await world.createWorkspace("ws");
-  world.start();
+  fixture.programs.set("first", writing("A=handed\nB=handed\n")).set("second", writing("KRUNTIME_RUN_UID=x\n"));
+  await fixture.createWorkspace("ws");
+  fixture.start();
   const plain = { workspace: { name: "ws" }, env: ["A", "B"].map((name) => ({ name, value: "own" })) };
   const shared = { ...plain, mode: { task: { shared: { ownEnv: ["B"], strict: true } } } };
   for (const [name, spec] of Object.entries({ first: shared, plain, second: shared, last: shared })) {
     await assigned(name, spec);
-    await world.untilOver(name);
+    await fixture.untilOver(name);
   }
   expect(started).toMatchObject([
     { env: { CI: "true" } },
@@ -83,88 +85,88 @@ test("values from a Run with `shared` reach only later Runs with `shared`, whose
     { env: { A: "handed", B: "own" }, pathPrefix: "/b:/a" },
     { env: expect.not.objectContaining({ KRUNTIME_RUN_UID: "x" }) },
   ]);
-  expect((await world.status("second")).message).toContain("KRUNTIME_RUN_UID is set by kruntimes");
+  expect((await fixture.status("second")).message).toContain("KRUNTIME_RUN_UID is set by kruntimes");
 });
 
 test("an agent that is stopped during a request does not blame its executor", async () => {
-  world.watcher = (point) => point === "executor.health" && world.crash();
-  world.start();
-  await world.clock.elapse(1000);
-  expect([world.agent, world.logger.lines.filter(({ message }) => /executor/.test(String(message)))]).toEqual([
+  fixture.watcher = (point) => point === "executor.health" && fixture.crash();
+  fixture.start();
+  await fixture.clock.elapse(1000);
+  expect([fixture.agent, fixture.logger.lines.filter(({ message }) => /executor/.test(String(message)))]).toEqual([
     undefined,
     [],
   ]);
 });
 
 test("a claim that conflicts with a change to its Run is retried before the program starts", async () => {
-  const asked: string[] = [];
+  const calls: string[] = [];
   const relabel = async () => {
-    const { metadata } = await world.run("a");
-    await world.client.of(runs).patch(metadata, { metadata: { labels: { changed: "yes" } } });
+    const { metadata } = await fixture.run("a");
+    await fixture.client.of(runs).patch(metadata, { metadata: { labels: { changed: "yes" } } });
   };
-  world.hold = (point) => {
+  fixture.hold = (point) => {
     if (!["api.request PUT", "executor.execute"].includes(point)) return undefined;
-    return asked.push(point) === 1 ? relabel() : undefined;
+    return calls.push(point) === 1 ? relabel() : undefined;
   };
   await assigned("a");
-  world.hasStore = false;
-  world.start();
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
-  expect(asked).toEqual(["api.request PUT", "api.request PUT", "executor.execute", "api.request PUT"]);
+  fixture.hasStore = false;
+  fixture.start();
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(calls).toEqual(["api.request PUT", "api.request PUT", "executor.execute", "api.request PUT"]);
 });
 
 test.each(["executor.watch", "executor.cancel"])(
   "an agent that is stopped at %s blames no other component",
   async (point) => {
-    world.programs.set("a", () => ({ durationMs: 1e9 }));
-    world.watcher = (reached) => reached === point && world.crash();
-    world.start();
+    fixture.programs.set("a", () => ({ durationMs: 1e9 }));
+    fixture.watcher = (reached) => reached === point && fixture.crash();
+    fixture.start();
     await assigned("a", { timeout: "1s" });
-    await world.until(() => world.agent === undefined);
-    await world.clock.elapse(1000);
-    expect([errors(), (await world.status("a")).phase]).toEqual([[], "Running"]);
+    await fixture.until(() => fixture.agent === undefined);
+    await fixture.clock.elapse(1000);
+    expect([errors(), (await fixture.status("a")).phase]).toEqual([[], "Running"]);
   },
 );
 
 test("a program that cannot be killed is logged, and its Run is not reported as finished", async () => {
-  world.programs.set("a", () => ({ durationMs: 1e9 }));
-  world.hold = (point) => (point === "executor.cancel" ? Promise.reject(new Error("unheard of")) : undefined);
-  world.start();
+  fixture.programs.set("a", () => ({ durationMs: 1e9 }));
+  fixture.hold = (point) => (point === "executor.cancel" ? Promise.reject(new Error("unheard of")) : undefined);
+  fixture.start();
   await assigned("a", { timeout: "1s" });
-  await world.until(() => errors().length > 0);
+  await fixture.until(() => errors().length > 0);
   expect(errors()).toMatchObject([{ message: "attempt: could not stop the program", run: "default/a" }]);
-  expect((await world.status("a")).phase).toBe("Running");
+  expect((await fixture.status("a")).phase).toBe("Running");
 });
 
 test("a Run that is cancelled while its directories are created gets no script and never starts", async () => {
-  const made = Promise.withResolvers<void>();
-  const asked: string[] = [];
-  world.hold = (point) => {
-    asked.push(point);
-    return point === "files.createFile" ? made.promise : undefined;
+  const created = Promise.withResolvers<void>();
+  const calls: string[] = [];
+  fixture.hold = (point) => {
+    calls.push(point);
+    return point === "files.createFile" ? created.promise : undefined;
   };
-  world.start();
+  fixture.start();
   const { metadata } = await assigned("a");
-  await world.until(() => asked.includes("files.createFile"));
-  await world.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate" } } });
-  await world.until(() => asked.includes("executor.cancel"));
-  made.resolve();
-  expect((await world.untilOver("a")).phase).toBe("Cancelled");
-  expect(asked.filter((point) => ["files.writeFile", "executor.execute"].includes(point))).toEqual([]);
+  await fixture.until(() => calls.includes("files.createFile"));
+  await fixture.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate" } } });
+  await fixture.until(() => calls.includes("executor.cancel"));
+  created.resolve();
+  expect((await fixture.untilOver("a")).phase).toBe("Cancelled");
+  expect(calls.filter((point) => ["files.writeFile", "executor.execute"].includes(point))).toEqual([]);
 });
 
 test("it is not an error if another writer releases a workspace while its directory is removed", async () => {
-  const client = world.client.of(persistentWorkspaces);
-  const { metadata } = await world.createWorkspace("ws");
-  let isGone = false;
-  const letGo = async () => {
+  const client = fixture.client.of(persistentWorkspaces);
+  const { metadata } = await fixture.createWorkspace("ws");
+  let isDeleted = false;
+  const release = async () => {
     await client.patch(metadata, { metadata: { finalizers: null } });
-    isGone = true;
+    isDeleted = true;
   };
-  world.hold = (point) => (point === "api.request PATCH" ? letGo() : undefined);
-  world.start();
+  fixture.hold = (point) => (point === "api.request PATCH" ? release() : undefined);
+  fixture.start();
   await client.delete(metadata);
-  await world.until(() => isGone);
-  await world.clock.elapse(1000);
-  expect(world.logger.lines.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
+  await fixture.until(() => isDeleted);
+  await fixture.clock.elapse(1000);
+  expect(fixture.logger.lines.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 });

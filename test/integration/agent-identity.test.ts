@@ -8,11 +8,11 @@ import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { packWorkspace } from "#runtime/snapshots/pack-workspace.ts";
 import { workspaceFiles } from "#runtime/snapshots/transfer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const minute = 60_000;
 const step = { workspace: { name: "ws" }, mode: { task: { shared: {} } } };
-let world: AgentWorld;
+let fixture: AgentFixture;
 let issued: number;
 /** The next token requests fail with these errors. */
 let errors: Error[];
@@ -25,37 +25,45 @@ function startAgent(): void {
   }
   const access = { server: "https://api", credentials: async () => ({ headers: {}, tls: { ca: "CA" } }) };
   const offered = { serviceAccountName: "deployer", audiences: ["vault"] };
-  world.issuer = new TokenIssuer(offered, { ...access, transport: { request }, namespace: "default", runtime: "bash" });
-  world.start();
+  fixture.issuer = new TokenIssuer(offered, {
+    ...access,
+    transport: { request },
+    namespace: "default",
+    runtime: "bash",
+  });
+  fixture.start();
 }
 
 beforeEach(async () => {
-  [world, issued, errors, started] = [new AgentWorld(), 0, [], undefined];
-  await world.createWorkspace("ws");
+  fixture = new AgentFixture();
+  issued = 0;
+  errors = [];
+  started = undefined;
+  await fixture.createWorkspace("ws");
   startAgent();
   return () => {
-    world.crash();
-    world.api.close();
+    fixture.crash();
+    fixture.api.close();
   };
 });
 
 async function submit(name: string, program: SimulatedProgram, spec: Partial<RunSpec> = {}): Promise<void> {
-  world.programs.set(name, (_, request) => {
+  fixture.programs.set(name, (_, request) => {
     started = request;
     return program;
   });
-  await world.createRun(name, { identity: {}, ...spec });
-  await world.assign(name);
+  await fixture.createRun(name, { identity: {}, ...spec });
+  await fixture.assign(name);
 }
 
 const directory = () => started?.platformEnv?.KRUNTIME_IDENTITY_DIR ?? "";
 const token = () =>
-  world.files.readFile(`${directory()}/token`, 100).then(
+  fixture.files.readFile(`${directory()}/token`, 100).then(
     (bytes) => Buffer.from(bytes).toString(),
     () => undefined,
   );
-const untilToken = (value: string | undefined) => world.until(async () => (await token()) === value);
-const printed = () => world.sink.records.filter(({ stream }) => stream === "stdout").map(({ message }) => message);
+const untilToken = (value: string | undefined) => fixture.until(async () => (await token()) === value);
+const printed = () => fixture.sink.records.filter(({ stream }) => stream === "stdout").map(({ message }) => message);
 
 test("a token is renewed despite errors and an agent restart, always masked, and removed at the end", async () => {
   errors = [new TransportError("reset")];
@@ -66,31 +74,31 @@ test("a token is renewed despite errors and an agent restart, always masked, and
   await untilToken("jwt-token-1");
   errors = [new TransportError("reset")];
   await untilToken("jwt-token-2");
-  world.crash();
+  fixture.crash();
   startAgent();
   await untilToken("jwt-token-4");
-  expect((await world.untilOver("long")).phase).toBe("Succeeded");
+  expect((await fixture.untilOver("long")).phase).toBe("Succeeded");
   expect(printed()).toEqual(["*** *** *** *** *** plain"]);
   await untilToken(undefined);
-  const later = world.clock.now() + 6 * minute;
-  await world.until(() => world.clock.now() > later);
+  const later = fixture.clock.now() + 6 * minute;
+  await fixture.until(() => fixture.clock.now() > later);
   expect(issued).toBe(4);
 });
 
 test("later steps also mask a step's token", async () => {
   await submit("one", { durationMs: 10, output: [{ data: "::add-mask::other\njwt-token-1\n" }] }, step);
-  await world.untilOver("one");
+  await fixture.untilOver("one");
   expect(printed().at(-1)).toBe("***");
   await submit("two", { durationMs: 10, output: [{ data: "jwt-token-1 jwt-token-2\n" }] }, step);
-  await world.untilOver("two");
+  await fixture.untilOver("two");
   expect(printed().at(-1)).toBe("*** ***");
 });
 
 test("the archive of a workspace has no token, even if the step is running and has masked its token", async () => {
   const data = "::add-mask::password\n::add-mask::jwt-token-1\n::add-mask::Bearer jwt-token-1\nBearer jwt-token-1\n";
   await submit("one", { durationMs: minute, output: [{ data }] }, step);
-  await world.until(() => printed().includes("***"));
-  const { files } = world;
+  await fixture.until(() => printed().includes("***"));
+  const { files } = fixture;
   const saved = workspaceFiles({ files, trees: memoryTrees(files) }, workspaceLayout(files.root, "ws"));
   const archive = Buffer.concat(await Array.fromAsync(packWorkspace(saved))).toString();
   expect(await token()).toBe("jwt-token-1");
@@ -99,7 +107,7 @@ test("the archive of a workspace has no token, even if the step is running and h
 
 test("an output cannot contain the token", async () => {
   await submit("leak", { durationMs: 10, writesFiles: [{ path: "$KRUNTIME_OUTPUTS", content: "a=jwt-token-1\n" }] });
-  const status = await world.untilOver("leak");
+  const status = await fixture.untilOver("leak");
   expect(status.phase).toBe("Failed");
   expect(JSON.stringify(status)).not.toContain("jwt-token-1");
 });
@@ -110,7 +118,7 @@ test.each<[Partial<RunSpec>, unknown]>([
   [{ env: [{ name: "KUBECONFIG", value: "mine" }] }, "mine"],
 ])("KUBECONFIG of a Run with %j", async (spec, value) => {
   await submit("run", { durationMs: 10 }, spec);
-  expect((await world.untilOver("run")).phase).toBe("Succeeded");
+  expect((await fixture.untilOver("run")).phase).toBe("Succeeded");
   expect(started?.env?.KUBECONFIG).toEqual(value);
 });
 
@@ -120,7 +128,7 @@ test.each([
 ])("a program does not start without its token: %j", async (identity, message) => {
   errors = [new StatusError(failure(403, "Forbidden", "forbidden"))];
   await submit("denied", { durationMs: 10 }, { identity });
-  expect(await world.untilOver("denied")).toMatchObject({
+  expect(await fixture.untilOver("denied")).toMatchObject({
     reason: "SecretNotAvailable",
     message: expect.stringContaining(message),
   });

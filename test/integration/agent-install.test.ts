@@ -2,87 +2,90 @@ import { expect, onTestFinished, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isInstalling } from "#api/runs/spec.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 import { simulateInstall } from "./support/simulated-install.ts";
 
 /** Starts Run `a`, which installs for a minute, and Run `b`, which waits for it. */
 async function twoRuns(change: Partial<RunSpec> = {}) {
-  const world = new AgentWorld();
-  onTestFinished(() => world.crash());
-  const { spec, installers } = await simulateInstall(world, 60_000);
-  world.start();
+  const fixture = new AgentFixture();
+  onTestFinished(() => fixture.crash());
+  const { spec, installers } = await simulateInstall(fixture, 60_000);
+  fixture.start();
   for (const name of ["a", "b"]) {
-    await world.createRun(name, { ...spec, timeout: "10s", ...change });
-    await world.assign(name);
-    await world.until(async () => isInstalling(await world.status(name)) && installers.length > 0);
+    await fixture.createRun(name, { ...spec, timeout: "10s", ...change });
+    await fixture.assign(name);
+    await fixture.until(async () => isInstalling(await fixture.status(name)) && installers.length > 0);
   }
-  return { world, spec, installers };
+  return { fixture, spec, installers };
 }
 
 test("the timeout of a Run starts after the installation", async () => {
-  const { world, installers } = await twoRuns();
-  world.programs.set("a", () => ({ durationMs: 9000 }));
-  world.programs.set("b", () => ({ durationMs: 11_000 }));
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Timeout" });
+  const { fixture, installers } = await twoRuns();
+  fixture.programs.set("a", () => ({ durationMs: 9000 }));
+  fixture.programs.set("b", () => ({ durationMs: 11_000 }));
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Timeout" });
   expect(installers).toHaveLength(1);
 });
 
 test("on a warm Pod, the agent starts only the program", async () => {
-  const { world, spec } = await twoRuns();
-  for (const name of ["a", "b"]) await world.untilOver(name);
+  const { fixture, spec } = await twoRuns();
+  for (const name of ["a", "b"]) await fixture.untilOver(name);
   let executions = 0;
-  world.watcher = (point, when) => {
+  fixture.watcher = (point, when) => {
     if (point === "executor.execute" && when === "before") executions++;
   };
-  await world.createRun("c", spec);
-  await world.assign("c");
-  expect(await world.untilOver("c")).toMatchObject({ phase: "Succeeded" });
+  await fixture.createRun("c", spec);
+  await fixture.assign("c");
+  expect(await fixture.untilOver("c")).toMatchObject({ phase: "Succeeded" });
   expect(executions).toBe(1);
 });
 
 test("if the installing Run is cancelled, a waiting Run starts over, even though pip exits with 0", async () => {
-  const { world, installers } = await twoRuns();
-  await world.client.of(runs).patch((await world.run("a")).metadata, { spec: { termination: { mode: "Immediate" } } });
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Cancelled" });
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  const { fixture, installers } = await twoRuns();
+  await fixture.client
+    .of(runs)
+    .patch((await fixture.run("a")).metadata, { spec: { termination: { mode: "Immediate" } } });
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Cancelled" });
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded" });
   expect(installers).toHaveLength(2);
 });
 
 test("a restarted agent stops the previous installer before it starts over", async () => {
-  const { world, installers } = await twoRuns();
-  world.crash();
-  world.start();
-  await world.until(() => installers.length === 2);
-  expect((await world.executor.list()).filter(({ operation }) => operation?.startsWith("install"))).toHaveLength(1);
-  for (const name of ["a", "b"]) expect(await world.untilOver(name)).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  const { fixture, installers } = await twoRuns();
+  fixture.crash();
+  fixture.start();
+  await fixture.until(() => installers.length === 2);
+  expect((await fixture.executor.list()).filter(({ operation }) => operation?.startsWith("install"))).toHaveLength(1);
+  for (const name of ["a", "b"])
+    expect(await fixture.untilOver(name)).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
 test("a timeout of the installation also ends the Runs that waited for it, but not a later Run", async () => {
   const install = { language: "python", timeout: "30s" } as const;
-  const { world, spec, installers } = await twoRuns({ install });
+  const { fixture, spec, installers } = await twoRuns({ install });
   const failure = { reason: "InstallFailed", message: expect.stringMatching(/longer than 30s.*install\.timeout/) };
-  for (const name of ["a", "b"]) expect(await world.untilOver(name)).toMatchObject(failure);
+  for (const name of ["a", "b"]) expect(await fixture.untilOver(name)).toMatchObject(failure);
   expect(installers).toHaveLength(1);
-  await simulateInstall(world, 1000);
-  await world.createRun("c", { ...spec, install });
-  await world.assign("c");
-  expect(await world.untilOver("c")).toMatchObject({ phase: "Succeeded" });
+  await simulateInstall(fixture, 1000);
+  await fixture.createRun("c", { ...spec, install });
+  await fixture.assign("c");
+  expect(await fixture.untilOver("c")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a restart of the executor during the last command loses the attempt, and is not blamed on the packages", async () => {
-  const world = new AgentWorld();
-  onTestFinished(() => world.crash());
-  const { spec } = await simulateInstall(world, 1);
+  const fixture = new AgentFixture();
+  onTestFinished(() => fixture.crash());
+  const { spec } = await simulateInstall(fixture, 1);
   let isFinishing = false;
-  world.programs.set("", (_, { args }) => {
+  fixture.programs.set("", (_, { args }) => {
     isFinishing = args.some((arg) => arg.includes("template.json"));
     return { durationMs: isFinishing ? 60_000 : 1 };
   });
-  world.start();
-  await world.createRun("a", spec);
-  await world.assign("a");
-  await world.until(async () => isFinishing && (await world.executor.list()).length > 0);
-  world.executor.boot();
-  expect(await world.untilOver("a")).toMatchObject({ reason: "AttemptLost" });
+  fixture.start();
+  await fixture.createRun("a", spec);
+  await fixture.assign("a");
+  await fixture.until(async () => isFinishing && (await fixture.executor.list()).length > 0);
+  fixture.executor.boot();
+  expect(await fixture.untilOver("a")).toMatchObject({ reason: "AttemptLost" });
 });

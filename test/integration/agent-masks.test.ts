@@ -1,29 +1,29 @@
 import { beforeEach, expect, test } from "vitest";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
-let world: AgentWorld;
+let fixture: AgentFixture;
 beforeEach(async () => {
-  world = new AgentWorld();
-  await world.createWorkspace("ws");
-  world.references.put("Secret", "of-job", { token: "from-the-secret" });
-  return () => world.api.close();
+  fixture = new AgentFixture();
+  await fixture.createWorkspace("ws");
+  fixture.references.put("Secret", "of-job", { token: "from-the-secret" });
+  return () => fixture.api.close();
 });
 
 /** Returns the log of a step that prints these strings, under a dedicated agent. */
 async function logOf(name: string, ...printed: string[]): Promise<string[]> {
-  world.programs.set(name, () => ({
+  fixture.programs.set(name, () => ({
     durationMs: 100,
     output: printed.map((data, atMs) => ({ data: `${data}\n`, atMs })),
   }));
-  const { metadata } = await world.createRun(name, {
+  const { metadata } = await fixture.createRun(name, {
     workspace: { name: "ws" },
     mode: { task: { shared: { maskedSecret: "of-job" } } },
   });
-  world.start();
-  await world.assign(name);
-  await world.untilOver(name);
-  world.crash();
-  return world.sink.records.filter(({ run, last }) => run === metadata.uid && !last).map(({ message }) => message);
+  fixture.start();
+  await fixture.assign(name);
+  await fixture.untilOver(name);
+  fixture.crash();
+  return fixture.sink.records.filter(({ run, last }) => run === metadata.uid && !last).map(({ message }) => message);
 }
 
 test("a step's masks, line by line, and the job's Secret are masked in that step and the next", async () => {
@@ -41,22 +41,25 @@ test.each([
 });
 
 test("a status message that quotes the outputs file hides what the log hides", async () => {
-  world.programs.set("step", () => ({
+  fixture.programs.set("step", () => ({
     durationMs: 100,
     output: [{ data: "::add-mask::named-value\n" }],
     writesFiles: [{ path: "$KRUNTIME_OUTPUTS", content: "from-the-secret named-value\n" }],
   }));
-  await world.createRun("step", { workspace: { name: "ws" }, mode: { task: { shared: { maskedSecret: "of-job" } } } });
-  world.start();
-  await world.assign("step");
-  expect((await world.untilOver("step")).message).toContain('"*** ***" is neither KEY=VALUE');
-  world.crash();
+  await fixture.createRun("step", {
+    workspace: { name: "ws" },
+    mode: { task: { shared: { maskedSecret: "of-job" } } },
+  });
+  fixture.start();
+  await fixture.assign("step");
+  expect((await fixture.untilOver("step")).message).toContain('"*** ***" is neither KEY=VALUE');
+  fixture.crash();
 });
 
 test("the encodings of a secret are masked, as on GitHub", async () => {
   const value = 'p@ss"w/rd <12345>';
   const long = "0123456789".repeat(8);
-  world.references.put("Secret", "of-job", { value, long });
+  fixture.references.put("Secret", "of-job", { value, long });
   const base64 = (text: string) => Buffer.from(text).toString("base64");
   const printed = [
     base64(value),

@@ -6,37 +6,37 @@ import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
-let world: AgentWorld;
+let fixture: AgentFixture;
 beforeEach(() => {
-  world = new AgentWorld();
+  fixture = new AgentFixture();
 });
 afterEach(() => {
-  world.crash();
-  world.api.close();
+  fixture.crash();
+  fixture.api.close();
 });
 
 /** Starts an agent that finds a Run from the previous agent. */
 async function inherit(spec: Partial<RunSpec>): Promise<void> {
-  await world.createRun("a", spec);
-  await world.assign("a");
-  world.clock.advance(60_000);
-  const now = world.clock.now();
-  await world.move("a", { type: "CLAIM", now });
-  await world.move("a", { type: "SERVE", endpoint: await world.serviceEndpoint, now });
-  world.start();
-  await world.until(() => world.agent?.ready === true);
+  await fixture.createRun("a", spec);
+  await fixture.assign("a");
+  fixture.clock.advance(60_000);
+  const now = fixture.clock.now();
+  await fixture.move("a", { type: "CLAIM", now });
+  await fixture.move("a", { type: "SERVE", endpoint: await fixture.serviceEndpoint, now });
+  fixture.start();
+  await fixture.until(() => fixture.agent?.ready === true);
 }
 
 async function end(limitMs = 60_000) {
-  await world.until(async () => isTerminal((await world.status("a")).phase), limitMs);
-  return world.status("a");
+  await fixture.until(async () => isTerminal((await fixture.status("a")).phase), limitMs);
+  return fixture.status("a");
 }
 
 const session = { mode: { session: { idleTimeoutSeconds: 10 } } };
 
-test("a function whose handler cannot be loaded again fails and says why", async () => {
+test("a function whose handler cannot be loaded again fails and reports why", async () => {
   await inherit({ source: { inline: "x", inlinePath: "gone.py" }, mode: { function: { handler: "gone.handle" } } });
   expect(await end()).toMatchObject({ reason: "StartFailed", message: expect.stringContaining("no file gone") });
 });
@@ -48,13 +48,15 @@ test("a session whose Secret was deleted fails and names it", async () => {
 
 test("a session succeeds when it is drained", async () => {
   await inherit(session);
-  await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { termination: { mode: "Drain" } } });
+  await fixture.client
+    .of(runs)
+    .patch({ name: "a", namespace: "default" }, { spec: { termination: { mode: "Drain" } } });
   expect(await end()).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a service that is cancelled just before it has opened ends as Cancelled", async () => {
   const killed = Promise.withResolvers<void>();
-  const { executor } = world;
+  const { executor } = fixture;
   const list = executor.list.bind(executor);
   const cancel = executor.cancel.bind(executor);
   let lists = 0;
@@ -62,12 +64,12 @@ test("a service that is cancelled just before it has opened ends as Cancelled", 
   executor.list = () => (++lists === 1 ? list() : killed.promise.then(list));
   executor.cancel = async (...args) => {
     killed.resolve();
-    await sleep(world.clock, 1000);
+    await sleep(fixture.clock, 1000);
     return cancel(...args);
   };
   await inherit(session);
-  await world.until(() => lists > 1);
-  await world.client
+  await fixture.until(() => lists > 1);
+  await fixture.client
     .of(runs)
     .patch({ name: "a", namespace: "default" }, { spec: { termination: { mode: "Immediate" } } });
   expect(await end()).toMatchObject({ phase: "Cancelled" });
@@ -84,7 +86,7 @@ test.each([
   ["shortened", "1h", "2m"],
 ])("a session ends at its new timeout after the timeout is %s", async (_, before, after) => {
   await inherit({ mode: { session: {} }, ...(before && { timeout: before }) });
-  await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { timeout: after } });
+  await fixture.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { timeout: after } });
   const { phase, duration } = await end(600_000);
   expect(phase).toBe("Timeout");
   expect(parseDuration(duration)).toBeCloseTo(parseDuration(after) ?? 0, -4);
@@ -92,6 +94,6 @@ test.each([
 
 test("a session outlives a timeout that was removed", async () => {
   await inherit({ ...session, timeout: "5s" });
-  await world.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { timeout: null } });
+  await fixture.client.of(runs).patch({ name: "a", namespace: "default" }, { spec: { timeout: null } });
   expect(await end()).toMatchObject({ message: "no requests were received for 10s" });
 });

@@ -3,41 +3,41 @@ import { persistentWorkspaces, runs } from "#api/resources.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
-let world: AgentWorld;
+let fixture: AgentFixture;
 afterEach(() => {
-  world.crash();
-  world.api.close();
+  fixture.crash();
+  fixture.api.close();
 });
 
-function start(): AgentWorld {
-  world = new AgentWorld();
-  world.start();
-  return world;
+function start(): AgentFixture {
+  fixture = new AgentFixture();
+  fixture.start();
+  return fixture;
 }
 
 const namespace = "default";
 
 test("the agent writes a Run twice, for the claim and the result", async () => {
   const { api } = start();
-  await world.createRun("a");
-  await world.assign("a");
+  await fixture.createRun("a");
+  await fixture.assign("a");
   api.counters.reset();
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1, exitCode: 0 });
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1, exitCode: 0 });
   expect(api.counters.writes("runs.kruntimes.io")).toBe(2);
 });
 
 test("a failed program reports its exit code and the end of its stderr", async () => {
   start();
-  world.programs.set("a", () => ({
+  fixture.programs.set("a", () => ({
     durationMs: 5,
     exitCode: 3,
     output: [{ stream: "stderr", data: "no such file\n" }],
   }));
-  await world.createRun("a");
-  await world.assign("a");
-  const status = await world.untilOver("a");
+  await fixture.createRun("a");
+  await fixture.assign("a");
+  const status = await fixture.untilOver("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 3 });
   expect(status.message).toContain("no such file");
 });
@@ -45,48 +45,48 @@ test("a failed program reports its exit code and the end of its stderr", async (
 test("a program that runs longer than its timeout is killed, and the Run ends as Timeout once nothing is left", async () => {
   start();
   const writesFiles = [{ path: "$KRUNTIME_OUTPUTS", content: "made=1\n" }];
-  world.programs.set("a", () => ({ durationMs: 60_000, writesFiles, onSigterm: { afterMs: 500, exitCode: 0 } }));
-  await world.createRun("a", { timeout: "1s" });
-  await world.assign("a");
-  const status = await world.untilOver("a");
+  fixture.programs.set("a", () => ({ durationMs: 60_000, writesFiles, onSigterm: { afterMs: 500, exitCode: 0 } }));
+  await fixture.createRun("a", { timeout: "1s" });
+  await fixture.assign("a");
+  const status = await fixture.untilOver("a");
   expect(status).toMatchObject({ phase: "Timeout", reason: "Timeout", outputs: { made: "1" } });
   expect(Date.parse(status.completionTime ?? "") - Date.parse(status.startTime ?? "")).toBeGreaterThanOrEqual(1500);
-  expect(world.executor.running).toEqual([]);
+  expect(fixture.executor.running).toEqual([]);
 });
 
 test("outputs written before a failure or cancellation are reported, for the last attempt only", async () => {
   start();
   const writing = (attempt: number) => [{ path: "$KRUNTIME_OUTPUTS", content: `made-${attempt}=1\n` }];
-  world.programs.set("a", (attempt) => ({ durationMs: 5, exitCode: 1, writesFiles: writing(attempt) }));
-  await world.createRun("a", { retryPolicy: { maxAttempts: 2, backoff: "0s" } });
-  await world.assign("a");
-  const first = await world.untilOver("a");
+  fixture.programs.set("a", (attempt) => ({ durationMs: 5, exitCode: 1, writesFiles: writing(attempt) }));
+  await fixture.createRun("a", { retryPolicy: { maxAttempts: 2, backoff: "0s" } });
+  await fixture.assign("a");
+  const first = await fixture.untilOver("a");
   expect(first).toMatchObject({ phase: "Pending", attempt: 1 });
   expect(first).not.toHaveProperty("outputs");
-  await world.assign("a");
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", attempt: 2, outputs: { "made-2": "1" } });
-  expect((await world.status("a")).outputs).toEqual({ "made-2": "1" });
+  await fixture.assign("a");
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", attempt: 2, outputs: { "made-2": "1" } });
+  expect((await fixture.status("a")).outputs).toEqual({ "made-2": "1" });
 
-  world.programs.set("b", (attempt) => ({ durationMs: 60_000, writesFiles: writing(attempt) }));
-  await world.createRun("b");
-  await world.assign("b");
-  await world.until(() => world.executor.running.length > 0);
-  await world.client
+  fixture.programs.set("b", (attempt) => ({ durationMs: 60_000, writesFiles: writing(attempt) }));
+  await fixture.createRun("b");
+  await fixture.assign("b");
+  await fixture.until(() => fixture.executor.running.length > 0);
+  await fixture.client
     .of(runs)
     .patch({ name: "b", namespace: "default" }, { spec: { termination: { mode: "Immediate" } } });
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Cancelled", outputs: { "made-1": "1" } });
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Cancelled", outputs: { "made-1": "1" } });
 });
 
 test("a retry after a timeout gets a fresh timeout", async () => {
   start();
-  world.programs.set("a", (attempt) => ({ durationMs: attempt === 1 ? 60_000 : 500 }));
-  await world.createRun("a", { timeout: "1s", retryPolicy: { maxAttempts: 2 } });
-  await world.assign("a");
-  const first = await world.untilOver("a");
+  fixture.programs.set("a", (attempt) => ({ durationMs: attempt === 1 ? 60_000 : 500 }));
+  await fixture.createRun("a", { timeout: "1s", retryPolicy: { maxAttempts: 2 } });
+  await fixture.assign("a");
+  const first = await fixture.untilOver("a");
   expect(first).toMatchObject({ phase: "Pending", attempts: [{ number: 1, reason: "Timeout" }] });
-  await world.until(() => world.clock.now() >= Date.parse(first.nextAttemptTime ?? ""));
-  await world.assign("a");
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 2 });
+  await fixture.until(() => fixture.clock.now() >= Date.parse(first.nextAttemptTime ?? ""));
+  await fixture.assign("a");
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
 test.each<[string, SimulatedProgram["onSigterm"], string]>([
@@ -97,78 +97,78 @@ test.each<[string, SimulatedProgram["onSigterm"], string]>([
   "cancelling a running Run ends its program first, and the message says how: one that %s",
   async (_, onSigterm, how) => {
     start();
-    world.programs.set("a", () => ({ durationMs: 60_000, ...(onSigterm && { onSigterm }) }));
-    await world.createRun("a");
-    await world.assign("a");
-    await world.until(() => world.executor.running.length === 1);
+    fixture.programs.set("a", () => ({ durationMs: 60_000, ...(onSigterm && { onSigterm }) }));
+    await fixture.createRun("a");
+    await fixture.assign("a");
+    await fixture.until(() => fixture.executor.running.length === 1);
     const termination = { mode: "Immediate", message: "not needed" };
-    await world.client.of(runs).patch({ name: "a", namespace }, { spec: { termination } });
-    expect(await world.untilOver("a")).toMatchObject({ phase: "Cancelled", message: `not needed; ${how}` });
-    expect(world.executor.running).toEqual([]);
+    await fixture.client.of(runs).patch({ name: "a", namespace }, { spec: { termination } });
+    expect(await fixture.untilOver("a")).toMatchObject({ phase: "Cancelled", message: `not needed; ${how}` });
+    expect(fixture.executor.running).toEqual([]);
   },
 );
 
 test("cancelling at any point of an attempt ends it once and leaves nothing running", async () => {
   for (let target = 0; ; target++) {
     start();
-    world.programs.set("a", () => ({
+    fixture.programs.set("a", () => ({
       durationMs: 20,
       writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/f", content: "x" }],
     }));
-    await world.createRun("a");
-    let seen = 0;
-    let asked = false;
-    world.watcher = (_, when) => {
-      if (when !== "before" || asked || seen++ !== target) return;
-      asked = true;
+    await fixture.createRun("a");
+    let callCount = 0;
+    let requested = false;
+    fixture.watcher = (_, when) => {
+      if (when !== "before" || requested || callCount++ !== target) return;
+      requested = true;
       const patch = { spec: { termination: { mode: "Immediate" } } };
-      void world.client.of(runs).patch({ name: "a", namespace }, patch);
+      void fixture.client.of(runs).patch({ name: "a", namespace }, patch);
     };
-    await world.assign("a");
-    const { phase, artifactRefs } = await world.untilOver("a");
+    await fixture.assign("a");
+    const { phase, artifactRefs } = await fixture.untilOver("a");
     expect(["Cancelled", "Succeeded"]).toContain(phase);
     // A partial artifact is never reported as complete.
     if (phase === "Succeeded") expect(artifactRefs).toHaveLength(1);
-    for (const ref of artifactRefs ?? []) expect(await world.store.stat(ref)).toEqual({ sizeBytes: 1 });
-    expect(world.executor.running).toEqual([]);
-    expect([...world.executor.starts.values()].every((count) => count === 1)).toBe(true);
-    world.crash();
-    world.api.close();
-    if (!asked) break;
+    for (const ref of artifactRefs ?? []) expect(await fixture.store.stat(ref)).toEqual({ sizeBytes: 1 });
+    expect(fixture.executor.running).toEqual([]);
+    expect([...fixture.executor.starts.values()].every((count) => count === 1)).toBe(true);
+    fixture.crash();
+    fixture.api.close();
+    if (!requested) break;
   }
 });
 
 test("a Run that was unassigned is killed and never reported", async () => {
   start();
-  world.programs.set("a", () => ({ durationMs: 60_000 }));
-  await world.createRun("a", { retryPolicy: { maxAttempts: 3 } });
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
+  fixture.programs.set("a", () => ({ durationMs: 60_000 }));
+  await fixture.createRun("a", { retryPolicy: { maxAttempts: 3 } });
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
   const retry = { maxAttempts: 3, backoffMs: 1000, reasons: [] };
-  await world.move("a", { type: "POD_LOST", reason: "NodeLost", message: "silent", retry, now: world.clock.now() });
-  await world.until(() => world.executor.running.length === 0);
-  expect(await world.status("a")).toMatchObject({ phase: "Pending", attempt: 1 });
+  await fixture.move("a", { type: "POD_LOST", reason: "NodeLost", message: "silent", retry, now: fixture.clock.now() });
+  await fixture.until(() => fixture.executor.running.length === 0);
+  expect(await fixture.status("a")).toMatchObject({ phase: "Pending", attempt: 1 });
 });
 
 test("a Run that is deleted while it runs is killed", async () => {
   start();
-  world.programs.set("a", () => ({ durationMs: 60_000 }));
-  await world.createRun("a");
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  await world.client.of(runs).delete({ name: "a", namespace });
-  await world.until(() => world.executor.running.length === 0);
+  fixture.programs.set("a", () => ({ durationMs: 60_000 }));
+  await fixture.createRun("a");
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  await fixture.client.of(runs).delete({ name: "a", namespace });
+  await fixture.until(() => fixture.executor.running.length === 0);
 });
 
 test("a Run that exceeds the Pod's capacity is handed back without an attempt", async () => {
   start();
-  for (const name of ["a", "b"]) world.programs.set(name, () => ({ durationMs: 60_000 }));
-  await world.createRun("a", { resources: { requests: { runs: 3 } } });
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  await world.createRun("b", { resources: { requests: { runs: 2 } } });
-  await world.assign("b");
-  const status = await world.untilOver("b");
+  for (const name of ["a", "b"]) fixture.programs.set(name, () => ({ durationMs: 60_000 }));
+  await fixture.createRun("a", { resources: { requests: { runs: 3 } } });
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  await fixture.createRun("b", { resources: { requests: { runs: 2 } } });
+  await fixture.assign("b");
+  const status = await fixture.untilOver("b");
   expect(status).toMatchObject({ phase: "Pending", reason: "HandedBack" });
   expect(status.attempt ?? 0).toBe(0);
   expect(status.message).toContain("runs: 2 requested, 3 of 4 in use");
@@ -176,34 +176,34 @@ test("a Run that exceeds the Pod's capacity is handed back without an attempt", 
 
 test("a Run that was handed back can be assigned to the same Pod again", async () => {
   start();
-  world.programs.set("a", () => ({ durationMs: 100 }));
-  await world.createRun("a", { resources: { requests: { runs: 4 } } });
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  await world.createRun("b", { resources: { requests: { runs: 1 } } });
-  await world.assign("b");
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Pending" });
-  await world.untilOver("a");
-  await world.assign("b");
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded", attempt: 1, assignmentEpoch: 2 });
+  fixture.programs.set("a", () => ({ durationMs: 100 }));
+  await fixture.createRun("a", { resources: { requests: { runs: 4 } } });
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  await fixture.createRun("b", { resources: { requests: { runs: 1 } } });
+  await fixture.assign("b");
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Pending" });
+  await fixture.untilOver("a");
+  await fixture.assign("b");
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded", attempt: 1, assignmentEpoch: 2 });
 });
 
 test("a draining agent hands back unclaimed Runs and waits for claimed Runs", async () => {
   start();
-  world.programs.set("a", () => ({ durationMs: 5000 }));
-  await world.createRun("a");
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
+  fixture.programs.set("a", () => ({ durationMs: 5000 }));
+  await fixture.createRun("a");
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
   let drained = false;
-  void world.agent?.drain(60_000).then(() => {
+  void fixture.agent?.drain(60_000).then(() => {
     drained = true;
   });
-  await world.createRun("b");
-  await world.assign("b");
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Pending", reason: "HandedBack" });
+  await fixture.createRun("b");
+  await fixture.assign("b");
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Pending", reason: "HandedBack" });
   expect(drained).toBe(false);
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
-  await world.until(() => drained);
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  await fixture.until(() => drained);
 });
 
 const endings: Record<
@@ -226,10 +226,10 @@ const endings: Record<
 test.each(Object.entries(endings))(
   "%s is a final failure with its reason",
   async (_, { outputs, artifacts, reason, expectedMessage }) => {
-    world = new AgentWorld();
-    world.hasStore = false;
-    world.start();
-    world.programs.set("a", () => ({
+    fixture = new AgentFixture();
+    fixture.hasStore = false;
+    fixture.start();
+    fixture.programs.set("a", () => ({
       durationMs: 5,
       writesFiles: [
         ...(outputs === undefined ? [] : [{ path: "$KRUNTIME_OUTPUTS", content: outputs }]),
@@ -239,9 +239,9 @@ test.each(Object.entries(endings))(
         })),
       ],
     }));
-    await world.createRun("a", { retryPolicy: { maxAttempts: 5 } });
-    await world.assign("a");
-    const status = await world.untilOver("a");
+    await fixture.createRun("a", { retryPolicy: { maxAttempts: 5 } });
+    await fixture.assign("a");
+    const status = await fixture.untilOver("a");
     expect(status).toMatchObject({ phase: "Failed", reason });
     expect(status.message).toContain(expectedMessage);
   },
@@ -249,60 +249,60 @@ test.each(Object.entries(endings))(
 
 test("an unavailable store is retried until the timeout, then reported as ArtifactStoreUnavailable", async () => {
   start();
-  world.store.put = () => Promise.reject(Object.assign(new Error("no space"), { name: "StoreUnavailableError" }));
+  fixture.store.put = () => Promise.reject(Object.assign(new Error("no space"), { name: "StoreUnavailableError" }));
   const { StoreUnavailableError } = await import("#stores/port.ts");
-  let asked = 0;
-  world.store.put = () => {
-    asked++;
+  let requested = 0;
+  fixture.store.put = () => {
+    requested++;
     return Promise.reject(new StoreUnavailableError("the volume does not answer"));
   };
-  world.programs.set("a", () => ({
+  fixture.programs.set("a", () => ({
     durationMs: 5,
     writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/f", content: "x" }],
   }));
-  await world.createRun("a", { timeout: "30s" });
-  await world.assign("a");
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
-  expect(asked).toBeGreaterThan(3);
+  await fixture.createRun("a", { timeout: "30s" });
+  await fixture.assign("a");
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
+  expect(requested).toBeGreaterThan(3);
 });
 
 test("storing artifacts is abandoned soon after the time limit, before the agent is considered lost", async () => {
-  world = new AgentWorld();
-  world.hold = (point) => (point === "store.put" ? sleep(world.clock, 40_000) : undefined);
-  world.start();
+  fixture = new AgentFixture();
+  fixture.hold = (point) => (point === "store.put" ? sleep(fixture.clock, 40_000) : undefined);
+  fixture.start();
   const writesFiles = ["1", "2", "3"].map((name) => ({ path: `$KRUNTIME_ARTIFACTS_DIR/${name}`, content: "x" }));
-  world.programs.set("a", () => ({
+  fixture.programs.set("a", () => ({
     durationMs: 9000,
     writesFiles: [...writesFiles, { path: "$KRUNTIME_OUTPUTS", content: "made=1\n" }],
   }));
-  await world.createRun("a", { timeout: "10s" });
-  await world.assign("a");
-  const status = await world.untilOver("a");
+  await fixture.createRun("a", { timeout: "10s" });
+  await fixture.assign("a");
+  const status = await fixture.untilOver("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable", outputs: { made: "1" } });
   expect(status.message).toMatch(/was still unfinished 50s after the Run's timeout; increase spec.timeout/);
   // The controller reclaims a Run 60 s after its time limit.
   expect(parseDuration(status.duration)).toBeLessThan(62_000);
   expect(parseDuration(status.duration)).toBeGreaterThan(59_000);
 
-  world.programs.set("b", () => ({ durationMs: 9000, writesFiles }));
-  await world.createRun("b");
-  await world.assign("b");
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  fixture.programs.set("b", () => ({ durationMs: 9000, writesFiles }));
+  await fixture.createRun("b");
+  await fixture.assign("b");
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a workspace that is deleted is removed from the Pod only when no Run refers to it any more", async () => {
   start();
-  await world.createWorkspace("ws");
-  world.programs.set("a", () => ({ durationMs: 1000, writesFiles: [{ path: "kept", content: "x" }] }));
-  await world.createRun("a", { workspace: { name: "ws" } });
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  await world.client.of(persistentWorkspaces).delete({ name: "ws", namespace });
-  await world.until(async () => (await world.files.stat("/workspace/persistent/ws/kept")) !== undefined);
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
-  await world.until(async () => (await world.files.stat("/workspace/persistent/ws")) === undefined);
-  await world.until(() =>
-    world.client
+  await fixture.createWorkspace("ws");
+  fixture.programs.set("a", () => ({ durationMs: 1000, writesFiles: [{ path: "kept", content: "x" }] }));
+  await fixture.createRun("a", { workspace: { name: "ws" } });
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  await fixture.client.of(persistentWorkspaces).delete({ name: "ws", namespace });
+  await fixture.until(async () => (await fixture.files.stat("/workspace/persistent/ws/kept")) !== undefined);
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  await fixture.until(async () => (await fixture.files.stat("/workspace/persistent/ws")) === undefined);
+  await fixture.until(() =>
+    fixture.client
       .of(persistentWorkspaces)
       .get({ name: "ws", namespace })
       .then(
@@ -314,112 +314,112 @@ test("a workspace that is deleted is removed from the Pod only when no Run refer
 
 test("a Run in a used workspace whose directory is missing fails with WorkspaceLost", async () => {
   start();
-  await world.createWorkspace("ws");
-  for (const name of ["a", "b"]) await world.createRun(name, { workspace: { name: "ws" } });
-  await world.assign("a");
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded" });
-  await world.files.remove("/workspace/persistent/ws");
-  await world.assign("b");
-  expect(await world.untilOver("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  await fixture.createWorkspace("ws");
+  for (const name of ["a", "b"]) await fixture.createRun(name, { workspace: { name: "ws" } });
+  await fixture.assign("a");
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  await fixture.files.remove("/workspace/persistent/ws");
+  await fixture.assign("b");
+  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("a starting agent ends the execution of a deleted Run and removes its files", async () => {
   start();
-  world.programs.set("a", () => ({ durationMs: 60_000 }));
-  const run = await world.createRun("a");
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  world.crash();
-  await world.client.of(runs).delete({ name: "a", namespace });
-  expect(await world.files.stat(`/workspace/runs/${run.metadata.uid}`)).toBeDefined();
-  world.start();
-  await world.until(() => world.executor.running.length === 0);
-  await world.until(async () => (await world.executor.list()).length === 0);
-  await world.until(async () => (await world.files.stat(`/workspace/runs/${run.metadata.uid}`)) === undefined);
+  fixture.programs.set("a", () => ({ durationMs: 60_000 }));
+  const run = await fixture.createRun("a");
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  fixture.crash();
+  await fixture.client.of(runs).delete({ name: "a", namespace });
+  expect(await fixture.files.stat(`/workspace/runs/${run.metadata.uid}`)).toBeDefined();
+  fixture.start();
+  await fixture.until(() => fixture.executor.running.length === 0);
+  await fixture.until(async () => (await fixture.executor.list()).length === 0);
+  await fixture.until(async () => (await fixture.files.stat(`/workspace/runs/${run.metadata.uid}`)) === undefined);
 });
 
 test("a lost response to the claim is resolved by a live read, and the attempt starts once", async () => {
   start();
   let lost = false;
-  world.api.faults.onRequest = ({ verb, subresource }) => {
+  fixture.api.faults.onRequest = ({ verb, subresource }) => {
     if (verb !== "update" || subresource !== "status" || lost) return undefined;
     lost = true;
     return { kind: "timeoutAfterCommit" };
   };
-  const run = await world.createRun("a");
-  await world.client
+  const run = await fixture.createRun("a");
+  await fixture.client
     .of(runs)
     .patch(
       { name: "a", namespace },
       { status: { phase: "Scheduled", assignedPod: "runtime-bash-1", assignedPodUID: "pod-uid", assignmentEpoch: 1 } },
       { subresource: "status" },
     );
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(lost).toBe(true);
-  expect(world.executor.starts.get(`${run.metadata.uid}#1`)).toBe(1);
+  expect(fixture.executor.starts.get(`${run.metadata.uid}#1`)).toBe(1);
 });
 
 test("a program's output is logged in order under its Run and attempt, followed by a marker", async () => {
   start();
-  world.programs.set("a", () => ({
+  fixture.programs.set("a", () => ({
     durationMs: 20,
     output: [{ data: "one\n" }, { atMs: 5, stream: "stderr", data: "two\n" }],
   }));
-  const run = await world.createRun("a");
-  await world.assign("a");
-  await world.untilOver("a");
+  const run = await fixture.createRun("a");
+  await fixture.assign("a");
+  await fixture.untilOver("a");
   expect(
-    world.sink.records.map(({ run: uid, attempt, seq, stream, message }) => [uid, attempt, seq, stream, message]),
+    fixture.sink.records.map(({ run: uid, attempt, seq, stream, message }) => [uid, attempt, seq, stream, message]),
   ).toEqual([
     [run.metadata.uid, 1, 1, "stdout", "one"],
     [run.metadata.uid, 1, 2, "stderr", "two"],
     [run.metadata.uid, 1, 3, "system", ""],
   ]);
-  expect(world.sink.records.map(({ last }) => last)).toEqual([undefined, undefined, true]);
+  expect(fixture.sink.records.map(({ last }) => last)).toEqual([undefined, undefined, true]);
 });
 
 test("a Run without a workspace leaves nothing in the Pod", async () => {
   start();
-  const run = await world.createRun("a");
-  await world.assign("a");
-  await world.untilOver("a");
-  await world.until(async () => (await world.executor.list()).length === 0);
-  await world.until(async () => (await world.files.stat(`/workspace/runs/${run.metadata.uid}`)) === undefined);
-  await world.until(
-    async () => (await world.files.stat(`/workspace/.kruntimes/runs/${run.metadata.uid}`)) === undefined,
+  const run = await fixture.createRun("a");
+  await fixture.assign("a");
+  await fixture.untilOver("a");
+  await fixture.until(async () => (await fixture.executor.list()).length === 0);
+  await fixture.until(async () => (await fixture.files.stat(`/workspace/runs/${run.metadata.uid}`)) === undefined);
+  await fixture.until(
+    async () => (await fixture.files.stat(`/workspace/.kruntimes/runs/${run.metadata.uid}`)) === undefined,
   );
 });
 
 const fromDb = [{ name: "PASSWORD", valueFrom: { secretKeyRef: { name: "db", key: "password" } } }];
-const messages = () => world.sink.records.map(({ message }) => message);
+const messages = () => fixture.sink.records.map(({ message }) => message);
 
 test("an agent that restarts while the program runs continues masking", async () => {
   start();
-  world.references.put("Secret", "db", { password: "s3cret-value" });
-  world.programs.set("a", () => ({
+  fixture.references.put("Secret", "db", { password: "s3cret-value" });
+  fixture.programs.set("a", () => ({
     durationMs: 10_000,
     output: [{ stream: "stdout", data: "it is s3cret-value\n", atMs: 9000 }],
   }));
-  await world.createRun("a", { env: fromDb });
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  world.crash();
-  world.start();
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  await fixture.createRun("a", { env: fromDb });
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  fixture.crash();
+  fixture.start();
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(messages()).toContain("it is ***");
 });
 
 test("a restarted agent that cannot find the Secret reports that it no longer masks it", async () => {
   start();
-  world.references.put("Secret", "db", { password: "s3cret-value" });
-  world.programs.set("a", () => ({ durationMs: 10_000 }));
-  await world.createRun("a", { env: fromDb });
-  await world.assign("a");
-  await world.until(() => world.executor.running.length === 1);
-  world.crash();
-  world.references.put("Secret", "db");
-  world.start();
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  fixture.references.put("Secret", "db", { password: "s3cret-value" });
+  fixture.programs.set("a", () => ({ durationMs: 10_000 }));
+  await fixture.createRun("a", { env: fromDb });
+  await fixture.assign("a");
+  await fixture.until(() => fixture.executor.running.length === 1);
+  fixture.crash();
+  fixture.references.put("Secret", "db");
+  fixture.start();
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(messages()).toContain(
     "a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked",
   );
@@ -427,16 +427,16 @@ test("a restarted agent that cannot find the Secret reports that it no longer ma
 
 test("a Run that refers to something its Pod lacks gets an error at its first assignment", async () => {
   start();
-  await world.createRun("a", { env: fromDb });
-  await world.assign("a");
-  expect(await world.untilOver("a")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
+  await fixture.createRun("a", { env: fromDb });
+  await fixture.assign("a");
+  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
 });
 test("a Run in a workspace is advised that a new workspace gets a Pod with the added reference", async () => {
   start();
-  await world.createWorkspace("ws");
-  await world.createRun("a", { env: fromDb, workspace: { name: "ws" } });
-  await world.assign("a");
-  expect((await world.untilOver("a")).message).toContain(
+  await fixture.createWorkspace("ws");
+  await fixture.createRun("a", { env: fromDb, workspace: { name: "ws" } });
+  await fixture.assign("a");
+  expect((await fixture.untilOver("a")).message).toContain(
     "add it to spec.secrets of the Runtime, then use a new workspace, because the Pod of workspace ws does not receive the change",
   );
 });

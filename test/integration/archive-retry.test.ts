@@ -5,7 +5,7 @@ import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { systemClock } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
 import { liveLookups } from "#webhook/lookups.ts";
 import { review } from "#webhook/review.ts";
@@ -21,26 +21,26 @@ test("a real agent's sweep keeps an archived run's data, and krt retries that ru
   await leaveCluster(cluster, "kept");
   await runRelease(cluster, "dropped", "south");
   await leaveCluster(cluster, "dropped");
-  await krtHere(kubeconfig, ["workflow", "delete-archived", "dropped"]);
+  await krtInProcess(kubeconfig, ["workflow", "delete-archived", "dropped"]);
   const stored = () => globSync("**/artifacts/app.txt", { cwd: dirname(kubeconfig) });
   await expect.poll(stored, { timeout: 90_000, interval: 500 }).toHaveLength(1);
 
-  expect(await krtHere(kubeconfig, ["workflow", "retry", "kept", "--dry-run"])).toMatchObject({
+  expect(await krtInProcess(kubeconfig, ["workflow", "retry", "kept", "--dry-run"])).toMatchObject({
     code: 0,
     out: expect.stringContaining("will run again ("),
   });
-  expect(await krtHere(kubeconfig, ["workflow", "retry", "kept"])).toMatchObject({ code: 0 });
+  expect(await krtInProcess(kubeconfig, ["workflow", "retry", "kept"])).toMatchObject({ code: 0 });
   const { status } = await cluster.until(workflowRuns, "kept", (run) => run.status?.completionTime !== undefined);
   expect(status).toMatchObject({ attempt: 2, jobs: { build: failed.status?.jobs?.build, deploy: { attempt: 2 } } });
   expect((await cluster.client.of(runs).list({ namespace })).items).toHaveLength(1);
-  const { out } = await krtHere(kubeconfig, ["logs", "workflowrun/kept"]);
+  const { out } = await krtInProcess(kubeconfig, ["logs", "workflowrun/kept"]);
   expect(out.match(/built for north|style is fine/g)?.sort()).toEqual(["built for north", "style is fine"]);
 });
 
 test("the archive keeps who acted, and a Retry from it still excludes the submitter", { timeout: 60_000 }, async () => {
   const cluster = await TestCluster.start({ storage: "sqlite" });
   onTestFinished(() => cluster.stop());
-  const krt = (line: string) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...line.split(" ")]);
+  const krt = (line: string) => krtInProcess(cluster.cluster.kubeconfig, ["workflow", ...line.split(" ")]);
   const gate = (approvers: object) => ({ "runs-on": "bash", steps: [{ name: "ask", suspend: { approvers } }] });
   const jobs = { staging: gate({ groups: ["system:masters"] }), prod: gate({ excludeSubmitter: true }) };
   const metadata = { name: "ship", namespace };

@@ -39,18 +39,18 @@ test("the Archive API honors DeleteOptions, and shows a terminating namespace as
     const headers = { "x-remote-user": "ada", "content-type": "application/json" };
     return request(url, { method, headers, body, dispatcher });
   };
-  const ask = async (...args: Parameters<typeof send>) => (await send(...args)).body.json();
+  const fetchBody = async (...args: Parameters<typeof send>) => (await send(...args)).body.json();
   const { metadata } = await client.of(namespaces).create({ metadata: { name: "team" } });
   await archive.put(metadata.uid, archiveRecord("a"));
   const runs = "/namespaces/team/archivedworkflowruns";
 
-  expect(await ask("DELETE", runs, "{}")).toMatchObject({ code: 405 });
-  expect(await ask("DELETE", `${runs}/a`, "{")).toMatchObject({ code: 400 });
-  expect(await ask("DELETE", `${runs}/a`, '{"preconditions":{"uid":"other"}}')).toMatchObject({ code: 409 });
-  expect(await ask("DELETE", `${runs}/a`, '{"dryRun":["All"]}')).toMatchObject({ status: "Success" });
-  expect(await ask("GET", `${runs}?continue=nonsense`)).toMatchObject({ code: 400 });
-  expect(await ask("GET", runs)).toMatchObject({ items: [{ metadata: { name: "a" } }] });
-  expect(await ask("DELETE", `${runs}/a`)).toMatchObject({ status: "Success" });
+  expect(await fetchBody("DELETE", runs, "{}")).toMatchObject({ code: 405 });
+  expect(await fetchBody("DELETE", `${runs}/a`, "{")).toMatchObject({ code: 400 });
+  expect(await fetchBody("DELETE", `${runs}/a`, '{"preconditions":{"uid":"other"}}')).toMatchObject({ code: 409 });
+  expect(await fetchBody("DELETE", `${runs}/a`, '{"dryRun":["All"]}')).toMatchObject({ status: "Success" });
+  expect(await fetchBody("GET", `${runs}?continue=nonsense`)).toMatchObject({ code: 400 });
+  expect(await fetchBody("GET", runs)).toMatchObject({ items: [{ metadata: { name: "a" } }] });
+  expect(await fetchBody("DELETE", `${runs}/a`)).toMatchObject({ status: "Success" });
 
   const warningOf = async (query: string) => {
     const { headers, body } = await send("GET", runs + query);
@@ -63,9 +63,9 @@ test("the Archive API honors DeleteOptions, and shows a terminating namespace as
   expect(await warningOf("?limit=1")).toBeUndefined();
 
   await archive.close();
-  expect(await ask("GET", runs)).toMatchObject({ code: 503 });
-  expect(await ask("GET", "")).toMatchObject({ kind: "APIResourceList" });
+  expect(await fetchBody("GET", runs)).toMatchObject({ code: 503 });
+  expect(await fetchBody("GET", "")).toMatchObject({ kind: "APIResourceList" });
   await client.of(configMaps).create({ metadata: { name: "a", namespace: "team", finalizers: ["example.com/hold"] } });
   await client.of(namespaces).delete(metadata);
-  expect(await ask("GET", runs)).toMatchObject({ items: [] });
+  expect(await fetchBody("GET", runs)).toMatchObject({ items: [] });
 });

@@ -5,7 +5,7 @@ import { createClient } from "#kube/client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const namespace = "default";
 const visitExpiring = () => Promise.reject(new Error("this sweep does not ask about expiry"));
@@ -20,7 +20,7 @@ function sweep(
   deleted: string[],
   isArchived?: (entry: string, hasScanned: boolean) => boolean,
 ): Promise<number> {
-  const world = new AgentWorld();
+  const fixture = new AgentFixture();
   let hasScanned = false;
   function request<T>(each: ApiRequest): Promise<T> {
     if (isArchived && each.path === referenceReviewsPath(namespace)) {
@@ -29,18 +29,18 @@ function sweep(
       return reviewReferences({ referencedEntries, visitExpiring }, namespace, each.body) as Promise<T>;
     }
     hasScanned = true;
-    return world.client.transport.request(each);
+    return fixture.client.transport.request(each);
   }
   const store = {
-    ...world.store,
+    ...fixture.store,
     async *list() {
       for (let n = 0; n < count; n++) yield { runUid: `${n}`, modifiedAt: 0 };
     },
     delete: async (entry: string) => void deleted.push(entry),
   };
-  const client = createClient({ ...world.client.transport, request });
+  const client = createClient({ ...fixture.client.transport, request });
   return sweepArtifacts(
-    { client, clock: world.clock, store, namespace, logger, hasArchive: true },
+    { client, clock: fixture.clock, store, namespace, logger, hasArchive: true },
     0,
     new AbortController().signal,
   );

@@ -89,7 +89,7 @@ test("a user who can port-forward to a Pod can read only what a Run or WorkflowR
   const owner = await cluster.finished("owner");
   await cluster.finished("stranger");
   const [pod] = await cluster.pods("bash");
-  const ask = async (query: string) => {
+  const download = async (query: string) => {
     const connection = await forwardPort(
       cluster.transport,
       { namespace, name: pod?.metadata.name ?? "" },
@@ -99,9 +99,9 @@ test("a user who can port-forward to a Pod can read only what a Run or WorkflowR
     for await (const _ of body);
     return code;
   };
-  expect(await ask("?run=owner")).toBe(200);
-  expect(await ask("?run=stranger")).toBe(404);
-  expect(await ask("")).toBe(400);
+  expect(await download("?run=owner")).toBe(200);
+  expect(await download("?run=stranger")).toBe(404);
+  expect(await download("")).toBe(400);
 });
 
 test("other Pod ports, and Pods that are not running, are rejected with a message", async () => {

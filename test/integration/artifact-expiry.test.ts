@@ -8,7 +8,7 @@ import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { eventually } from "#system/testing/eventually.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 const polling = { timeout: 90_000, interval: 300 };
 const slow = { timeout: 180_000 };
@@ -23,7 +23,7 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => cluster.stop());
 
-const krt = (line: string) => krtHere(cluster.cluster.kubeconfig, line.split(" "));
+const krt = (line: string) => krtInProcess(cluster.cluster.kubeconfig, line.split(" "));
 const stored = (pattern: string) =>
   globSync(`**/runs/*/artifacts/${pattern}`, { cwd: dirname(cluster.cluster.kubeconfig) }).map((path) =>
     basename(path),

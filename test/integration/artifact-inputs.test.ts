@@ -25,7 +25,7 @@ beforeAll(async () => {
   const { artifactStore: _, ...storeless } = bashRuntime().spec;
   await cluster.create(runtimes, { metadata: { name: "storeless", namespace }, spec: { ...storeless, replicas: 0 } });
   await cluster.ready("bash", 1);
-  const made = await cluster.create(
+  const created = await cluster.create(
     runs,
     bashRun(
       "producer",
@@ -33,7 +33,7 @@ beforeAll(async () => {
        echo '#!/bin/sh' > tree/tool && chmod +x tree/tool && echo gone > vanished && echo plain > damaged`,
     ),
   );
-  expect(made.metadata.uid).toBeDefined();
+  expect(created.metadata.uid).toBeDefined();
   const { status } = await cluster.finished("producer");
   for (const ref of status?.artifactRefs ?? []) refs.set(ref.name, ref);
   expect([...refs.keys()].sort()).toEqual(["damaged", "file", "tree", "vanished"]);
@@ -70,53 +70,57 @@ test("files, directories and executables are in place before the program starts"
 
 const digest = (bytes: Uint8Array) => `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
 
-const refused: Record<string, { inputs: () => Promise<Run["spec"]["artifactInputs"]>; expectedMessage: RegExp }> = {
-  "a wrong digest": {
-    inputs: async () => [input("file", "x", { digest: `sha256:${"0".repeat(64)}` })],
-    expectedMessage:
-      /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the expected digest is/,
-  },
-  "bytes that were changed since": {
-    inputs: async () => {
-      await writeFile(stored(ref("damaged")), "PLAIN\n");
-      return [input("file", "ok"), input("damaged", "x")];
+const rejectedCases: Record<string, { inputs: () => Promise<Run["spec"]["artifactInputs"]>; expectedMessage: RegExp }> =
+  {
+    "a wrong digest": {
+      inputs: async () => [input("file", "x", { digest: `sha256:${"0".repeat(64)}` })],
+      expectedMessage:
+        /spec\.artifactInputs\[0\] \("file" to "x"\): the downloaded data has digest sha256:[0-9a-f]{64}, but the expected digest is/,
     },
-    expectedMessage: /spec\.artifactInputs\[1\] \("damaged" to "x"\): the downloaded data has digest/,
-  },
-  "an object that has vanished": {
-    inputs: async () => {
-      await rm(stored(ref("vanished")));
-      return [input("vanished", "x")];
+    "bytes that were changed since": {
+      inputs: async () => {
+        await writeFile(stored(ref("damaged")), "PLAIN\n");
+        return [input("file", "ok"), input("damaged", "x")];
+      },
+      expectedMessage: /spec\.artifactInputs\[1\] \("damaged" to "x"\): the downloaded data has digest/,
     },
-    expectedMessage:
-      /nothing is stored at runs\/.*\/artifacts\/vanished; the Run that produced the artifact may have been deleted/,
-  },
-  "an archive with a way out": {
-    inputs: async () => {
-      const bytes = tarGz({ path: "../escaped", content: "x" });
-      await writeFile(stored(ref("tree")), bytes);
-      return [input("tree", "x", { digest: digest(bytes), sizeBytes: bytes.length })];
+    "an object that has vanished": {
+      inputs: async () => {
+        await rm(stored(ref("vanished")));
+        return [input("vanished", "x")];
+      },
+      expectedMessage:
+        /nothing is stored at runs\/.*\/artifacts\/vanished; the Run that produced the artifact may have been deleted/,
     },
-    expectedMessage: /segment "\.\."/,
-  },
-  "an archive with a link": {
-    inputs: async () => {
-      const bytes = tarGz({ path: "link", type: "SymbolicLink", linkpath: "/etc/passwd" });
-      await writeFile(stored(ref("tree")), bytes);
-      return [input("tree", "x", { digest: digest(bytes), sizeBytes: bytes.length })];
+    "an archive with a way out": {
+      inputs: async () => {
+        const bytes = tarGz({ path: "../escaped", content: "x" });
+        await writeFile(stored(ref("tree")), bytes);
+        return [input("tree", "x", { digest: digest(bytes), sizeBytes: bytes.length })];
+      },
+      expectedMessage: /segment "\.\."/,
     },
-    expectedMessage: /link/,
-  },
-};
+    "an archive with a link": {
+      inputs: async () => {
+        const bytes = tarGz({ path: "link", type: "SymbolicLink", linkpath: "/etc/passwd" });
+        await writeFile(stored(ref("tree")), bytes);
+        return [input("tree", "x", { digest: digest(bytes), sizeBytes: bytes.length })];
+      },
+      expectedMessage: /link/,
+    },
+  };
 
-test.each(Object.entries(refused))("%s permanently fails the Run before its program starts", async (what, one) => {
-  const name = `no-${what.replaceAll(" ", "-")}`.slice(0, 60);
-  const artifactInputs = (await one.inputs()) ?? [];
-  const status = await outcome(name, "true", { artifactInputs, retryPolicy: { maxAttempts: 3 } });
-  expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed", attempt: 1 });
-  expect(status).not.toHaveProperty("exitCode");
-  expect(status?.message).toMatch(one.expectedMessage);
-});
+test.each(Object.entries(rejectedCases))(
+  "%s permanently fails the Run before its program starts",
+  async (what, one) => {
+    const name = `no-${what.replaceAll(" ", "-")}`.slice(0, 60);
+    const artifactInputs = (await one.inputs()) ?? [];
+    const status = await outcome(name, "true", { artifactInputs, retryPolicy: { maxAttempts: 3 } });
+    expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed", attempt: 1 });
+    expect(status).not.toHaveProperty("exitCode");
+    expect(status?.message).toMatch(one.expectedMessage);
+  },
+);
 
 test("a location outside the store is rejected at creation", async () => {
   const location = { filesystem: { path: "runs/../../../token", volumeClaimName: "artifacts" } };
@@ -161,23 +165,23 @@ test("a store that the Runtime lacks is detected before the Run is created", asy
 });
 
 test("an artifact from another namespace is rejected, even if both stores are on one volume", async () => {
-  const theirs = "theirs";
-  await cluster.create(namespaces, { metadata: { name: theirs } });
-  const inTheirs = <T extends { metadata: object }>(object: T): T => ({
+  const otherNamespace = "theirs";
+  await cluster.create(namespaces, { metadata: { name: otherNamespace } });
+  const inOtherNamespace = <T extends { metadata: object }>(object: T): T => ({
     ...object,
-    metadata: { ...object.metadata, namespace: theirs },
+    metadata: { ...object.metadata, namespace: otherNamespace },
   });
-  await cluster.create(persistentVolumeClaims, inTheirs(claim));
+  await cluster.create(persistentVolumeClaims, inOtherNamespace(claim));
   // Their claim uses the same volume, so it contains this namespace's data with its owner marker.
   const { location } = ref("file");
   const path = location.filesystem?.path ?? "";
   const [, uid] = path.split("/");
   const from = `${cluster.directory}/claims/${namespace}/artifacts/runs/${uid}`;
-  await mkdir(`${cluster.directory}/claims/${theirs}/artifacts/runs`, { recursive: true });
-  await cp(from, `${cluster.directory}/claims/${theirs}/artifacts/runs/${uid}`, { recursive: true });
-  await cluster.create(runtimes, inTheirs(bashRuntime()));
-  await cluster.create(runs, inTheirs(bashRun("thief", "true", { artifactInputs: [input("file", "x")] })));
-  const at = { name: "thief", namespace: theirs };
+  await mkdir(`${cluster.directory}/claims/${otherNamespace}/artifacts/runs`, { recursive: true });
+  await cp(from, `${cluster.directory}/claims/${otherNamespace}/artifacts/runs/${uid}`, { recursive: true });
+  await cluster.create(runtimes, inOtherNamespace(bashRuntime()));
+  await cluster.create(runs, inOtherNamespace(bashRun("thief", "true", { artifactInputs: [input("file", "x")] })));
+  const at = { name: "thief", namespace: otherNamespace };
   const { status } = await until(cluster.client, runs, at, (run) => run.status?.completionTime !== undefined, 60_000);
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed" });
   expect(status?.message).toContain("belong to another cluster or namespace, and cannot be read from this namespace");

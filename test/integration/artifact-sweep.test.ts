@@ -11,21 +11,21 @@ import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const hour = 3_600_000;
 const namespace = "default";
-let world: AgentWorld;
-afterEach(() => world.crash());
+let fixture: AgentFixture;
+afterEach(() => fixture.crash());
 
-async function newWorld(): Promise<AgentWorld> {
-  const made = new AgentWorld();
-  const { metadata } = await made.client.of(runtimes).create({
+async function createFixture(): Promise<AgentFixture> {
+  const newFixture = new AgentFixture();
+  const { metadata } = await newFixture.client.of(runtimes).create({
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
   });
-  made.runtimeUid = metadata.uid;
-  return made;
+  newFixture.runtimeUid = metadata.uid;
+  return newFixture;
 }
 
 const refOf = (runUid: string, name = "a"): ArtifactRef => ({
@@ -43,80 +43,83 @@ async function* bytes(text: string) {
 
 /** Puts data in the store for the Run with this UID. */
 async function stored(runUid: string): Promise<void> {
-  await world.store.put({ runUid, name: "a" }, bytes("x"), { maxBytes: 10 });
+  await fixture.store.put({ runUid, name: "a" }, bytes("x"), { maxBytes: 10 });
 }
 
 async function left(): Promise<string[]> {
   const found: string[] = [];
-  for await (const { runUid } of world.store.list()) found.push(runUid);
+  for await (const { runUid } of fixture.store.list()) found.push(runUid);
   return found.sort();
 }
 
 async function workflowRun(name: string, refs: readonly ArtifactRef[]): Promise<WorkflowRun> {
-  const made = await world.client.of(workflowRuns).create({
+  const newFixture = await fixture.client.of(workflowRuns).create({
     metadata: { name, namespace },
     spec: { jobs: { build: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } },
   });
   const artifacts = Object.fromEntries(refs.map((ref) => [ref.name, ref]));
-  const running = await world.client
+  const running = await fixture.client
     .of(workflowRuns)
-    .update({ ...made, status: { phase: "Running", jobs: { build: { phase: "Running", artifacts } } } }, "status");
+    .update(
+      { ...newFixture, status: { phase: "Running", jobs: { build: { phase: "Running", artifacts } } } },
+      "status",
+    );
   return running;
 }
 
-const lease = () => world.client.of(leases).get({ namespace, name: sweepLease("bash") });
+const lease = () => fixture.client.of(leases).get({ namespace, name: sweepLease("bash") });
 
 /** Waits for the agent's next sweep, until the Lease is at least as new as this call. */
 async function nextSweep(): Promise<void> {
-  const before = world.clock.now();
-  await world.until(async () => {
+  const before = fixture.clock.now();
+  await fixture.until(async () => {
     const renewed = (await lease().catch(() => undefined))?.spec?.renewTime;
     return renewed !== undefined && renewed !== null && Date.parse(renewed) > before;
   }, 3 * hour);
-  const begun = world.clock.now();
-  await world.until(() => world.clock.now() > begun + 60_000, hour);
+  const startedAt = fixture.clock.now();
+  await fixture.until(() => fixture.clock.now() > startedAt + 60_000, hour);
 }
 
 test("unreferenced data is removed, and data that may still be read is kept", async () => {
-  world = await newWorld();
-  const living = await world.createRun("living");
-  const consumer = await world.createRun("consumer", { artifactInputs: [{ ref: refOf("input"), path: "in" }] });
-  for (const uid of ["orphan", "kept", "input", living.metadata.uid]) await stored(uid);
-  const flow = await workflowRun("flow", [refOf("kept")]);
-  world.clock.advance(2 * hour);
+  fixture = await createFixture();
+  const liveRun = await fixture.createRun("living");
+  const consumer = await fixture.createRun("consumer", { artifactInputs: [{ ref: refOf("input"), path: "in" }] });
+  for (const uid of ["orphan", "kept", "input", liveRun.metadata.uid]) await stored(uid);
+  const owningRun = await workflowRun("flow", [refOf("kept")]);
+  fixture.clock.advance(2 * hour);
   await stored("young");
-  world.start();
+  fixture.start();
   await nextSweep();
-  expect(await left()).toEqual(["input", "kept", "young", living.metadata.uid].sort());
+  expect(await left()).toEqual(["input", "kept", "young", liveRun.metadata.uid].sort());
 
-  await world.client.of(workflowRuns).delete({ namespace, name: flow.metadata.name });
-  await world.client.of(runs).delete({ namespace, name: living.metadata.name });
-  await world.assign(consumer.metadata.name);
-  await world.untilOver(consumer.metadata.name);
+  await fixture.client.of(workflowRuns).delete({ namespace, name: owningRun.metadata.name });
+  await fixture.client.of(runs).delete({ namespace, name: liveRun.metadata.name });
+  await fixture.assign(consumer.metadata.name);
+  await fixture.untilOver(consumer.metadata.name);
   await nextSweep();
-  await world.until(async () => (await left()).length === 0, 2 * hour);
+  await fixture.until(async () => (await left()).length === 0, 2 * hour);
 });
 
 test("one agent per Runtime sweeps each hour, and the Lease is deleted with the Runtime", async () => {
-  world = await newWorld();
+  fixture = await createFixture();
   let writes = 0;
-  world.watcher = (point, when) => {
+  fixture.watcher = (point, when) => {
     if (when === "after" && /api.request (POST|PUT)/.test(point)) writes++;
   };
-  world.start();
+  fixture.start();
   await nextSweep();
   expect(writes).toBe(1);
   expect((await lease()).metadata.ownerReferences).toMatchObject([
-    { kind: "Runtime", name: "bash", uid: world.runtimeUid },
+    { kind: "Runtime", name: "bash", uid: fixture.runtimeUid },
   ]);
-  world.crash();
+  fixture.crash();
   await stored("orphan");
-  world.clock.advance(50 * 60_000);
+  fixture.clock.advance(50 * 60_000);
   // Another Pod of the pool sees that it is not due yet.
-  world.identity = { name: "runtime-bash-2", uid: "pod-2" };
-  world.start();
-  const begun = world.clock.now();
-  await world.until(() => world.clock.now() > begun + 5 * 60_000);
+  fixture.identity = { name: "runtime-bash-2", uid: "pod-2" };
+  fixture.start();
+  const startedAt = fixture.clock.now();
+  await fixture.until(() => fixture.clock.now() > startedAt + 5 * 60_000);
   expect((await lease()).spec?.holderIdentity).toBe("runtime-bash-1");
   await nextSweep();
   expect((await lease()).spec?.holderIdentity).toBe("runtime-bash-2");
@@ -126,19 +129,19 @@ test.each([
   ["of an earlier Runtime of the name", false, 0],
   ["of a clock that was far ahead", true, 100 * hour],
 ] as const)("a Lease %s does not block sweeps", async (_, isOwned, aheadMs) => {
-  world = await newWorld();
-  const owner = { apiVersion: "kruntimes.io/v1alpha1", kind: "Runtime", name: "bash", uid: world.runtimeUid };
-  await world.client.of(leases).create({
+  fixture = await createFixture();
+  const owner = { apiVersion: "kruntimes.io/v1alpha1", kind: "Runtime", name: "bash", uid: fixture.runtimeUid };
+  await fixture.client.of(leases).create({
     metadata: { name: sweepLease("bash"), namespace, ...(isOwned && { ownerReferences: [owner] }) },
-    spec: { holderIdentity: "old", renewTime: timestamp(world.clock.now() + aheadMs) },
+    spec: { holderIdentity: "old", renewTime: timestamp(fixture.clock.now() + aheadMs) },
   });
-  world.start();
-  await world.until(async () => (await lease()).spec?.holderIdentity === "runtime-bash-1", hour / 2);
+  fixture.start();
+  await fixture.until(async () => (await lease()).spec?.holderIdentity === "runtime-bash-1", hour / 2);
 });
 
 test("data of another namespace or cluster on the same volume is never touched", async () => {
-  world = await newWorld();
-  const { clock, random, volume } = world;
+  fixture = await createFixture();
+  const { clock, random, volume } = fixture;
   const others = [
     { clusterUid: "cluster", namespace: "other" },
     { clusterUid: "another", namespace },
@@ -148,7 +151,7 @@ test("data of another namespace or cluster on the same volume is never touched",
   }
   await stored("orphan");
   clock.advance(2 * hour);
-  world.start();
+  fixture.start();
   await nextSweep();
   expect(await left()).toEqual([]);
   for (const [index, store] of others.entries()) {
@@ -159,20 +162,21 @@ test("data of another namespace or cluster on the same volume is never touched",
 test.each(["runs", "workflowruns"])(
   "if %s cannot be listed, nothing is removed and the next sweep tries again",
   async (what) => {
-    world = await newWorld();
+    fixture = await createFixture();
     await stored("orphan");
-    world.clock.advance(2 * hour);
-    let refused = 0;
-    world.start();
-    await world.until(() => world.agent?.ready === true);
-    world.hold = (point, [request]) => {
-      const isIt = point === "api.request GET" && (request as ApiRequest).path.endsWith(`/${what}`) && refused < 1;
-      if (!isIt) return undefined;
-      refused++;
+    fixture.clock.advance(2 * hour);
+    let rejectionCount = 0;
+    fixture.start();
+    await fixture.until(() => fixture.agent?.ready === true);
+    fixture.hold = (point, [request]) => {
+      const isTarget =
+        point === "api.request GET" && (request as ApiRequest).path.endsWith(`/${what}`) && rejectionCount < 1;
+      if (!isTarget) return undefined;
+      rejectionCount++;
       return Promise.reject(new Error("the line is cut"));
     };
     await nextSweep();
-    expect({ refused, left: await left() }).toEqual({ refused: 1, left: ["orphan"] });
+    expect({ rejectionCount, left: await left() }).toEqual({ rejectionCount: 1, left: ["orphan"] });
     await nextSweep();
     expect(await left()).toEqual([]);
   },
@@ -188,41 +192,41 @@ const moves: Record<string, { readonly when: "before" | "after"; readonly move: 
   "from a WorkflowRun to the Run that takes it": {
     when: "after",
     async move() {
-      await world.createRun("taker", { artifactInputs: [{ ref: refOf("moved"), path: "in" }] });
-      await world.client.of(workflowRuns).delete({ namespace, name: "flow" });
+      await fixture.createRun("taker", { artifactInputs: [{ ref: refOf("moved"), path: "in" }] });
+      await fixture.client.of(workflowRuns).delete({ namespace, name: "flow" });
     },
   },
 };
 
 test.each(Object.entries(moves))("a reference that moves during a sweep is kept: %s", async (_, { when, move }) => {
-  world = await newWorld();
+  fixture = await createFixture();
   await stored("moved");
   await stored("orphan");
   if (when === "after") await workflowRun("flow", [refOf("moved")]);
-  world.clock.advance(2 * hour);
+  fixture.clock.advance(2 * hour);
   // The sweep lists WorkflowRuns, Runs, and WorkflowRuns again; the reference moves around its list of Runs.
-  const transport = memoryTransport(world.api, world.clock);
+  const transport = memoryTransport(fixture.api, fixture.clock);
   const client = createClient({
     ...transport,
     async request<T>(request: ApiRequest): Promise<T> {
       const isList = request.method === "GET" && request.path.endsWith("/runs");
       if (isList && when === "before") await move();
-      const answer = await transport.request<T>(request);
+      const response = await transport.request<T>(request);
       if (isList && when === "after") await move();
-      return answer;
+      return response;
     },
   });
-  const { clock, store } = world;
+  const { clock, store } = fixture;
   await sweepArtifacts({ client, clock, store, namespace, logger: silentLogger }, hour, new AbortController().signal);
   expect(await left()).toEqual(["moved"]);
 });
 
 test("only sweeps that removed something are logged", async () => {
-  world = await newWorld();
+  fixture = await createFixture();
   await stored("gone");
-  world.start();
-  for (let turn = 0; turn < 3; turn++) await nextSweep();
+  fixture.start();
+  for (let round = 0; round < 3; round++) await nextSweep();
   expect(
-    world.logger.lines.filter(({ message }) => String(message).includes("removed unreferenced artifacts")),
+    fixture.logger.lines.filter(({ message }) => String(message).includes("removed unreferenced artifacts")),
   ).toMatchObject([{ runs: 1 }]);
 });

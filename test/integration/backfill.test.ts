@@ -155,7 +155,7 @@ test.each([
 test.each([
   ["work/approve", { uses: undefined }],
   ["call/work/approve", { uses: "called" }],
-])("a backfill says how to approve the gate %s", async (gate, { uses }) => {
+])("a backfill explains how to approve the gate %s", async (gate, { uses }) => {
   const jobs = { work: { "runs-on": "bash", steps: [{ name: "approve", suspend: {} }] } };
   const plane = await scheduled({ suspend: true }, { jobs: uses === undefined ? jobs : { call: { uses } } });
   await plane.define({ jobs }, "called");

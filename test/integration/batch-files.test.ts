@@ -12,7 +12,7 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { findFiles } from "#sdk/batches/input-files.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
 import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let sdk: Cluster;
@@ -29,7 +29,7 @@ afterAll(async () => {
 });
 
 const krt = (args: string[], input = "") =>
-  krtHere(cluster.cluster.kubeconfig, args, {
+  krtInProcess(cluster.cluster.kubeconfig, args, {
     input: { isTerminal: false, open: () => ({ bytes: Readable.from([Buffer.from(input)]), close() {} }) },
   });
 
@@ -239,7 +239,7 @@ test.each([
   [["--keep-files", "true"], false],
 ])("in a terminal, krt map %j suggests --output-dir: %s", async (args, isSuggested) => {
   const err = Object.assign(fakeEnvironment().err, { isTerminal: true });
-  expect((await krtHere(cluster.cluster.kubeconfig, ["map", "--count", "1", ...args], { err })).code).toBe(0);
+  expect((await krtInProcess(cluster.cluster.kubeconfig, ["map", "--count", "1", ...args], { err })).code).toBe(0);
   expect(err.text.includes("add --output-dir")).toBe(isSuggested);
 });
 

@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.stop());
 
 const krt = (args: string[], input = "") =>
-  krtHere(cluster.cluster.kubeconfig, args, {
+  krtInProcess(cluster.cluster.kubeconfig, args, {
     input: { isTerminal: false, open: () => ({ bytes: Readable.from([Buffer.from(input)]), close() {} }) },
   });
 

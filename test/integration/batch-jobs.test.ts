@@ -6,7 +6,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { batches, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 
 /** `list` creates the artifact `items`, and the output of the command `combine` becomes the output `text`. */
 const jobsOf = (list: string, run: string, combine = "true"): Record<"list" | "each" | "last", JobSpec> => ({

@@ -8,7 +8,7 @@ import { batches, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let sdk: Cluster;
@@ -27,7 +27,7 @@ afterAll(async () => {
 const map = (items: unknown[] | number, work: BatchWork) =>
   Array.fromAsync(sdk.map(items, { runtime: "bash", ...work }));
 const krt = (args: string[], input: string | Buffer = "") =>
-  krtHere(cluster.cluster.kubeconfig, args, {
+  krtInProcess(cluster.cluster.kubeconfig, args, {
     input: { isTerminal: false, open: () => ({ bytes: Readable.from([Buffer.from(input)]), close() {} }) },
   });
 async function file(name: string, text: string): Promise<string> {

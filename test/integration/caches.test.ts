@@ -75,7 +75,7 @@ test("an exact key wins, then the newest entry with the key as a prefix, then th
   expect(await Promise.all(found)).toEqual(["npm", "npm-new", "npm-old", `${long}b`, undefined]);
 });
 
-test("a branch prefers its own entries, reads those of the default branch, and writes only its own", async () => {
+test("a branch prefers its own entries, reads the default branch's entries, and writes only its own", async () => {
   const { store, job, saved, matched } = namespace();
   await saved("k-1");
   const step = await (await job(["topic", "main"])).uses(cache, { key: "k-1", path: "file" });

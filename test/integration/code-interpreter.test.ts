@@ -12,7 +12,7 @@ import { connect } from "#sdk/index.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let directory = "";
@@ -30,7 +30,7 @@ afterAll(async () => {
 });
 
 const krt = (args: readonly string[], change: Partial<Environment> = {}) =>
-  krtHere(join(cluster.directory, "kubeconfig"), ["session", ...args], { copies: systemCopies, ...change });
+  krtInProcess(join(cluster.directory, "kubeconfig"), ["session", ...args], { copies: systemCopies, ...change });
 
 const png = Buffer.from("89504e470d0a1a0a0000000d49484452", "hex");
 const picture = `class Picture:\n    def _repr_png_(self): return bytes.fromhex("${png.toString("hex")}")\n`;

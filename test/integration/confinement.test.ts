@@ -9,7 +9,7 @@ import { type Cluster, connect } from "#sdk/index.ts";
 import { packFolder } from "#sdk/source/pack-folder.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 import { startPackageIndex } from "./support/package-index.ts";
 
 describe.runIf(landlockAbi >= landlockAbis.files)("with confinement", () => {
@@ -38,7 +38,7 @@ describe.runIf(landlockAbi >= landlockAbis.files)("with confinement", () => {
 
   test("the Runtime and krt doctor report what is in force", async () => {
     await server.until(runtimes, "bash", ({ status }) => isTrue(status?.conditions, "Confined"));
-    const { out } = await krtHere(server.cluster.kubeconfig, ["doctor"]);
+    const { out } = await krtInProcess(server.cluster.kubeconfig, ["doctor"]);
     expect(out).toContain(`confinement: default/bash: Landlock ABI ${landlockAbi} protects`);
   });
 

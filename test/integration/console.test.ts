@@ -11,7 +11,7 @@ import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/i
 import { freePort } from "#test/support/free-port.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { ConsolePage } from "./support/console-page.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let running: OwnConsole;
@@ -39,24 +39,27 @@ afterAll(async () => {
 const keyOf = ({ link }: OwnConsole) => /#key=(.+)$/.exec(link)?.[1] ?? "";
 
 test("every view of the page is public, but cluster data requires the key", async () => {
-  const stranger = new ConsolePage(running.port);
-  const view = await stranger.send("GET", "/ns/default/workflowruns");
+  const anonymousPage = new ConsolePage(running.port);
+  const view = await anonymousPage.send("GET", "/ns/default/workflowruns");
   expect(view.code).toBe(200);
   expect(view.headers.get("content-security-policy")).toMatch(
     /default-src 'none'; script-src 'self'.*frame-ancestors 'none'/,
   );
   const [script = ""] = /\/assets\/main-[^"]+/.exec(view.body) ?? [];
-  expect((await stranger.send("GET", script)).headers.get("cache-control")).toContain("immutable");
+  expect((await anonymousPage.send("GET", script)).headers.get("cache-control")).toContain("immutable");
   for (const path of [
     "/api/session",
     "/api/plan/default/x",
     "/api/rights/default",
     `/api/yaml/runs/default/${"x".repeat(253)}`,
   ]) {
-    expect(await stranger.send("GET", path)).toMatchObject({ code: 401, body: { message: "you are not logged in" } });
+    expect(await anonymousPage.send("GET", path)).toMatchObject({
+      code: 401,
+      body: { message: "you are not logged in" },
+    });
   }
-  expect(await stranger.logIn("wrong")).toBe(401);
-  await expect(stranger.live()).rejects.toThrow("401");
+  expect(await anonymousPage.logIn("wrong")).toBe(401);
+  await expect(anonymousPage.live()).rejects.toThrow("401");
 });
 
 test("other sites can neither make changes nor listen", async () => {
@@ -125,7 +128,7 @@ test("a Workflow is started with the inputs as typed, and invalid inputs are rep
   const jobs = { one: { "runs-on": "bash", steps: [{ name: "say", run: "true" }] } };
   const inputs = { count: { type: "number" as const }, dry: { type: "boolean" as const, default: true } };
   await cluster.create(workflows, { metadata: { name: "asks", namespace }, spec: { inputs, jobs } });
-  const start = (given: object) => page.send("POST", "/api/start/default/asks", { inputs: given });
+  const start = (fields: object) => page.send("POST", "/api/start/default/asks", { inputs: fields });
   const { code, body } = await start({ count: "3", dry: "false" });
   expect(code).toBe(200);
   expect((await cluster.workflowFinished(body.name)).spec).toMatchObject({
@@ -189,7 +192,7 @@ test("krt console prints a login link and exits on Ctrl-C", async () => {
   const interrupt = new AbortController();
   const printed = Promise.withResolvers<string>();
   const out = Object.assign(new Capture(), { write: (text: string | Uint8Array) => printed.resolve(String(text)) });
-  const ended = krtHere(cluster.cluster.kubeconfig, ["console", "--no-browser"], {
+  const ended = krtInProcess(cluster.cluster.kubeconfig, ["console", "--no-browser"], {
     out,
     interrupted: interrupt.signal,
   });
@@ -202,15 +205,15 @@ test("krt console prints a login link and exits on Ctrl-C", async () => {
 });
 
 test.each([
-  { flags: [], answer: "ECONNREFUSED" },
-  { flags: ["--container"], answer: 421 },
-])("krt console $flags answers $answer on an address other than 127.0.0.1", async ({ flags, answer }) => {
+  { flags: [], response: "ECONNREFUSED" },
+  { flags: ["--container"], response: 421 },
+])("krt console $flags returns $response on an address other than 127.0.0.1", async ({ flags, response }) => {
   const interrupt = new AbortController();
   const printed = Promise.withResolvers<string>();
   const out = Object.assign(new Capture(), { write: (text: string | Uint8Array) => printed.resolve(String(text)) });
   const port = await freePort();
   const args = ["console", "--no-browser", `--port=${port}`, ...flags];
-  const ended = krtHere(cluster.cluster.kubeconfig, args, { out, interrupted: interrupt.signal });
+  const ended = krtInProcess(cluster.cluster.kubeconfig, args, { out, interrupted: interrupt.signal });
   expect(await printed.promise).toContain(`http://127.0.0.1:${port}/#key=`);
   const received = await fetch(`http://127.0.0.2:${port}/`).then(
     ({ status }) => status,
@@ -218,14 +221,14 @@ test.each([
   );
   interrupt.abort();
   await ended;
-  expect(received).toBe(answer);
+  expect(received).toBe(response);
 });
 
 test("a page that requests something nonexistent gets an error or is disconnected", async () => {
   const live = await page.live();
   const missing = live.follow({ log: { namespace, name: "nobody" } });
-  const [answer] = await live.until(missing, (received) => received.length > 0);
-  expect(answer?.error).toMatchObject({ code: 404 });
+  const [response] = await live.until(missing, (received) => received.length > 0);
+  expect(response?.error).toMatchObject({ code: 404 });
   live.sendText('{"id":9,"watch":{"resource":"secrets"}}');
   expect(await live.closed).toBe(1007);
 });

@@ -11,15 +11,15 @@ export interface RuleCase {
   /** The previous object, for an update. If absent, the case is a create. */
   readonly old?: { readonly spec: object; readonly status?: object };
   /** Part of the rejection message, and the field path. If absent, the object is accepted. */
-  readonly refused?: { readonly path: string; readonly message: RegExp };
+  readonly rejected?: { readonly path: string; readonly message: RegExp };
   readonly name?: string;
 }
 
-const run = (spec: object, refused?: RuleCase["refused"], old?: object): RuleCase => ({
+const run = (spec: object, rejected?: RuleCase["rejected"], old?: object): RuleCase => ({
   kind: "Run",
   spec: { runtime: "bash", source: { inline: "true" }, ...spec },
   ...(old === undefined ? {} : { old: { spec: { runtime: "bash", source: { inline: "true" }, ...old } } }),
-  ...(refused === undefined ? {} : { refused }),
+  ...(rejected === undefined ? {} : { rejected }),
 });
 const by = (path: string, message: RegExp) => ({ path, message });
 const git = { repoURL: "https://example.com/r.git" };
@@ -27,16 +27,16 @@ const session = { source: undefined, mode: { session: {} } };
 const noProgram = /a task requires a program/;
 const immutable = /cannot be changed; create a new object instead/;
 
-const ref = (over: object = {}) => ({
+const ref = (overrides: object = {}) => ({
   name: "a.tgz",
   driver: "Filesystem",
   type: "File",
   location: { filesystem: { path: "runs/u/artifacts/a.tgz" } },
   sizeBytes: 1,
   digest: `sha256:${"0".repeat(64)}`,
-  ...over,
+  ...overrides,
 });
-const input = (path: string, over: object = {}) => ({ artifactInputs: [{ ref: ref(over), path }] });
+const input = (path: string, overrides: object = {}) => ({ artifactInputs: [{ ref: ref(overrides), path }] });
 const inputPath = by("spec.artifactInputs[0].path", /should match/);
 
 const runCases: Record<string, RuleCase> = {
@@ -177,16 +177,16 @@ const runCases: Record<string, RuleCase> = {
 };
 
 const pod = { spec: { containers: [{ name: "runtime", image: "bash", resources: { limits: { cpu: "1" } } }] } };
-const runtime = (spec: object, refused?: RuleCase["refused"], name?: string): RuleCase => ({
+const runtime = (spec: object, rejected?: RuleCase["rejected"], name?: string): RuleCase => ({
   kind: "Runtime",
   spec: { template: pod, ...spec },
-  ...(refused === undefined ? {} : { refused }),
+  ...(rejected === undefined ? {} : { rejected }),
   ...(name === undefined ? {} : { name }),
 });
 
 const runtimeCases: Record<string, RuleCase> = {
   "an image is enough": runtime({}),
-  "a Runtime without template": { kind: "Runtime", spec: {}, refused: by("spec.template", /Required value/) },
+  "a Runtime without template": { kind: "Runtime", spec: {}, rejected: by("spec.template", /Required value/) },
   "a Pod without containers": runtime(
     { template: { spec: { containers: [] } } },
     by("spec.template.spec.containers", /should have at least 1 items/),
@@ -240,10 +240,10 @@ const runtimeCases: Record<string, RuleCase> = {
 
 const step = (fields: object, name = "a") => ({ name, ...fields });
 const jobs = (fields: object) => ({ jobs: { build: { "runs-on": "bash", ...fields } } });
-const workflow = (spec: object, refused?: RuleCase["refused"]): RuleCase => ({
+const workflow = (spec: object, rejected?: RuleCase["rejected"]): RuleCase => ({
   kind: "Workflow",
   spec,
-  ...(refused === undefined ? {} : { refused }),
+  ...(rejected === undefined ? {} : { rejected }),
 });
 const steps = "spec.jobs.build.steps";
 
@@ -284,14 +284,14 @@ const workflowCases: Record<string, RuleCase> = {
     by(`${steps}[0].artifacts[0].path`, /should match/),
   ),
   "an Action with a step": { kind: "Action", spec: { steps: [step({ run: "true" })] } },
-  "an Action without steps": { kind: "Action", spec: {}, refused: by("spec.steps", /Required value/) },
+  "an Action without steps": { kind: "Action", spec: {}, rejected: by("spec.steps", /Required value/) },
 };
 
 const inline = jobs({ steps: [step({ run: "true" }), step({ run: "true" }, "b")] });
-const workflowRun = (spec: object, refused?: RuleCase["refused"], old?: object): RuleCase => ({
+const workflowRun = (spec: object, rejected?: RuleCase["rejected"], old?: object): RuleCase => ({
   kind: "WorkflowRun",
   spec,
-  ...(refused === undefined ? {} : { refused }),
+  ...(rejected === undefined ? {} : { rejected }),
   ...(old === undefined ? {} : { old: { spec: old } }),
 });
 
@@ -323,30 +323,30 @@ const workspaceCases: Record<string, RuleCase> = {
   "a mode that is not there": {
     kind: "PersistentWorkspace",
     spec: { runtime: "bash", mode: "Cluster" },
-    refused: by("spec.mode", /Unsupported value/),
+    rejected: by("spec.mode", /Unsupported value/),
   },
   "another Runtime later": {
     kind: "PersistentWorkspace",
     spec: { runtime: "python" },
     old: { spec: { runtime: "bash" } },
-    refused: by("spec.runtime", immutable),
+    rejected: by("spec.runtime", immutable),
   },
   "another binding mode later": {
     kind: "PersistentWorkspace",
     spec: { runtime: "bash", bindingMode: "WaitForFirstRun" },
     old: { spec: { runtime: "bash" } },
-    refused: by("spec.bindingMode", immutable),
+    rejected: by("spec.bindingMode", immutable),
   },
   "a dedicated Pod that waits for the first Run": {
     kind: "PersistentWorkspace",
     spec: { runtime: "bash", mode: "DedicatedPod", bindingMode: "WaitForFirstRun" },
-    refused: by("spec.bindingMode", /requires the mode RuntimePodLocal/),
+    rejected: by("spec.bindingMode", /requires the mode RuntimePodLocal/),
   },
   "a restore into an existing workspace": {
     kind: "PersistentWorkspace",
     spec: { runtime: "bash", restoreFrom: { name: "old", archive: `a@sha256:${"0".repeat(64)}` } },
     old: { spec: { runtime: "bash" } },
-    refused: by("spec.restoreFrom", immutable),
+    rejected: by("spec.restoreFrom", immutable),
   },
   "another lifetime and policy later": {
     kind: "PersistentWorkspace",
@@ -361,12 +361,12 @@ const specOf = (kind: Kind) =>
     : kind === "Run"
       ? { runtime: "bash", source: { inline: "true" } }
       : { runtime: "bash" };
-const status = (kind: Kind, from: object | undefined, to: object, refused?: RuleCase["refused"]): RuleCase => ({
+const status = (kind: Kind, from: object | undefined, to: object, rejected?: RuleCase["rejected"]): RuleCase => ({
   kind,
   spec: specOf(kind),
   status: to,
   ...(from === undefined ? {} : { old: { spec: specOf(kind), status: from } }),
-  ...(refused === undefined ? {} : { refused }),
+  ...(rejected === undefined ? {} : { rejected }),
 });
 const illegal = by("status.phase", /not allowed by the [a-z-]+ statechart/);
 const assigned = { phase: "Scheduled", assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
@@ -396,10 +396,10 @@ const statusCases: Record<string, RuleCase> = {
 
 /** All cases, by kind and sentence. */
 const target = { workflowRef: { name: "ci" } };
-const action = (spec: object, refused?: RuleCase["refused"], old?: object): RuleCase => ({
+const action = (spec: object, rejected?: RuleCase["rejected"], old?: object): RuleCase => ({
   kind: "WorkflowAction",
   spec: { ...target, ...spec },
-  ...(refused === undefined ? {} : { refused }),
+  ...(rejected === undefined ? {} : { rejected }),
   ...(old === undefined ? {} : { old: { spec: { ...target, ...old } } }),
 });
 const gates = { nodeFieldSelector: "type=Gate" };

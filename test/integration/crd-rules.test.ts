@@ -19,15 +19,15 @@ const { client } = setup({ crds });
 
 const of = (kind: Kind) => client.of(kinds[kind].resource as ResourceType<KubeObject>);
 const namespace = "default";
-let made = 0;
+let createdCount = 0;
 
 /** Kubernetes writes members of maps as `jobs.build` in one kind of error and `jobs[build]` in the other. */
 const plain = (path: string) => path.replace(/\[([^\]0-9][^\]]*)\]/g, ".$1");
 
 async function attempt({ kind, spec, status, old, name }: RuleCase): Promise<unknown> {
-  made += 1;
+  createdCount += 1;
   const api = of(kind);
-  const metadata = { name: name ?? `case-${made}`, namespace };
+  const metadata = { name: name ?? `case-${createdCount}`, namespace };
   let stored = await api.create(wire({ metadata, spec: old?.spec ?? spec }));
   if (old?.status !== undefined) stored = await api.update(wire({ ...stored, status: old.status }), "status");
   if (status !== undefined) return api.update(wire({ ...stored, status }), "status");
@@ -40,8 +40,8 @@ function wire(object: object): KubeObject {
 }
 
 test.each(Object.entries(ruleCases))("%s", async (_, rule) => {
-  const { refused } = rule;
-  if (refused === undefined) {
+  const { rejected } = rule;
+  if (rejected === undefined) {
     await expect(attempt(rule)).resolves.toBeDefined();
     return;
   }
@@ -51,7 +51,7 @@ test.each(Object.entries(ruleCases))("%s", async (_, rule) => {
     .map(({ field = "", message = "" }) => ({ path: plain(field), message }))
     // A server that skips the CEL rules reports that in a cause without a field.
     .filter(({ path }) => path !== "<nil>");
-  expect(causes).toEqual([{ path: plain(refused.path), message: expect.stringMatching(refused.message) }]);
+  expect(causes).toEqual([{ path: plain(rejected.path), message: expect.stringMatching(rejected.message) }]);
 });
 
 test("defaults are filled in and unknown fields are dropped", async () => {

@@ -139,12 +139,12 @@ test("the PersistentWorkspace is bound with the specified status, and the first 
 });
 
 test("the specification's Run uses the workspace, with or without kind and apiGroup in the reference", async () => {
-  const made = await cluster.create(
+  const created = await cluster.create(
     runs,
     bashRun("checkout", "mkdir src && echo x > src/app.py", { workspace: { name: "ci-build-workspace" } }),
   );
   const run = inNamespace<Run>(runText);
-  expect(made.spec.workspace).toEqual(run.spec.workspace);
+  expect(created.spec.workspace).toEqual(run.spec.workspace);
   expect((await cluster.finished("checkout")).status?.phase).toBe("Succeeded");
   await cluster.create(runs, run);
   const packaged = await cluster.finished("ci-build-package");

@@ -17,7 +17,7 @@ afterAll(() => cluster.stop());
 
 const step = (name: string, run: string, more: object = {}) => ({ name, run, ...more });
 
-async function refusal(creating: Promise<unknown>): Promise<string> {
+async function rejection(creating: Promise<unknown>): Promise<string> {
   try {
     await creating;
   } catch (error) {
@@ -141,7 +141,7 @@ test("a missing artifact fails the job immediately and lists the available artif
 });
 
 test("artifacts of a job that is not a direct need are rejected at creation, with the field path", async () => {
-  const message = await refusal(
+  const message = await rejection(
     cluster.create(
       workflowRuns,
       workflowRun("indirect", {
@@ -205,7 +205,9 @@ test("a step ends at the first command that fails", async () => {
 });
 
 test("a Run that names a nonexistent workspace is rejected at creation", async () => {
-  const message = await refusal(cluster.create(runs, bashRun("homeless", "true", { workspace: { name: "nowhere" } })));
+  const message = await rejection(
+    cluster.create(runs, bashRun("homeless", "true", { workspace: { name: "nowhere" } })),
+  );
   expect(message).toContain("spec.workspace.name");
   expect(message).toContain("Create it before the Run");
 });
@@ -213,7 +215,7 @@ test("a Run that names a nonexistent workspace is rejected at creation", async (
 test("a Run whose Runtime differs from its workspace's is rejected at creation", async () => {
   await cluster.create(persistentWorkspaces, { metadata: { name: "of-bash", namespace }, spec: { runtime: "bash" } });
   const run = bashRun("stranger", "true", { workspace: { name: "of-bash" } });
-  const message = await refusal(cluster.create(runs, { ...run, spec: { ...run.spec, runtime: "python" } }));
+  const message = await rejection(cluster.create(runs, { ...run, spec: { ...run.spec, runtime: "python" } }));
   expect(message).toContain("belongs to Runtime bash");
 });
 

@@ -17,7 +17,7 @@ import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { startReplica } from "../e2b/replica.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let sandbox: Sandbox;
@@ -26,7 +26,7 @@ beforeAll(async () => {
   cluster = await TestCluster.start();
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime({}, "python"));
-  const { out } = await krtHere(join(cluster.directory, "kubeconfig"), ["e2b", "env"]);
+  const { out } = await krtInProcess(join(cluster.directory, "kubeconfig"), ["e2b", "env"]);
   const variables = Object.fromEntries([...out.matchAll(/^export (\w+)='(.*)'$/gm)].map((match) => match.slice(1)));
   // Without these variables, the SDK would contact E2B itself.
   expect(variables).toEqual({
@@ -98,9 +98,9 @@ describe("commands", () => {
 describe("files", () => {
   test.for(["the home directory", "another directory"])(
     "in %s can be written, listed, moved and removed",
-    async (place) => {
+    async (location) => {
       const { files } = sandbox;
-      const directory = place === "the home directory" ? "/home/user/it's $HOME" : `${cluster.directory}/it's $HOME`;
+      const directory = location === "the home directory" ? "/home/user/it's $HOME" : `${cluster.directory}/it's $HOME`;
       const data = randomBytes(1_500_000);
       await files.write([
         { path: `${directory}/a/large`, data: new Uint8Array(data).buffer },
@@ -339,12 +339,12 @@ test("malformed requests are rejected, and an incomplete upload leaves no file",
 test("two replicas can take turns with the requests for one sandbox", async () => {
   await using one = await startReplica(cluster);
   await using other = await startReplica(cluster);
-  let turn = 0;
+  let requestCount = 0;
   const balancer = createServer((incoming, response) => {
     const { method, url: path, headers } = incoming;
-    const { port } = turn++ % 2 === 0 ? one : other;
-    const outgoing = request({ host: "127.0.0.1", port, method, path, headers, agent: false }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+    const { port } = requestCount++ % 2 === 0 ? one : other;
+    const outgoing = request({ host: "127.0.0.1", port, method, path, headers, agent: false }, (upstream) =>
+      upstream.pipe(response.writeHead(upstream.statusCode ?? 502, upstream.headers)),
     );
     incoming.pipe(outgoing);
   }).listen(0, "127.0.0.1");
@@ -397,13 +397,13 @@ describe("access", () => {
   test("to a sandbox ends with the permission to work in it, also for a client that is already connected", async () => {
     const denied = new Set<string>();
     const { transport } = cluster.client;
-    // The local cluster has no RBAC, so this test answers the gateway's access reviews.
+    // The local cluster has no RBAC, so this test handles the gateway's access reviews.
     const review = ({ body }: ApiRequest) => ({
       status: { allowed: !denied.has(Object(body).spec.resourceAttributes.name) },
     });
     const reviewing = {
-      request: async (asked: ApiRequest) =>
-        asked.path.endsWith("/subjectaccessreviews") ? review(asked) : transport.request(asked),
+      request: async (apiRequest: ApiRequest) =>
+        apiRequest.path.endsWith("/subjectaccessreviews") ? review(apiRequest) : transport.request(apiRequest),
     };
     const clock = new VirtualClock();
     await using replica = await startReplica(cluster, { client: createClient(reviewing as Transport), clock });
@@ -421,9 +421,9 @@ describe("access", () => {
   test("is reviewed with the user's extra attributes, and a new key replaces attributes that have expired", async () => {
     const valid = new Set(["first", "second"]);
     const reviewing = {
-      async request(asked: ApiRequest) {
-        if (!asked.path.endsWith("/subjectaccessreviews")) return cluster.client.transport.request(asked);
-        const { uid, extra } = Object(asked.body).spec;
+      async request(apiRequest: ApiRequest) {
+        if (!apiRequest.path.endsWith("/subjectaccessreviews")) return cluster.client.transport.request(apiRequest);
+        const { uid, extra } = Object(apiRequest.body).spec;
         return { status: { allowed: uid === "1" && valid.has(extra?.assertion[0]) } };
       },
     };

@@ -16,27 +16,27 @@ import { sweepFullStore } from "#runtime/agent/storage/sweeper.ts";
 import { only } from "#stores/streams.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const namespace = "default";
 const hour = 3_600_000;
 const marginMs = 900_000;
 const { signal } = new AbortController();
 
-let world: AgentWorld;
+let fixture: AgentFixture;
 let archive: ReturnType<typeof sqliteArchive>;
 beforeEach(() => {
-  world = new AgentWorld();
+  fixture = new AgentFixture();
   archive = sqliteArchive(":memory:");
 });
 afterEach(() => {
-  world.crash();
+  fixture.crash();
   return archive.close();
 });
 
 async function stored(name: string, retentionSeconds?: number): Promise<ArtifactRef> {
-  const content = await world.store.put({ runUid: "step", name }, only(Buffer.from("x")), { maxBytes: 1 });
-  const createdAt = timestamp(world.clock.now() - 100 * hour);
+  const content = await fixture.store.put({ runUid: "step", name }, only(Buffer.from("x")), { maxBytes: 1 });
+  const createdAt = timestamp(fixture.clock.now() - 100 * hour);
   return {
     name,
     driver: "Filesystem",
@@ -47,7 +47,7 @@ async function stored(name: string, retentionSeconds?: number): Promise<Artifact
   };
 }
 
-const isKept = async (ref: ArtifactRef) => (await world.store.stat(ref)) !== undefined;
+const isKept = async (ref: ArtifactRef) => (await fixture.store.stat(ref)) !== undefined;
 
 interface RunOptions {
   /** Absent for an unfinished run. */
@@ -60,8 +60,8 @@ interface RunOptions {
 
 async function workflowRun(name: string, options: RunOptions): Promise<WorkflowRun> {
   const { endedMsAgo, artifacts = [], input, caller, deletedMsAgo } = options;
-  const ago = (ms: number) => timestamp(world.clock.now() - ms);
-  const api = world.client.of(workflowRuns);
+  const ago = (ms: number) => timestamp(fixture.clock.now() - ms);
+  const api = fixture.client.of(workflowRuns);
   const owner = caller && { apiVersion, kind: "WorkflowRun", name: caller.metadata.name, uid: caller.metadata.uid };
   const created = await api.create({
     metadata: {
@@ -83,34 +83,34 @@ async function workflowRun(name: string, options: RunOptions): Promise<WorkflowR
 async function archived(name: string, options: RunOptions): Promise<void> {
   const run = await workflowRun(name, options);
   await archive.put("namespace-uid", { workflowRun: run, calledRuns: [], runs: [], batches: [], actions: [] });
-  await world.client.of(workflowRuns).delete(run.metadata);
+  await fixture.client.of(workflowRuns).delete(run.metadata);
 }
 
 function sweep(review = (body: unknown) => reviewReferences(archive, namespace, body)): Promise<number> {
-  const { transport } = world.client;
+  const { transport } = fixture.client;
   const request = <T>(each: ApiRequest) =>
     each.path === referenceReviewsPath(namespace) ? (review(each.body) as Promise<T>) : transport.request<T>(each);
   const client = createClient({ ...transport, request });
-  const { clock, store } = world;
+  const { clock, store } = fixture;
   return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive: true }, marginMs, signal);
 }
 
-const places = [
+const locations = [
   ["in the cluster", workflowRun],
   ["in the archive", archived],
 ] as const;
 
-test.each(places)("a run %s loses only its expired artifacts, and keeps its logs", async (_, create) => {
+test.each(locations)("a run %s loses only its expired artifacts, and keeps its logs", async (_, create) => {
   const artifacts = [await stored("short", 3600), await stored("long", 86_400), await stored("unlimited")];
   const log = { runUid: "step", attempt: 1 };
-  await world.store.logs.put(log, only(Buffer.from("log")), { maxBytes: 3 });
+  await fixture.store.logs.put(log, only(Buffer.from("log")), { maxBytes: 3 });
   await create("ci", { endedMsAgo: 2 * hour, artifacts });
   expect(await sweep()).toBe(1);
   expect(await Promise.all(artifacts.map(isKept))).toEqual([false, true, true]);
-  expect(await world.store.logs.open(log)).toMatchObject({ sizeBytes: 3 });
+  expect(await fixture.store.logs.open(log)).toMatchObject({ sizeBytes: 3 });
 });
 
-test.each(places)(
+test.each(locations)(
   "a run %s keeps an artifact while a Retry from before its expiry may be in flight",
   async (_, create) => {
     await create("ci", { endedMsAgo: hour + marginMs - 1000, artifacts: [await stored("a", 3600)] });
@@ -118,7 +118,9 @@ test.each(places)(
   },
 );
 
-test.each(places.flatMap((producer) => places.map((user) => [producer[0], user[0], producer[1], user[1]] as const)))(
+test.each(
+  locations.flatMap((producer) => locations.map((user) => [producer[0], user[0], producer[1], user[1]] as const)),
+)(
   "an expired artifact of a run %s stays while it is the input of a run %s",
   async (_, __, createProducer, createUser) => {
     const input = await stored("needed", 1);
@@ -132,7 +134,7 @@ test.each(places.flatMap((producer) => places.map((user) => [producer[0], user[0
 test("an expired artifact stays while an unfinished Run has it as an input", async () => {
   const ref = await stored("a", 1);
   await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
-  await world.createRun("reader", { artifactInputs: [{ ref, path: "a" }] });
+  await fixture.createRun("reader", { artifactInputs: [{ ref, path: "a" }] });
   expect(await sweep()).toBe(0);
 });
 
@@ -175,7 +177,7 @@ test.each([
 });
 
 async function createRuntime(runtimeLabels: Record<string, string> = {}): Promise<string> {
-  const { metadata } = await world.client.of(runtimes).create({
+  const { metadata } = await fixture.client.of(runtimes).create({
     metadata: { name: "bash", namespace, labels: runtimeLabels },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
   });
@@ -190,7 +192,7 @@ test.each([
   const ref = await stored("a", 1);
   await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
   const created = await createRuntime(runtimeLabels);
-  const { client, clock, random, store } = world;
+  const { client, clock, random, store } = fixture;
   const runtime = { name: "bash", uid: uid ?? created };
   await sweepFullStore(
     { client, clock, random, store, logger, namespace, pod: "p", runtime, intervalMs: hour },
@@ -202,7 +204,7 @@ test.each([
 test("artifacts expire even if the logs and caches cannot be trimmed", async () => {
   const ref = await stored("a", 1);
   await workflowRun("ci", { endedMsAgo: hour, artifacts: [ref] });
-  const { client, clock, random, store } = world;
+  const { client, clock, random, store } = fixture;
   const runtime = { name: "bash", uid: await createRuntime() };
   const deps = { client, clock, random, store, logger, namespace, pod: "p", runtime, intervalMs: hour };
   const failing = { sweep: () => Promise.reject(new Error("permission denied")) };
@@ -215,12 +217,12 @@ const sizeBytes = 600_000;
 /** Starts an agent, and fills most of its store with an expired artifact after the first periodic sweep. */
 async function startWithFullStore(): Promise<ArtifactRef> {
   const volume = new MemoryFiles({ root: "/artifacts", now: () => 0, capacityBytes: 1_000_000 });
-  world = new AgentWorld({ volume });
-  world.savesWorkspaces = true;
-  world.runtimeUid = await createRuntime();
-  world.start();
-  await world.until(() => world.clock.monotonic() > hour / 4, hour);
-  const old = await world.store.put({ runUid: "step", name: "old" }, only(Buffer.alloc(sizeBytes)), {
+  fixture = new AgentFixture({ volume });
+  fixture.savesWorkspaces = true;
+  fixture.runtimeUid = await createRuntime();
+  fixture.start();
+  await fixture.until(() => fixture.clock.monotonic() > hour / 4, hour);
+  const old = await fixture.store.put({ runUid: "step", name: "old" }, only(Buffer.alloc(sizeBytes)), {
     maxBytes: sizeBytes,
   });
   const ref: ArtifactRef = { name: "old", driver: "Filesystem", type: "File", ...old, retentionSeconds: 1 };
@@ -230,42 +232,45 @@ async function startWithFullStore(): Promise<ArtifactRef> {
 
 test("the save of a workspace sweeps a full store", async () => {
   await startWithFullStore();
-  await world.createWorkspace("ws");
-  world.programs.set("a", () => ({ durationMs: 10, writesFiles: [{ path: "data", content: randomBytes(sizeBytes) }] }));
-  await world.createRun("a", { workspace: { name: "ws" } });
-  await world.assign("a");
-  await world.untilOver("a");
-  const api = world.client.of(persistentWorkspaces);
+  await fixture.createWorkspace("ws");
+  fixture.programs.set("a", () => ({
+    durationMs: 10,
+    writesFiles: [{ path: "data", content: randomBytes(sizeBytes) }],
+  }));
+  await fixture.createRun("a", { workspace: { name: "ws" } });
+  await fixture.assign("a");
+  await fixture.untilOver("a");
+  const api = fixture.client.of(persistentWorkspaces);
   const read = () => api.get({ name: "ws", namespace });
   const workspace = await read();
-  const save = { reason: "PodDeletion", request: "last", time: timestamp(world.clock.now()) } as const;
+  const save = { reason: "PodDeletion", request: "last", time: timestamp(fixture.clock.now()) } as const;
   await api.update({ ...workspace, status: { ...workspace.status, phase: "Bound", save } }, "status");
-  await world.until(async () => reportOn(await read(), "last") !== undefined);
+  await fixture.until(async () => reportOn(await read(), "last") !== undefined);
   expect(reportOn(await read(), "last")).toEqual({ request: "last", archive: expect.any(String) });
 });
 
 test("an upload to a full store succeeds before the periodic sweep, if expired artifacts make space", async () => {
   const ref = await startWithFullStore();
-  world.programs.set("new", () => ({
+  fixture.programs.set("new", () => ({
     durationMs: 10,
     writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/data", content: "x".repeat(sizeBytes) }],
   }));
-  await world.createRun("new", { timeout: "1m" });
-  await world.assign("new");
-  expect(await world.untilOver("new")).toMatchObject({ phase: "Succeeded", artifactRefs: [{ sizeBytes }] });
+  await fixture.createRun("new", { timeout: "1m" });
+  await fixture.assign("new");
+  expect(await fixture.untilOver("new")).toMatchObject({ phase: "Succeeded", artifactRefs: [{ sizeBytes }] });
   expect(await isKept(ref)).toBe(false);
 });
 
 test("a Run that finds the store full does not wait forever for a sweep that hangs", async () => {
-  world = new AgentWorld({ volume: new MemoryFiles({ root: "/artifacts", now: () => 0, capacityBytes: 1000 }) });
-  world.store.list = () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) });
-  world.runtimeUid = await createRuntime();
-  world.start();
-  world.programs.set("new", () => ({
+  fixture = new AgentFixture({ volume: new MemoryFiles({ root: "/artifacts", now: () => 0, capacityBytes: 1000 }) });
+  fixture.store.list = () => ({ [Symbol.asyncIterator]: () => ({ next: () => new Promise(() => {}) }) });
+  fixture.runtimeUid = await createRuntime();
+  fixture.start();
+  fixture.programs.set("new", () => ({
     durationMs: 10,
     writesFiles: [{ path: "$KRUNTIME_ARTIFACTS_DIR/data", content: "x".repeat(2000) }],
   }));
-  await world.createRun("new", { timeout: "1m" });
-  await world.assign("new");
-  expect(await world.untilOver("new")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
+  await fixture.createRun("new", { timeout: "1m" });
+  await fixture.assign("new");
+  expect(await fixture.untilOver("new")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
 });

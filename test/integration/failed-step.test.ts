@@ -10,7 +10,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { readLargeDataRecipe } from "#test/support/large-data-recipe.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 const ended = async (name: string, attempt: number) =>
   (await cluster.until(workflowRuns, name, ({ status }) => hasEnded(status?.phase) && status?.attempt === attempt))
     .status;

@@ -19,7 +19,7 @@ import { Gateway } from "#sdk/gateway/gateway.ts";
 import { type Cluster, connect, connectGateway, type FunctionClient, type GatewayClient } from "#sdk/index.ts";
 import { systemClock } from "#system/adapters.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let server: TestCluster;
 let cluster: Cluster;
@@ -38,7 +38,7 @@ afterAll(async () => {
 });
 
 const krt = (args: string, change?: Partial<Environment>) =>
-  krtHere(server.cluster.kubeconfig, args.split(" "), change);
+  krtInProcess(server.cluster.kubeconfig, args.split(" "), change);
 const eventually = <T>(read: () => T | Promise<T>) => expect.poll(read, { timeout: 60_000 });
 const specOf = (inline: string): RunSpec => ({
   runtime: "python",

@@ -13,7 +13,7 @@ import { cachedPython } from "../support/data-python.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { type GitServer, startGitServer } from "./support/git-server.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 import { startPackageIndex } from "./support/package-index.ts";
 
 const password = "hunter2hunter2";
@@ -166,7 +166,7 @@ test("a branch is installed again after it has moved, even if package.json is un
   }
 });
 
-const krt = (...args: string[]) => krtHere(server.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(server.cluster.kubeconfig, args);
 
 function deploy(from: string, ...flags: string[]) {
   const env = index.env.flatMap(({ name, value }) => ["--env", `${name}=${value}`]);

@@ -52,9 +52,9 @@ async function replicasOf(name: string) {
   return items.filter(acceptsCalls);
 }
 
-async function expectAnswers(load: CallLoad, answer: string): Promise<void> {
+async function expectAnswers(load: CallLoad, response: string): Promise<void> {
   load.forget();
-  await expect.poll(() => load.answers).toEqual([answer]);
+  await expect.poll(() => load.answers).toEqual([response]);
 }
 
 const call = (name: string, headers: Record<string, string> = { authorization: `Bearer ${token}` }) =>

@@ -37,8 +37,8 @@ async function call({ metadata, status }: Run, body: string) {
   const socket = status?.endpoint?.url.replace(/^unix:/, "") ?? "";
   const dispatcher = new Agent({ connect: { socketPath: socket } });
   try {
-    const answer = await request(`http://localhost/runs/${metadata.uid}/call`, { dispatcher, method: "POST", body });
-    return { code: answer.statusCode, text: await answer.body.text() };
+    const response = await request(`http://localhost/runs/${metadata.uid}/call`, { dispatcher, method: "POST", body });
+    return { code: response.statusCode, text: await response.body.text() };
   } finally {
     await dispatcher.close();
   }
@@ -71,13 +71,13 @@ test.each([
   },
 );
 
-test("a handler that cannot be loaded fails the Run and says why", async () => {
+test("a handler that cannot be loaded fails the Run and reports why", async () => {
   const run = await deploy(functionRun("broken", "greet.py", "import nothing_of_that_name"));
   expect(run.status).toMatchObject({ phase: "Failed", reason: "StartFailed" });
   expect(run.status?.message).toMatch(/No module named 'nothing_of_that_name'/);
 });
 
-const answers = "def handle(event): return event";
+const echoHandler = "def handle(event): return event";
 
 test.each([
   ["is not called for its idle timeout", { mode: { idleTimeoutSeconds: 1 } }, /no requests were received for 1s/],
@@ -86,7 +86,7 @@ test.each([
   "a function that %s ends with phase Timeout",
   async (_, { mode, timeout }: { mode?: object; timeout?: string }, why) => {
     const name = timeout === undefined ? "idle" : "old";
-    const run = functionRun(name, "answer.py", answers, mode);
+    const run = functionRun(name, "answer.py", echoHandler, mode);
     await deploy({ ...run, spec: { ...run.spec, ...(timeout !== undefined && { timeout }) } });
     expect((await cluster.finished(name)).status).toMatchObject({
       phase: "Timeout",
@@ -96,7 +96,7 @@ test.each([
 );
 
 test("a function survives its agent being killed, and fails when its Pod is lost", async () => {
-  const run = await deploy(functionRun("survivor", "answer.py", answers));
+  const run = await deploy(functionRun("survivor", "answer.py", echoHandler));
   expect(await call(run, "1")).toEqual({ code: 200, text: "1" });
   expect(await systemMachine("krt").crash(run.status?.assignedPodUID ?? "", "agent")).toBe(1);
   await expect.poll(() => call(run, "2").catch(() => undefined)).toEqual({ code: 200, text: "2" });

@@ -68,52 +68,52 @@ async function deploy(name: string, mode: object = {}): Promise<void> {
 
 const root = `/v1/namespaces/${namespace}/functions`;
 
-async function ask(path: string, options: Partial<Dispatcher.RequestOptions> = {}) {
-  const answer = await gateway.request({
+async function send(path: string, options: Partial<Dispatcher.RequestOptions> = {}) {
+  const response = await gateway.request({
     path,
     method: "POST",
     ...options,
     headers: { authorization: `Bearer ${token}`, ...(options.headers as Record<string, string>) },
   });
-  const text = await answer.body.text();
-  const { statusCode: code, headers } = answer;
+  const text = await response.body.text();
+  const { statusCode: code, headers } = response;
   return { code, headers, text, json: () => JSON.parse(text) };
 }
 
 test("a caller with the token can call a function, and a caller without it learns what to send", async () => {
-  expect(await ask(`${root}/echo/call`, { body: '{"a":1}' })).toMatchObject({ code: 200, text: '{"a":1}' });
-  const stranger = await ask(`${root}/echo/call`, { headers: { authorization: "Bearer wrong" } });
-  expect(stranger).toMatchObject({ code: 401 });
-  expect(stranger.json()).toMatchObject({ kind: "Status", reason: "Unauthorized" });
+  expect(await send(`${root}/echo/call`, { body: '{"a":1}' })).toMatchObject({ code: 200, text: '{"a":1}' });
+  const unauthorized = await send(`${root}/echo/call`, { headers: { authorization: "Bearer wrong" } });
+  expect(unauthorized).toMatchObject({ code: 401 });
+  expect(unauthorized.json()).toMatchObject({ kind: "Status", reason: "Unauthorized" });
 });
 
 test("functions that are ready are listed", async () => {
-  const { items } = (await ask(root, { method: "GET" })).json();
+  const { items } = (await send(root, { method: "GET" })).json();
   expect(items.map(({ name }: { name: string }) => name)).toEqual(["echo", "exits", "items", "slow", "web"]);
   expect(items[0]).toMatchObject({ runtime: "bash", handler: "all.echo", readySince: expect.any(String) });
 });
 
 test("yielded items arrive as JSON lines, or as server-sent events on request", async () => {
-  const lines = await ask(`${root}/items/call`, { body: "2" });
+  const lines = await send(`${root}/items/call`, { body: "2" });
   expect(lines).toMatchObject({ text: '{"n":0}\n{"n":1}\n' });
   expect(lines.headers["content-type"]).toBe("application/x-ndjson");
-  const events = await ask(`${root}/items/call`, { body: "2", headers: { accept: "text/event-stream" } });
+  const events = await send(`${root}/items/call`, { body: "2", headers: { accept: "text/event-stream" } });
   expect(events).toMatchObject({ text: 'data: {"n":0}\n\ndata: {"n":1}\n\n' });
   expect(events.headers["content-type"]).toBe("text/event-stream");
 });
 
 test("a function can be a small HTTP service; tokens and cookies never reach it", async () => {
   const headers = { "x-mine": "a", cookie: "secret=1" };
-  const answer = await ask(`${root}/web/http/items/7?full=1`, { method: "PUT", body: "[]", headers });
-  expect(answer.code).toBe(201);
-  expect(answer.headers["x-theirs"]).toBe("b");
-  const about = { method: "PUT", path: "/items/7", query: "full=1", event: [], "x-mine": "a" };
-  expect(answer.json()).toEqual({ ...about, authorization: null, cookie: null });
+  const response = await send(`${root}/web/http/items/7?full=1`, { method: "PUT", body: "[]", headers });
+  expect(response.code).toBe(201);
+  expect(response.headers["x-theirs"]).toBe("b");
+  const expectedRequest = { method: "PUT", path: "/items/7", query: "full=1", event: [], "x-mine": "a" };
+  expect(response.json()).toEqual({ ...expectedRequest, authorization: null, cookie: null });
 });
 
 test.each(["http/", "http", "http/?a=1", "http?a=1"])("%s is the root path of a handler", async (path) => {
-  const answer = await ask(`${root}/web/${path}`, { method: "GET" });
-  expect(answer.json()).toMatchObject({ path: "/", query: path.split("?")[1] ?? "" });
+  const response = await send(`${root}/web/${path}`, { method: "GET" });
+  expect(response.json()).toMatchObject({ path: "/", query: path.split("?")[1] ?? "" });
 });
 
 test.each([
@@ -123,16 +123,16 @@ test.each([
   ["a body beyond 1 MiB", "echo/call", { body: "x".repeat(1024 * 1024 + 1) }, 413, "RequestEntityTooLarge"],
   ["a worker that ends", "exits/call", {}, 502, "WorkerLost"],
 ])("%s is a Status with its reason", async (_, path, options, code, reason) => {
-  const answer = await ask(`${root}/${path}`, options);
-  expect(answer.json()).toMatchObject({ kind: "Status", code, reason, message: expect.any(String) });
-  expect(answer).toMatchObject({ code });
-  expect(answer.headers["kruntimes-failure"]).toBe(reason);
+  const response = await send(`${root}/${path}`, options);
+  expect(response.json()).toMatchObject({ kind: "Status", code, reason, message: expect.any(String) });
+  expect(response).toMatchObject({ code });
+  expect(response.headers["kruntimes-failure"]).toBe(reason);
 });
 
 test("a hanging call times out, other callers are asked to retry meanwhile, and later calls succeed", async () => {
-  const hanging = ask(`${root}/slow/call`);
-  let other = await ask(`${root}/slow/call`);
-  while (other.code === 504) other = await ask(`${root}/slow/call`);
+  const hanging = send(`${root}/slow/call`);
+  let other = await send(`${root}/slow/call`);
+  while (other.code === 504) other = await send(`${root}/slow/call`);
   expect([other.code, other.headers["retry-after"]]).toEqual([429, "1"]);
   expect((await hanging).json()).toMatchObject({ code: 504, reason: "CallTimeout" });
 });
@@ -141,7 +141,7 @@ test("calling a finished function reports that it has ended", async () => {
   await deploy("over");
   await cluster.client.of(runs).patch({ name: "over", namespace }, { spec: { termination: { mode: "Immediate" } } });
   await cluster.finished("over");
-  const until = async () => (await ask(`${root}/over/call`)).json().message;
+  const until = async () => (await send(`${root}/over/call`)).json().message;
   await expect.poll(until).toMatch("function over is not accepting calls: it is Cancelled");
 }, 60_000);
 
@@ -158,7 +158,7 @@ const variables = (code: string) => ({
 });
 
 test("a task is submitted, waited for and read: outputs, exit code, artifacts", async () => {
-  const done = await ask(`${tasks}?wait=60s`, { body: JSON.stringify({ ...hello, ...variables("0") }) });
+  const done = await send(`${tasks}?wait=60s`, { body: JSON.stringify({ ...hello, ...variables("0") }) });
   expect(done.code).toBe(201);
   const task = done.json();
   expect(task).toMatchObject({
@@ -167,42 +167,42 @@ test("a task is submitted, waited for and read: outputs, exit code, artifacts", 
     outputs: { who: "ada" },
     artifacts: [{ name: "a.txt" }],
   });
-  expect(await ask(`${tasks}/${task.name}/artifacts/a.txt`, { method: "GET" })).toMatchObject({
+  expect(await send(`${tasks}/${task.name}/artifacts/a.txt`, { method: "GET" })).toMatchObject({
     code: 200,
     text: "hi\n",
   });
   const resume = (headers: object) =>
-    ask(`${tasks}/${task.name}/artifacts/a.txt`, { method: "GET", headers: { range: "bytes=1-", ...headers } });
+    send(`${tasks}/${task.name}/artifacts/a.txt`, { method: "GET", headers: { range: "bytes=1-", ...headers } });
   expect(await resume({})).toMatchObject({ code: 206, text: "i\n", headers: { "content-range": "bytes 1-2/3" } });
   expect(await resume({ "if-range": '"other"' })).toMatchObject({ code: 200, text: "hi\n" });
-  expect((await ask(`${tasks}/${task.name}/artifacts/b`, { method: "GET" })).json().message).toContain(
+  expect((await send(`${tasks}/${task.name}/artifacts/b`, { method: "GET" })).json().message).toContain(
     "available artifacts: a.txt",
   );
-  const failed = (await ask(`${tasks}?wait=60s`, { body: JSON.stringify({ ...hello, ...variables("3") }) })).json();
+  const failed = (await send(`${tasks}?wait=60s`, { body: JSON.stringify({ ...hello, ...variables("3") }) })).json();
   expect(failed).toMatchObject({ phase: "Failed", exitCode: 3 });
 });
 
 test("a task that is resubmitted with its idempotency key runs once", async () => {
   const headers = { "idempotency-key": "order-7" };
   const body = JSON.stringify({ ...hello, ...variables("0") });
-  const answers = await Promise.all([1, 2, 3].map(() => ask(tasks, { headers, body })));
-  expect(answers.map(({ code }) => code).sort()).toEqual([200, 200, 201]);
-  expect(new Set(answers.map((one) => one.json().name)).size).toBe(1);
-  const other = await ask(tasks, { headers, body: JSON.stringify({ ...hello, ...variables("1") }) });
+  const responses = await Promise.all([1, 2, 3].map(() => send(tasks, { headers, body })));
+  expect(responses.map(({ code }) => code).sort()).toEqual([200, 200, 201]);
+  expect(new Set(responses.map((one) => one.json().name)).size).toBe(1);
+  const other = await send(tasks, { headers, body: JSON.stringify({ ...hello, ...variables("1") }) });
   expect(other.json()).toMatchObject({ code: 409, message: expect.stringContaining("Idempotency-Key") });
 });
 
 test("a task's changes arrive as events until it ends, including a cancellation", async () => {
   const { name } = (
-    await ask(tasks, { body: JSON.stringify({ runtime: "bash", source: { inline: "sleep 60" } }) })
+    await send(tasks, { body: JSON.stringify({ runtime: "bash", source: { inline: "sleep 60" } }) })
   ).json();
-  const events = ask(`${tasks}/${name}/events`, { method: "GET" });
-  expect((await ask(`${tasks}/${name}`, { method: "DELETE" })).code).toBe(200);
-  const seen = (await events).text
+  const events = send(`${tasks}/${name}/events`, { method: "GET" });
+  expect((await send(`${tasks}/${name}`, { method: "DELETE" })).code).toBe(200);
+  const received = (await events).text
     .split("\n\n")
     .filter(Boolean)
     .map((line) => JSON.parse(line.replace("data: ", "")));
-  expect(seen.at(-1)).toMatchObject({ name, phase: "Cancelled", done: true });
+  expect(received.at(-1)).toMatchObject({ name, phase: "Cancelled", done: true });
 });
 
 test.each([
@@ -212,7 +212,7 @@ test.each([
   ["an unknown field", '{"runtime":"bash","nothing":1}', 400, /nothing/],
   ["a Runtime that is not there", '{"runtime":"none"}', 404, /none/],
 ])("a task that is %s is rejected", async (_, body, code, message) => {
-  expect((await ask(tasks, { body })).json()).toMatchObject({ code, message: expect.stringMatching(message) });
+  expect((await send(tasks, { body })).json()).toMatchObject({ code, message: expect.stringMatching(message) });
 });
 
 test("the library needs only an address and a token for tasks, artifacts, functions and sessions", async () => {
@@ -258,7 +258,7 @@ test("a browser connects to a session with its token as a subprotocol, and canno
     return new WebSocket(address.url + path, protocols, { ca: address.ca });
   };
   await expect(once(open("wrong"), "open")).rejects.toThrow("401");
-  expect((await ask(path, { method: "GET" })).code).toBe(426);
+  expect((await send(path, { method: "GET" })).code).toBe(426);
   const socket = open(token);
   await once(socket, "open");
   socket.send('{"type":"list"}');
@@ -271,13 +271,13 @@ test("a browser connects to a session with its token as a subprotocol, and canno
 
 test("a function may be named http, and impersonated requests are rejected", async () => {
   await deploy("http", { handler: "all.web" });
-  expect((await ask(`${root}/http/http/a/http/b?c=d`)).json()).toMatchObject({ path: "/a/http/b" });
-  expect((await ask(`${root}/echo/call`, { headers: { "impersonate-user": "ann" } })).code).toBe(400);
+  expect((await send(`${root}/http/http/a/http/b?c=d`)).json()).toMatchObject({ path: "/a/http/b" });
+  expect((await send(`${root}/echo/call`, { headers: { "impersonate-user": "ann" } })).code).toBe(400);
 });
 
 test("a spec may start with a byte order mark, and waiting for a deleted task reports the deletion", async () => {
   const body = `\uFEFF${JSON.stringify({ runtime: "bash", source: { inline: "sleep 61" } })}`;
-  const waiting = ask(`/v1/namespaces/${namespace}/tasks?wait=30s`, { body });
+  const waiting = send(`/v1/namespaces/${namespace}/tasks?wait=30s`, { body });
   const find = async () =>
     (await cluster.client.of(runs).list({ namespace, fieldSelector: "status.phase=Running" })).items.filter(
       ({ spec }) => spec.source?.inline === "sleep 61",

@@ -5,7 +5,7 @@ import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere, withInput } from "./support/krt-in-process.ts";
+import { krtInProcess, withInput } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 const job = (steps: StepSpec[], more: JobSpec = {}): JobSpec => ({
   container: "docker.io/debian:12.1",
   steps,
@@ -173,7 +173,7 @@ test.concurrent("gates are answered at the terminal of krt local run, again wher
     ...workflowRun("gates", { a: job(steps) }),
   };
   const answers = ["", "y", "left", "yes", "up", "n"];
-  const { code, out } = await krtHere("", ["local", "run", "-"], {
+  const { code, out } = await krtInProcess("", ["local", "run", "-"], {
     ...withInput(JSON.stringify(object)),
     ask: async () => answers.shift(),
   });

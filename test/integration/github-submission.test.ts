@@ -8,7 +8,7 @@ import type { Repository } from "#cli/environment.ts";
 import { fakeFiles } from "#cli/testing/fake-environment.ts";
 import { plannedJobs } from "#console/server/planned-jobs.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -36,7 +36,7 @@ jobs: {${job}: {uses: ./${name}-lib.yml}}`,
     [`/src/${name}-lib.yml`]: `on: workflow_call\njobs: {${job}: {runs-on: bash, steps: [{run: x}]}}`,
   });
   const args = ["workflow", "run", "-f", `/src/${name}.yml`, ...flags];
-  const { code, out, err } = await krtHere(cluster.cluster.kubeconfig, args, {
+  const { code, out, err } = await krtInProcess(cluster.cluster.kubeconfig, args, {
     files: { ...files, repositoryOf: async () => repository },
   });
   expect(code, err).toBe(0);
@@ -113,10 +113,10 @@ test("an import of an earlier release keeps its name, and a kruntimes Workflow i
 
 test("a run with an invalid or unused definition is rejected", async () => {
   await submit("checked", "a");
-  const create = (given: Record<string, unknown>) =>
+  const create = (fields: Record<string, unknown>) =>
     cluster.create(workflowRuns, {
       metadata: { name: "invalid", namespace },
-      spec: { workflowRef: { name: "checked" }, github: { context: {}, workflows: given } },
+      spec: { workflowRef: { name: "checked" }, github: { context: {}, workflows: fields } },
     });
   await expect(create({ checked: { github: {}, jobs: 1 } })).rejects.toThrow(/workflows.checked.*jobs must be object/);
   await expect(create({ checked: null })).rejects.toThrow("workflows.checked");

@@ -19,16 +19,16 @@ test("the exit codes in the guides match the command", async () => {
 });
 
 test("the guides, kubectl explain and the chart's notes warn about shared workspaces", async () => {
-  const places = [
+  const paths = [
     "docs/concepts/workspaces.md",
     "docs/concepts/overview.md",
     "crds/kruntimes.io_persistentworkspaces.yaml",
     "crds/kruntimes.io_runs.yaml",
     "charts/kruntimes/templates/NOTES.txt",
   ];
-  for (const place of places) {
-    const text = (await readFile(join(root, place), "utf8")).replace(/\s+/g, " ");
-    expect(text, place).toMatch(
+  for (const path of paths) {
+    const text = (await readFile(join(root, path), "utf8")).replace(/\s+/g, " ");
+    expect(text, path).toMatch(
       /workspace[^.]* (does not isolate its users|is no isolation between hostile users|.*trust each other: .*no isolation between hostile users)/,
     );
   }

@@ -7,7 +7,7 @@ import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { type BatchWork, type Cluster, connect } from "#sdk/index.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let sdk: Cluster;
@@ -189,7 +189,7 @@ const env = [{ name: "DB_USER", valueFrom: { secretKeyRef: { name: "db", key: "u
 
 test("krt fails if masking changed the results that it prints", async () => {
   const { name } = await sdk.submitBatch(["badminton"], { args: ["echo"], env });
-  expect(await krtHere(cluster.cluster.kubeconfig, ["batch", "results", name, "--follow"])).toMatchObject({
+  expect(await krtInProcess(cluster.cluster.kubeconfig, ["batch", "results", name, "--follow"])).toMatchObject({
     code: 1,
     out: "b***ton\n",
     err: expect.stringContaining("item 0 contained the value of a Secret"),

@@ -96,8 +96,8 @@ test("an idle cluster makes no writes, with finished, bound, waiting, running, s
     });
   }
   await plane.settle();
-  const asked = { gated: "Resume", held: "Suspend", stopped: "Stop", absent: "Retry" };
-  for (const [name, action] of Object.entries(asked)) {
+  const requestedActions = { gated: "Resume", held: "Suspend", stopped: "Stop", absent: "Retry" };
+  for (const [name, action] of Object.entries(requestedActions)) {
     const resume = action === "Resume" ? { resume: { nodeFieldSelector: "name=a/none" } } : {};
     await plane.create(workflowActions, {
       metadata: { name: `${name}-asked`, namespace },
@@ -105,8 +105,8 @@ test("an idle cluster makes no writes, with finished, bound, waiting, running, s
     });
   }
   await plane.elapse(120_000);
-  const answers = (await client.of(workflowActions).list({ namespace })).items.map(({ status }) => status?.reason);
-  expect(answers).toEqual(["WorkflowNotFound", "NothingToResume", "ActionApplied", "ActionApplied"]);
+  const results = (await client.of(workflowActions).list({ namespace })).items.map(({ status }) => status?.reason);
+  expect(results).toEqual(["WorkflowNotFound", "NothingToResume", "ActionApplied", "ActionApplied"]);
   expect((await plane.find(workflowRuns, "held"))?.status).toMatchObject({ phase: "Suspended" });
   expect((await plane.find(workflowRuns, "gated"))?.status?.jobs?.a?.phase).toBe("Suspended");
   expect((await plane.find(runs, "homeless"))?.status).toMatchObject({ phase: "Pending", reason: "RuntimeNotFound" });

@@ -8,7 +8,7 @@ import { hasDiskPressure, spaceOf } from "#controllers/pods.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { componentEntry } from "./support/entry.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 /** A local cluster does not limit its volumes, so this gives each executor the flag of a Pod with a `sizeLimit` of 100 MiB. */
 const limitVolume = `
@@ -25,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 const eventually = <T>(read: () => T) => expect.poll(read, { timeout: 60_000 });
 const write = (mebibytes: number) => `head -c ${mebibytes}M /dev/zero >> data`;
 const waitFor = (name: string) => `until [ -e ${cluster.directory}/${name} ]; do sleep 0.1; done`;

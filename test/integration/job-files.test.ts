@@ -63,15 +63,15 @@ test("a job keeps its files while a gate holds it longer than the TTL", async ()
     { name: "gate", suspend: {} },
     step("read", "test $(cat file) = kept"),
   ];
-  const made = await cluster.create(workflowRuns, workflowRun("gated", { held: job(...steps) }));
+  const created = await cluster.create(workflowRuns, workflowRun("gated", { held: job(...steps) }));
   await cluster.until(workflowRuns, "gated", ({ status }) => status?.jobs?.held?.phase === "Suspended");
   await outlastTtl("after-gated");
-  expect((await workspacesOf(made)).map(({ spec, status }) => [status?.phase, spec.ttlSecondsAfterUnused])).toEqual([
+  expect((await workspacesOf(created)).map(({ spec, status }) => [status?.phase, spec.ttlSecondsAfterUnused])).toEqual([
     ["Bound", undefined],
   ]);
   await act("open", "gated", "Resume");
   expect((await cluster.workflowFinished("gated")).status?.phase).toBe("Succeeded");
-  await expect.poll(async () => (await workspacesOf(made)).length).toBe(0);
+  await expect.poll(async () => (await workspacesOf(created)).length).toBe(0);
 });
 
 test("a job keeps its files while it is suspended longer than the TTL", async () => {
@@ -92,19 +92,19 @@ test("a job keeps its files while it is suspended longer than the TTL", async ()
 });
 
 test("a job that uses a Workflow has no workspace, and its WorkflowRun owns its jobs' workspaces", async () => {
-  const looked = `until test -e ${outside}/looked; do sleep 0.05; done`;
+  const waitForInspection = `until test -e ${outside}/looked; do sleep 0.05; done`;
   await cluster.create(workflows, {
     metadata: { name: "inner", namespace },
     spec: {
       jobs: {
-        one: job(step("write", `echo mine > file; ${looked}`), step("read", "test $(cat file) = mine")),
-        two: job(step("look", `${looked}; test ! -e file`)),
+        one: job(step("write", `echo mine > file; ${waitForInspection}`), step("read", "test $(cat file) = mine")),
+        two: job(step("look", `${waitForInspection}; test ! -e file`)),
       },
     },
   });
   const outer = await cluster.create(
     workflowRuns,
-    workflowRun("outer", { own: job(step("wait", looked)), call: { uses: "inner" } }),
+    workflowRun("outer", { own: job(step("wait", waitForInspection)), call: { uses: "inner" } }),
   );
   const childName = ({ status }: WorkflowRun) => status?.jobs?.call?.workflowRunName;
   const called = await cluster.until(workflowRuns, "outer", (run) => childName(run) !== undefined);
@@ -129,7 +129,7 @@ test("a job that uses a Workflow has no workspace, and its WorkflowRun owns its 
 test("each matrix instance and each attempt of a job has a separate workspace", async () => {
   const alone = 'test ! -e file && echo "${{ strategy.job-index }}" > file';
   const once = `test ! -e file; touch file; test -e ${outside}/second || { touch ${outside}/second; exit 1; }`;
-  const made = await cluster.create(
+  const created = await cluster.create(
     workflowRuns,
     workflowRun("own", {
       many: {
@@ -142,7 +142,7 @@ test("each matrix instance and each attempt of a job has a separate workspace", 
   const ended = await cluster.workflowFinished("own");
   expect(ended.status).toMatchObject({ phase: "Succeeded", jobs: { again: { attempt: 2 } } });
   const names = new Set<string>();
-  const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
+  const labelSelector = `${labels.workflowRunUID}=${created.metadata.uid}`;
   for (const { spec } of (await cluster.client.of(runs).list({ namespace, labelSelector })).items)
     names.add(spec.workspace?.name ?? "");
   expect(names.size).toBe(5);
@@ -156,7 +156,7 @@ test("the steps of an Action run in the calling job's workspace, even without `w
       steps: [step("write", 'echo "${{ inputs.text }}" >> file'), step("count", "wc -l < file > lines")],
     },
   });
-  const made = await cluster.create(
+  const created = await cluster.create(
     workflowRuns,
     workflowRun("acting", {
       work: job(
@@ -169,7 +169,7 @@ test("the steps of an Action run in the calling job's workspace, even without `w
   );
   const ended = await cluster.workflowFinished("acting");
   expect(ended.status, JSON.stringify(ended.status?.jobs)).toMatchObject({ phase: "Succeeded" });
-  const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
+  const labelSelector = `${labels.workflowRunUID}=${created.metadata.uid}`;
   const { items } = await cluster.client.of(runs).list({ namespace, labelSelector });
   expect(items).toHaveLength(6);
   expect(new Set(items.map(({ spec }) => spec.workspace?.name)).size).toBe(1);
@@ -206,7 +206,7 @@ test("if the jobs' Runtimes share no store, the consumer fails with a reason bef
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "other", namespace } });
   const other = { artifactStore: { driver: "Filesystem" as const, filesystem: { volumeClaimName: "other" } } };
   await cluster.create(runtimes, bashRuntime({ ...other, replicas: 0 }, "elsewhere"));
-  const made = await cluster.create(
+  const created = await cluster.create(
     workflowRuns,
     workflowRun("apart", {
       make: job(step("leave", 'touch "$KRUNTIME_ARTIFACTS_DIR/x"')),
@@ -226,6 +226,6 @@ test("if the jobs' Runtimes share no store, the consumer fails with a reason bef
     reason: "ArtifactStoreMismatch",
     message: expect.stringContaining("use different artifact stores: claim artifacts and claim other"),
   });
-  const labelSelector = `${labels.workflowRunUID}=${made.metadata.uid}`;
+  const labelSelector = `${labels.workflowRunUID}=${created.metadata.uid}`;
   expect((await cluster.client.of(runs).list({ namespace, labelSelector })).items).toHaveLength(1);
 });

@@ -31,7 +31,7 @@ afterAll(async () => {
   await s3[Symbol.asyncDispose]();
 });
 
-const ran = async (...run: Parameters<typeof bashRun>) =>
+const runToEnd = async (...run: Parameters<typeof bashRun>) =>
   cluster.finished((await cluster.create(runs, bashRun(...run))).metadata.name);
 const request = (name: string, options?: RunLogOptions) =>
   createLogs({ transport: cluster.transport, clock, random }).getLogs(namespace, name, options);
@@ -43,12 +43,15 @@ const read = async (name: string, options?: RunLogOptions) =>
 test("after its Pod is deleted, a log can be read by tail, cursor, time and attempt, or is a 409 if not stored", async () => {
   const env = [{ name: "PW", valueFrom: { secretKeyRef: { name: "pw", key: "pw" } } }];
   const script = 'echo "$PW" >&2; seq 5; sleep 0.05; seq 6 9; [ $KRUNTIME_ATTEMPT = 2 ]';
-  const { metadata, status } = await ran("twice", script, { env, retryPolicy: { maxAttempts: 2, backoff: "1ms" } });
-  const long = await ran("long", "seq -f '%010000g' 500");
-  await ran("silent", "true");
+  const { metadata, status } = await runToEnd("twice", script, {
+    env,
+    retryPolicy: { maxAttempts: 2, backoff: "1ms" },
+  });
+  const long = await runToEnd("long", "seq -f '%010000g' 500");
+  await runToEnd("silent", "true");
   const all = await cluster.logOf("twice");
   const tail = await Array.fromAsync(await request("twice", { follow: true, tailLines: 3 }).stream());
-  const asked: RunLogOptions[] = [
+  const queries: RunLogOptions[] = [
     {},
     { tailLines: 3 },
     { attempt: 1 },
@@ -56,7 +59,7 @@ test("after its Pod is deleted, a log can be read by tail, cursor, time and atte
     { follow: true, cursor: fromStart },
     ...[...all, ...tail].map(({ cursor }) => ({ cursor })),
   ];
-  const answers = async () => {
+  const readAll = async () => {
     const query = { follow: "true", tailLines: "450" };
     const found = [
       summarize(
@@ -65,10 +68,10 @@ test("after its Pod is deleted, a log can be read by tail, cursor, time and atte
         ),
       ),
     ];
-    for (const options of asked) found.push(await read("twice", options));
+    for (const options of queries) found.push(await read("twice", options));
     return found;
   };
-  const before = await answers();
+  const before = await readAll();
   expect(before.slice(0, 4).map(({ length }) => length)).toEqual([450, 20, 3, 10]);
 
   const key = `ci/runs/${metadata.uid}/logs/2.jsonl.gz`;
@@ -78,14 +81,14 @@ test("after its Pod is deleted, a log can be read by tail, cursor, time and atte
   expect(gunzipSync(s3.objects.get(key) ?? "").toString()).toMatch(/^(?!.*correct-horse).*\*\*\*/s);
   await cluster.killPod(status?.assignedPod ?? "");
   await expect.poll(() => read("silent").catch(({ code }) => code)).toBe(409);
-  expect(await answers()).toEqual(before);
+  expect(await readAll()).toEqual(before);
   const again = await cluster.logOf("twice");
   for (const [n, { cursor }] of again.entries())
     expect(await read("twice", { cursor })).toEqual(summarize(all.slice(n + 1)));
 });
 
 test("output that the node has rotated away is read from the store", async () => {
-  const { status } = await ran("rotated", "echo early");
+  const { status } = await runToEnd("rotated", "echo early");
   await cluster.logOf("rotated");
   await truncate(nodeLayout(cluster.directory).containerLog(status?.assignedPodUID ?? "", "runtimed"));
   expect(await read("rotated")).toEqual(["1 stdout early"]);
@@ -118,11 +121,11 @@ test.each(["bash", "no-store"])(
 test("a Run succeeds only after its artifacts are stored, and reports bucket errors immediately", async () => {
   const script = "echo x > $KRUNTIME_ARTIFACTS_DIR/a";
   s3.fail("PutObject", refusal(500, "InternalError"), 4);
-  const { status } = await ran("patient", script);
+  const { status } = await runToEnd("patient", script);
   expect(s3.objects.get(status?.artifactRefs?.[0]?.location.s3?.key ?? "")?.toString()).toBe("x\n");
   s3.script = () => refusal(404, "NoSuchBucket");
   const artifactInputs = (status?.artifactRefs ?? []).map((ref) => ({ ref, path: "a" }));
-  for (const run of [await ran("storing", script), await ran("taking", "true", { artifactInputs })]) {
+  for (const run of [await runToEnd("storing", script), await runToEnd("taking", "true", { artifactInputs })]) {
     expect(run.status).toMatchObject({
       phase: "Failed",
       reason: "ArtifactStoreUnavailable",
@@ -133,12 +136,12 @@ test("a Run succeeds only after its artifacts are stored, and reports bucket err
 });
 
 test("a file keeps its executable bit and its time, in the next Run and in a download from a Runtime without Pods", async () => {
-  const made = await ran(
+  const producer = await runToEnd(
     "make",
     "cd $KRUNTIME_ARTIFACTS_DIR; echo 'echo made' > tool; chmod +x tool; touch -d @1500000000 tool",
   );
-  const artifactInputs = (made.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "tool" }));
-  await ran("use", `./tool; stat -c %Y tool; env | grep -c ${keys.AWS_SECRET_ACCESS_KEY}`, { artifactInputs });
+  const artifactInputs = (producer.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "tool" }));
+  await runToEnd("use", `./tool; stat -c %Y tool; env | grep -c ${keys.AWS_SECRET_ACCESS_KEY}`, { artifactInputs });
   expect((await cluster.logOf("use")).map(({ message }) => message)).toEqual(["made", "1500000000", "0"]);
 
   const change = (patch: object) => cluster.client.of(runtimes).patch({ namespace, name: "bash" }, patch);
@@ -147,7 +150,7 @@ test("a file keeps its executable bit and its time, in the next Run and in a dow
   await cluster.create(runs, bashRun("waits", "true"));
   const artifacts = createArtifacts({ client: createClient(cluster.transport), clock, random, files });
   const path = `${cluster.directory}/tool`;
-  for (const entry of artifacts.ofRun(made)) await artifacts.download(entry, path);
+  for (const entry of artifacts.ofRun(producer)) await artifacts.download(entry, path);
   const { mode, mtimeMs } = await stat(path);
   expect([await readFile(path, "utf8"), mode & 0o100, mtimeMs]).toEqual(["echo made\n", 0o100, 1.5e12]);
 

@@ -8,10 +8,10 @@ import { stringify } from "yaml";
 import { causes } from "#api/status/causes.ts";
 import { statusOf } from "#extension-api/logs/errors.ts";
 import { PodGoneError } from "#extension-api/logs/ports.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 /** The server's response to every request in a test: a Status, or plain text from a proxy. */
-let answer: { code: number; status: object | string; warning?: string } = { code: 500, status: {} };
+let reply: { code: number; status: object | string; warning?: string } = { code: 500, status: {} };
 let server: Server;
 let url: string;
 let directory: string;
@@ -19,7 +19,7 @@ let directory: string;
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "krt-test-"));
   server = createServer((_, response) => {
-    const { code, status, warning } = answer;
+    const { code, status, warning } = reply;
     if (warning !== undefined) response.setHeader("warning", warning);
     response.writeHead(code, { "content-type": typeof status === "string" ? "text/plain" : "application/json" });
     if (typeof status === "string") {
@@ -63,34 +63,34 @@ const forbidden = (verb: string, resource: string) => ({
   },
 });
 const unauthorized = { code: 401, status: { reason: "Unauthorized", message: "Unauthorized" } };
-const cases: Record<string, { args: string[]; answer: typeof answer; code: number; want: string }> = {
+const cases: Record<string, { args: string[]; reply: typeof reply; code: number; want: string }> = {
   "a login that has expired": {
     args: ["list"],
-    answer: unauthorized,
+    reply: unauthorized,
     code: 5,
     want: "krt: the cluster at URL rejected your credentials (401 Unauthorized)\n     The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.\n",
   },
   "a login that has expired, with several names, is reported once": {
     args: ["cancel", "a"],
-    answer: unauthorized,
+    reply: unauthorized,
     code: 5,
     want: "krt: the cluster at URL rejected your credentials (401 Unauthorized)\n     The token or certificate in your kubeconfig has expired or belongs to another cluster. Log in again.\n",
   },
   "a verb that is forbidden": {
     args: ["list"],
-    answer: forbidden("list", "runs"),
+    reply: forbidden("list", "runs"),
     code: 5,
     want: "krt: you do not have permission to list runs in namespace team (403 Forbidden)\n     Ask a cluster administrator for this permission. To check your access, run `kubectl auth can-i list runs.kruntimes.io -n team`.\n",
   },
   "a Run that may not be created": {
     args: ["run", "--", "true"],
-    answer: forbidden("create", "runs"),
+    reply: forbidden("create", "runs"),
     code: 5,
     want: "krt: you do not have permission to create runs in namespace team (403 Forbidden)\n     Ask a cluster administrator for this permission. To check your access, run `kubectl auth can-i create runs.kruntimes.io -n team`.\n",
   },
   "a workspace that may not be used": {
     args: ["run", "--", "true"],
-    answer: {
+    reply: {
       code: 403,
       status: {
         reason: "Forbidden",
@@ -104,7 +104,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "logs that may not be read": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 403,
       status: {
         message:
@@ -116,7 +116,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log while no replica of its service works": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 503,
       status: "error trying to reach service: dial tcp 10.96.4.7:443: connect: connection refused\n",
     },
@@ -125,7 +125,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log that the node does not hand out": {
     args: ["logs", "-f", "hello"],
-    answer: {
+    reply: {
       code: 503,
       status: {
         reason: "ServiceUnavailable",
@@ -141,7 +141,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log that went with its Pod": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 409,
       status: statusOf(new PodGoneError("bash-1")),
     },
@@ -150,7 +150,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log whose next records are removed": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 410,
       status: { reason: "Expired", message: "the log of Pod bash-1 no longer contains the cursor's position" },
     },
@@ -159,7 +159,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log with too many readers": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 429,
       status: { reason: "TooManyRequests", message: "64 log snapshots are open already; try again in a moment" },
     },
@@ -168,7 +168,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log in a cluster without the log API": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 404,
       status: { reason: "NotFound", message: "the server could not find the requested resource", details: {} },
     },
@@ -177,7 +177,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a log of a Run that is deleted": {
     args: ["logs", "hello"],
-    answer: {
+    reply: {
       code: 404,
       status: { reason: "NotFound", message: "Run hello was deleted", details: causes({ RunDeleted: "hello" }) },
     },
@@ -186,7 +186,7 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a cluster without kruntimes": {
     args: ["list"],
-    answer: {
+    reply: {
       code: 404,
       status: { reason: "NotFound", message: "the server could not find the requested resource", details: {} },
     },
@@ -195,13 +195,13 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
   },
   "a conflict": {
     args: ["get", "hello"],
-    answer: { code: 409, status: { reason: "Conflict", message: "the object has changed" } },
+    reply: { code: 409, status: { reason: "Conflict", message: "the object has changed" } },
     code: 5,
     want: "krt: the object has changed\n",
   },
   "a cluster that fails": {
     args: ["get", "hello"],
-    answer: { code: 500, status: { reason: "InternalError", message: "etcd is away" } },
+    reply: { code: 500, status: { reason: "InternalError", message: "etcd is away" } },
     code: 4,
     want: "krt: the cluster returned error 500: etcd is away\n",
   },
@@ -209,15 +209,15 @@ const cases: Record<string, { args: string[]; answer: typeof answer; code: numbe
 
 test.each(Object.entries(cases))(
   "%s: one clear line, and the next step",
-  async (_, { args, answer: given, code, want }) => {
-    answer = given;
-    const ended = await krtHere(await kubeconfig(url), args);
+  async (_, { args, reply: input, code, want }) => {
+    reply = input;
+    const ended = await krtInProcess(await kubeconfig(url), args);
     expect(ended).toEqual({ code, out: "", err: want.replace("URL", url) });
   },
 );
 
 test("an unreachable cluster", async () => {
-  const { code, out, err } = await krtHere(await kubeconfig("http://127.0.0.1:1"), ["list"]);
+  const { code, out, err } = await krtInProcess(await kubeconfig("http://127.0.0.1:1"), ["list"]);
   expect({ code, out }).toEqual({ code: 4, out: "" });
   expect(err).toBe(
     "krt: cannot connect to the cluster at http://127.0.0.1:1: connection refused\n" +
@@ -231,7 +231,7 @@ test("cluster warnings are shown once and cannot control the terminal", async ()
     message: "not found",
     details: { name: "a", kind: "runs", group: "kruntimes.io" },
   };
-  answer = { code: 404, status, warning: '299 - "Run is \\"old\\": \t[2J"' };
-  const { err } = await krtHere(await kubeconfig(url), ["cancel", "a", "b"]);
+  reply = { code: 404, status, warning: '299 - "Run is \\"old\\": \t[2J"' };
+  const { err } = await krtInProcess(await kubeconfig(url), ["cancel", "a", "b"]);
   expect(err.split("\n").filter((line) => line.startsWith("Warning"))).toEqual(['Warning: Run is "old": \\t[2J']);
 });

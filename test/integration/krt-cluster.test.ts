@@ -9,7 +9,7 @@ import { actions, runs, runtimes, workflowActions, workflowRuns, workflows } fro
 import { Capture } from "#cli/testing/capture.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere, withInput } from "./support/krt-in-process.ts";
+import { krtInProcess, withInput } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let directory: string;
@@ -30,7 +30,7 @@ type WorkflowJobs = Parameters<typeof workflowRun>[1];
 
 const typeOf = ({ kind }: { kind: string }) => ({ apiVersion: "kruntimes.io/v1alpha1", kind });
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 const lines = (text: string) => text.trimEnd().split("\n");
 
 test("run shows both streams where the program wrote them, and ends with its exit code", async () => {
@@ -44,7 +44,7 @@ test("run shows both streams where the program wrote them, and ends with its exi
 
 test("run passes every flag on to the server", async () => {
   const flags = ["--runtime", "bash", "--env", "A=1", "--env", "B=x=y", "--timeout", "90s", "--retries", "2"];
-  const ended = await krtHere(
+  const ended = await krtInProcess(
     cluster.cluster.kubeconfig,
     ["run", "--name", "flags", ...flags, "--file", "-", "--", "one", "-n"],
     withInput('echo "$A $B $1 $2"; printf "no end"\n'),
@@ -68,7 +68,7 @@ test("binary output arrives unchanged", async () => {
   const change = {
     out: { ...out, isTerminal: false, color: false, columns: () => 80, rows: () => 24, onResize: () => () => {} },
   };
-  const { code } = await krtHere(cluster.cluster.kubeconfig, ["run", "--", "printf", "a\\377\\000b\\n"], change);
+  const { code } = await krtInProcess(cluster.cluster.kubeconfig, ["run", "--", "printf", "a\\377\\000b\\n"], change);
   expect(code).toBe(0);
   expect(Buffer.concat(parts)).toEqual(Buffer.from([0x61, 0xff, 0, 0x62, 0x0a]));
 });
@@ -91,19 +91,19 @@ const answers = {
 test.each(Object.entries(answers))("%s", async (what, { answer, phase, code }) => {
   const name = what.toLowerCase().replace(/\W+/g, "-");
   const interrupt = new AbortController();
-  const asked: string[] = [];
+  const prompted: string[] = [];
   const change = {
     interrupted: interrupt.signal,
     ask: async (question: string) => {
-      asked.push(question);
+      prompted.push(question);
       return answer;
     },
   };
-  const ended = krtHere(cluster.cluster.kubeconfig, ["run", "--name", name, "--", "sleep", "60"], change);
+  const ended = krtInProcess(cluster.cluster.kubeconfig, ["run", "--name", name, "--", "sleep", "60"], change);
   await cluster.until(runs, name, ({ status }) => status?.phase === "Running");
   interrupt.abort();
   expect((await ended).code).toBe(code);
-  expect(asked).toHaveLength(1);
+  expect(prompted).toHaveLength(1);
   expect((await cluster.get(runs, name)).status?.phase).toBe(phase);
   if (phase === "Running") expect((await krt("cancel", name)).out).toBe(`Requested cancellation of Run ${name}\n`);
 });
@@ -120,11 +120,11 @@ const endings = {
 
 test.each(Object.entries(endings))("%s", async (_, { answer, phase, message }) => {
   const interrupt = new AbortController();
-  const asked: string[] = [];
+  const prompted: string[] = [];
   const change = {
     interrupted: interrupt.signal,
     ask: async (question: string) => {
-      asked.push(question);
+      prompted.push(question);
       return answer;
     },
   };
@@ -138,11 +138,11 @@ test.each(Object.entries(endings))("%s", async (_, { answer, phase, message }) =
     }),
   );
   const args = ["workflow", "run", "-f", "-", "--follow"];
-  const ended = krtHere(cluster.cluster.kubeconfig, args, { ...change, ...file });
+  const ended = krtInProcess(cluster.cluster.kubeconfig, args, { ...change, ...file });
   await cluster.until(workflowRuns, name, ({ status }) => status?.jobs?.build?.steps?.[0]?.phase === "Running");
   interrupt.abort();
   expect(await ended).toMatchObject({ code: 130, err: expect.stringContaining(message) });
-  expect(asked).toEqual([`\nStop WorkflowRun ${name}? [y]es, [n]o, [d]etach and leave it running: `]);
+  expect(prompted).toEqual([`\nStop WorkflowRun ${name}? [y]es, [n]o, [d]etach and leave it running: `]);
   expect((await cluster.get(workflowRuns, name)).status?.phase).toBe(phase);
   const { items } = await cluster.client.of(workflowActions).list({ namespace });
   const actions = items.filter(({ spec }) => spec.workflowRef.name === name);
@@ -159,7 +159,7 @@ test("an empty or unknown answer repeats the prompt instead of cancelling the Ru
   const interrupt = new AbortController();
   const answers = ["", "keep watching", " d"];
   const change = { interrupted: interrupt.signal, ask: async () => answers.shift() };
-  const ended = krtHere(cluster.cluster.kubeconfig, ["run", "--name", "typo", "--", "sleep", "60"], change);
+  const ended = krtInProcess(cluster.cluster.kubeconfig, ["run", "--name", "typo", "--", "sleep", "60"], change);
   await cluster.until(runs, "typo", ({ status }) => status?.phase === "Running");
   interrupt.abort();
   await ended;
@@ -171,7 +171,7 @@ test("an empty or unknown answer repeats the prompt instead of cancelling the Ru
 test("a second Ctrl-C at the prompt means yes", async () => {
   const interrupt = new AbortController();
   let second = () => {};
-  const asked = Promise.withResolvers<void>();
+  const prompted = Promise.withResolvers<void>();
   const change = {
     interrupted: interrupt.signal,
     onSecondInterrupt: (listener: () => void) => {
@@ -179,14 +179,14 @@ test("a second Ctrl-C at the prompt means yes", async () => {
       return () => {};
     },
     ask: (_: string, signal?: AbortSignal) => {
-      asked.resolve();
+      prompted.resolve();
       return new Promise<undefined>((resolve) => signal?.addEventListener("abort", () => resolve(undefined)));
     },
   };
-  const ended = krtHere(cluster.cluster.kubeconfig, ["run", "--name", "twice", "--", "sleep", "60"], change);
+  const ended = krtInProcess(cluster.cluster.kubeconfig, ["run", "--name", "twice", "--", "sleep", "60"], change);
   await cluster.until(runs, "twice", ({ status }) => status?.phase === "Running");
   interrupt.abort();
-  await asked.promise;
+  await prompted.promise;
   second();
   expect(await ended).toMatchObject({ code: 130, err: expect.stringContaining("Cancelling Run twice") });
   expect((await cluster.get(runs, "twice")).spec.termination).toEqual({ mode: "Immediate" });
@@ -227,13 +227,13 @@ test("a name of another kind is reported with the commands for that kind", async
   const spec = { jobs: { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } } };
   await cluster.create(workflows, { metadata: { name: "taken", namespace }, spec });
   await cluster.create(workflowRuns, { metadata: { name: "taken-1", namespace }, spec });
-  const here = "     taken-1 is a WorkflowRun. Specify workflowrun/taken-1, as in ";
+  const hint = "     taken-1 is a WorkflowRun. Specify workflowrun/taken-1, as in ";
   for (const args of [
     ["get", "taken-1"],
     ["logs", "taken-1"],
     ["describe", "taken-1"],
   ]) {
-    expect(await krt(...args)).toMatchObject({ code: 5, err: expect.stringContaining(here) });
+    expect(await krt(...args)).toMatchObject({ code: 5, err: expect.stringContaining(hint) });
   }
   expect((await krt("workflow", "watch", "taken")).err).toBe(
     'krt: WorkflowRun "taken" not found in namespace default\n' +
@@ -333,7 +333,7 @@ test("workflow logs prefix each line with its job and step, in step order or liv
   expect((await krt("logs", "wfr/nobody")).code).toBe(5);
   // On a terminal, each step has a different color.
   const terminal = new Capture({ isTerminal: true, color: true });
-  await krtHere(cluster.cluster.kubeconfig, ["logs", "wfr/chatty"], { out: terminal });
+  await krtInProcess(cluster.cluster.kubeconfig, ["logs", "wfr/chatty"], { out: terminal });
   expect(lines(terminal.text)).toEqual([
     "\u001b[36mfirst/one | \u001b[0ma",
     "\u001b[33mfirst/two | \u001b[0mb",
@@ -373,16 +373,16 @@ test("workflow logs show every attempt of each job, including when followed", as
   expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: `${flaky}wait/late | late\n`, err: "" });
   expect((await krt("logs", "wfr/again", "--attempt", "2")).out).toBe(flaky.slice(flaky.indexOf("\n") + 1));
   expect((await krt("delete", "-l", "workflows.kruntimes.io/job=flaky,workflows.kruntimes.io/attempt=1")).code).toBe(0);
-  const gone = "krt: found no Runs of flaky (attempt 1); they were deleted, or no script ran\n";
+  const deletedMessage = "krt: found no Runs of flaky (attempt 1); they were deleted, or no script ran\n";
   const left = `${flaky.slice(flaky.indexOf("\n") + 1)}wait/late | late\n`;
-  expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: left, err: gone });
+  expect(await krt("logs", "wfr/again")).toEqual({ code: 0, out: left, err: deletedMessage });
 });
 
 test("workflow run --follow shows what every attempt printed, however short it was", async () => {
   const step = { name: "make", run: "echo this is ${{ job.attempt }}; exit 1" };
   const short: WorkflowJobs = { a: { "runs-on": "bash", retry: { attempts: 3, backoff: "0s" }, steps: [step] } };
   const file = stringify({ ...workflowRun("short", short), ...typeOf(workflowRuns) });
-  const run = () => krtHere(cluster.cluster.kubeconfig, ["wf", "run", "-f", "-", "--follow"], withInput(file));
+  const run = () => krtInProcess(cluster.cluster.kubeconfig, ["wf", "run", "-f", "-", "--follow"], withInput(file));
   const { code, out } = await run();
   expect(code).toBe(1);
   const output = lines(out).filter((line) => line.includes(" | "));
@@ -479,8 +479,8 @@ test("nested Workflows and Actions are followed, rendered and read like other jo
     "      └─ ✔ deep",
     "         └─ ✔ dig",
   ];
-  const shown = names((await krt("workflow", "get", "nested")).out);
-  expect(shown).toEqual(tree);
+  const listedNames = names((await krt("workflow", "get", "nested")).out);
+  expect(listedNames).toEqual(tree);
   expect(names(followed.out).slice(-tree.length)).toEqual(tree);
   expect(lines((await krt("logs", "wfr/nested")).out)).toEqual(outputs);
   expect(lines((await krt("logs", "-f", "wfr/nested")).out)).toEqual(outputs);
@@ -497,7 +497,8 @@ test("workflow run rejects jobs whose Runtime is missing, and lists those jobs a
   expect(await krt("workflow", "run", "waits")).toEqual({ code: 5, out: "", err: want });
   const file = (jobs: object) =>
     stringify({ ...workflowRun("waits-too", jobs as WorkflowJobs), ...typeOf(workflowRuns) });
-  const run = (text: string) => krtHere(cluster.cluster.kubeconfig, ["workflow", "run", "-f", "-"], withInput(text));
+  const run = (text: string) =>
+    krtInProcess(cluster.cluster.kubeconfig, ["workflow", "run", "-f", "-"], withInput(text));
   const inner = { call: { uses: "waits" }, gpu: { "runs-on": "tpu-9000", steps } };
   expect(await run(file(inner))).toEqual({
     code: 5,
@@ -511,10 +512,14 @@ test("workflow run rejects jobs whose Runtime is missing, and lists those jobs a
   const github = await run("on: push\njobs: {a: {runs-on: ubuntu-latest, steps: [{run: x}]}}");
   expect(github).toMatchObject({ code: 5, err: expect.stringContaining("add --platform LABEL=RUNTIME") });
   // A Runtime from the files counts as existing, and jobs that a condition may skip are not checked.
-  const brought = stringify({ ...bashRuntime({ replicas: 0 }, "brought"), ...typeOf(runtimes) });
-  const fine = { a: { "runs-on": "brought", if: "${{ 1 == 2 }}", steps }, b: { "runs-on": "brought", steps } };
+  const runtimeManifest = stringify({ ...bashRuntime({ replicas: 0 }, "brought"), ...typeOf(runtimes) });
+  const validJobs = { a: { "runs-on": "brought", if: "${{ 1 == 2 }}", steps }, b: { "runs-on": "brought", steps } };
   expect(
-    (await run(`${brought}---\n${file({ ...fine, c: { "runs-on": "nope", if: "${{ 1 == 2 }}", steps } })}`)).code,
+    (
+      await run(
+        `${runtimeManifest}---\n${file({ ...validJobs, c: { "runs-on": "nope", if: "${{ 1 == 2 }}", steps } })}`,
+      )
+    ).code,
   ).toBe(0);
 });
 
@@ -556,7 +561,7 @@ spec:
       steps:
         - {name: one, run: "echo words; exit 3"}
 `;
-  const ended = await krtHere(cluster.cluster.kubeconfig, ["wf", "run", "-f", "-", "--follow"], withInput(file));
+  const ended = await krtInProcess(cluster.cluster.kubeconfig, ["wf", "run", "-f", "-", "--follow"], withInput(file));
   expect(ended.code).toBe(1);
   expect(ended.out).toContain("a/one | words\n");
   expect(ended.out).toMatch(/^✖ broken {2}Failed/m);
@@ -577,7 +582,7 @@ test("runtimes and versions", async () => {
   expect((await krt("version")).out).toMatch(/^krt 1\.2\.3\nKubernetes v1\.34\S* at https:\/\/127\.0\.0\.1:\d+\n$/);
 });
 
-const mistakes: Record<string, { args: string[]; code: number; want: RegExp }> = {
+const invalidCases: Record<string, { args: string[]; code: number; want: RegExp }> = {
   "a Runtime that is not there": {
     args: ["run", "-r", "bsh", "--", "true"],
     code: 5,
@@ -620,13 +625,13 @@ const mistakes: Record<string, { args: string[]; code: number; want: RegExp }> =
   },
 };
 
-test.each(Object.entries(mistakes))("%s: one clear line, and the next step", async (_, { args, code, want }) => {
+test.each(Object.entries(invalidCases))("%s: one clear line, and the next step", async (_, { args, code, want }) => {
   const ended = await krt(...args);
   expect(ended).toEqual({ code, out: "", err: expect.stringMatching(want) });
 });
 
 test("standard input is not silently discarded", async () => {
-  const { code, err } = await krtHere(cluster.cluster.kubeconfig, ["run", "--", "cat"], withInput("hello\n"));
+  const { code, err } = await krtInProcess(cluster.cluster.kubeconfig, ["run", "--", "cat"], withInput("hello\n"));
   expect([code, err]).toEqual([0, expect.stringContaining("standard input is ignored")]);
 });
 

@@ -3,14 +3,14 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRun, bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start();
 });
 afterAll(() => cluster.stop());
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 
 test("a stuck object is traced to its cause, and is healthy once the cause is fixed", async () => {
   await cluster.create(runtimes, bashRuntime());

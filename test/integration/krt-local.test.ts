@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { processesBelow } from "./support/krt.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 /** Kept short, because socket paths under it have a length limit. */
 let parent: string;
@@ -20,9 +20,9 @@ afterAll(async () => {
   await rm(parent, { recursive: true, force: true });
 });
 
-const local = (...args: string[]) => krtHere(kubeconfig, ["local", ...args, "--state-dir", directory]);
+const local = (...args: string[]) => krtInProcess(kubeconfig, ["local", ...args, "--state-dir", directory]);
 
-const here = (...args: string[]) => krtHere(kubeconfig, args);
+const inProcess = (...args: string[]) => krtInProcess(kubeconfig, args);
 
 async function podName(): Promise<string> {
   const { out } = await local("pod", "list");
@@ -41,7 +41,7 @@ test("a missing cluster is reported", async () => {
 
 test("up in the background prints the kubeconfig once the cluster is usable, even if it is already running", async () => {
   expect(await local("up", "--detach", "--runtimes", "bash")).toEqual({ code: 0, out: `${kubeconfig}\n`, err: "" });
-  expect(await here("run", "--", "echo", "hello")).toEqual({ code: 0, out: "hello\n", err: "" });
+  expect(await inProcess("run", "--", "echo", "hello")).toEqual({ code: 0, out: "hello\n", err: "" });
   const again = await local("up", "--detach");
   expect(again).toEqual({
     code: 0,
@@ -72,9 +72,9 @@ test("a killed container restarts, and a killed Pod is replaced", async () => {
   await expect.poll(async () => (await local("pod", "list")).out).toMatch(/ yes +Running +1 +/);
   expect((await local("pod", "kill", pod)).out).toBe(`Pod ${pod} was killed\n`);
   await expect.poll(podName).not.toBe(pod);
-  expect((await here("run", "--", "echo", "again")).out).toBe("again\n");
-  const wrong = await local("pod", "kill", "nobody");
-  expect(wrong).toMatchObject({
+  expect((await inProcess("run", "--", "echo", "again")).out).toBe("again\n");
+  const unknownPod = await local("pod", "kill", "nobody");
+  expect(unknownPod).toMatchObject({
     code: 5,
     err: expect.stringMatching(/^krt: Pod "nobody" not found\n {5}Available Pods: runtime-bash-/),
   });
@@ -87,11 +87,11 @@ test("down stops everything, and the next up restores the state", async () => {
   const before = await readFile(kubeconfig, "utf8");
   expect((await local("up", "-d")).code).toBe(0);
   expect(await readFile(kubeconfig, "utf8")).toBe(before);
-  expect((await here("list", "--phase", "Succeeded", "-o", "name")).out.trim().split("\n")).toHaveLength(2);
+  expect((await inProcess("list", "--phase", "Succeeded", "-o", "name")).out.trim().split("\n")).toHaveLength(2);
 });
 
 test("a fifth session gets a second Pod instead of waiting for a slot", async () => {
-  for (let n = 0; n < 5; n++) expect((await here("session", "start", "--runtime", "bash")).code).toBe(0);
+  for (let n = 0; n < 5; n++) expect((await inProcess("session", "start", "--runtime", "bash")).code).toBe(0);
   expect((await local("status")).out).toMatch(/^Pods: +2 ready of 2$/m);
 });
 
@@ -100,7 +100,7 @@ test("reset asks for confirmation, deletes all state, and leaves unrelated direc
   expect(await local("reset", "--yes")).toEqual({ code: 0, out: `Removed ${directory}\n`, err: "" });
   expect(existsSync(directory)).toBe(false);
   expect(await processesBelow(directory)).toEqual([]);
-  const foreign = await krtHere(kubeconfig, ["local", "reset", "--yes", "--state-dir", "examples"]);
+  const foreign = await krtInProcess(kubeconfig, ["local", "reset", "--yes", "--state-dir", "examples"]);
   expect(foreign.code).toBe(2);
   expect(foreign.err).toMatch(/is not the state directory of a local cluster\n/);
   expect(existsSync("examples/README.md")).toBe(true);

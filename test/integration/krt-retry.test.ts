@@ -4,7 +4,7 @@ import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { Krt } from "./support/krt.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -15,7 +15,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 const statusOf = async (name: string) => (await cluster.client.of(workflowRuns).get({ namespace, name })).status;
 const untilPhase = (name: string, phase: string) => expect.poll(async () => (await statusOf(name))?.phase).toBe(phase);
 
@@ -30,7 +30,7 @@ test("explain shows every phase of a run that was stopped and retried, with its 
   await krt("workflow", "stop", "long", "--message", "wrong branch");
   await untilPhase("long", "Failed");
   const { env, out: terminal } = fakeEnvironment();
-  await krtHere(cluster.cluster.kubeconfig, ["explain", "wfr", "long"], {
+  await krtInProcess(cluster.cluster.kubeconfig, ["explain", "wfr", "long"], {
     out: { ...env.out, write: (data) => env.out.write(data), isTerminal: true, columns: () => 80 },
   });
   expect(terminal.text).toContain(`\n    krt workflow retry long -n ${namespace}\n`);
@@ -83,7 +83,7 @@ test("watch, get and explain show a command that approves a gate in a called Wor
   await expect.poll(async () => (await krt("workflow", "get", "gated")).out).toMatch(gate);
   const [, command = ""] = gate.exec((await krt("explain", "wfr", "gated")).out) ?? [];
   const { env, out: watched } = fakeEnvironment();
-  const watching = krtHere(cluster.cluster.kubeconfig, ["workflow", "watch", "gated"], { out: env.out });
+  const watching = krtInProcess(cluster.cluster.kubeconfig, ["workflow", "watch", "gated"], { out: env.out });
   await expect.poll(() => watched.text).toContain(`krt ${command}\n`);
   expect(await krt(...command.replace("VALUE", "yes").split(" "))).toMatchObject({ code: 0 });
   expect(await watching).toMatchObject({ code: 0 });

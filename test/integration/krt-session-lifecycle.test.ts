@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
 import { programOf } from "./support/entry.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let kubeconfig = "";
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const krt = (args: readonly string[]) => krtHere(kubeconfig, ["session", ...args]);
+const krt = (args: readonly string[]) => krtInProcess(kubeconfig, ["session", ...args]);
 
 test("sessions are listed by label, and their timeout can be changed", async () => {
   await krt(["start", "--name", "timed", "--label", "user=u17", "--label", "tier=free", "--timeout", "1h"]);
@@ -39,7 +39,7 @@ test("sessions are listed by label, and their timeout can be changed", async () 
 
 test("an MCP sandbox has the configured labels, and an existing session stays open when its client leaves", async () => {
   async function connectWith(...flags: string[]): Promise<Client> {
-    const { out } = await krtHere(kubeconfig, ["mcp", "config", "--kubeconfig", kubeconfig, ...flags]);
+    const { out } = await krtInProcess(kubeconfig, ["mcp", "config", "--kubeconfig", kubeconfig, ...flags]);
     const args = [programOf("krt"), ...JSON.parse(out).mcpServers.kruntimes.args.slice(1)];
     const client = new Client({ name: "test", version: "1" });
     await client.connect(new StdioClientTransport({ command: process.execPath, args }));
@@ -58,6 +58,6 @@ test("an MCP sandbox has the configured labels, and an existing session stays op
   await owner.close();
   expect((await cluster.finished(name)).status?.phase).toBe("Succeeded");
 
-  const { err } = await krtHere(kubeconfig, ["mcp", "--session", name, "--isolated"]);
+  const { err } = await krtInProcess(kubeconfig, ["mcp", "--session", name, "--isolated"]);
   expect(err).toContain("--isolated cannot be combined with --session");
 });

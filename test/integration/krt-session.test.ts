@@ -8,7 +8,7 @@ import type { Environment } from "#cli/environment.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let directory = "";
@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 const krt = (args: readonly string[], change: Partial<Environment> = {}) =>
-  krtHere(join(cluster.directory, "kubeconfig"), ["session", ...args], { copies: systemCopies, ...change });
+  krtInProcess(join(cluster.directory, "kubeconfig"), ["session", ...args], { copies: systemCopies, ...change });
 
 /** Types each line once the terminal shows the expected text. */
 function typist(screen: Capture, lines: readonly (readonly [when: RegExp, keys: string])[]): Environment["input"] {
@@ -83,7 +83,7 @@ test("a shell gets a terminal of the user's size, and Ctrl-C goes to the program
   expect(screen.text).toContain(`${screen.rows()} ${screen.columns()}`);
 });
 
-test("a shell without a terminal says what to use instead", async () => {
+test("a shell without a terminal suggests an alternative", async () => {
   expect(await krt(["shell"])).toMatchObject({ code: 2, err: expect.stringContaining("session exec") });
 });
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const krt = (...args: string[]) => krtHere(join(cluster.directory, "kubeconfig"), ["session", ...args]);
+const krt = (...args: string[]) => krtInProcess(join(cluster.directory, "kubeconfig"), ["session", ...args]);
 
 test("krt saves a snapshot, and a paused session frees the only slot for a copy", async () => {
   await krt("start", "--name", "lab");

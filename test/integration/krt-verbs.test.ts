@@ -12,13 +12,13 @@ import { events, persistentVolumeClaims } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let handler: string;
 
 const krt = (line: string, change?: Partial<Environment>) =>
-  krtHere(cluster.cluster.kubeconfig, line.trim().split(/ +/), change);
+  krtInProcess(cluster.cluster.kubeconfig, line.trim().split(/ +/), change);
 
 /** Returns the output of a command that must succeed. */
 async function output(line: string): Promise<string> {

@@ -6,7 +6,7 @@ import { actions, persistentWorkspaces, runtimes, workflowRuns, workflows } from
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 const krt = (line: string, ...more: string[]) =>
-  krtHere(cluster.cluster.kubeconfig, [...line.split(" "), ...more], { copies: systemCopies });
+  krtInProcess(cluster.cluster.kubeconfig, [...line.split(" "), ...more], { copies: systemCopies });
 const job = (run: string) => ({ "runs-on": "tools", steps: [{ name: "work", run }] });
 const deploy = (name: string, spec: WorkflowSpec) => cluster.create(workflows, { metadata: { name, namespace }, spec });
 

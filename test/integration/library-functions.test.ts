@@ -59,9 +59,9 @@ test("a function accepts and returns values, bytes and streams", async () => {
   await expect(cluster.callFunction("echo", { file: new Blob([]) })).rejects.toThrow('the Blob in the field "file"');
   await deploy("count", "def handle(event):\n  for n in range(event): yield n");
   expect(await cluster.callFunction("count", 3)).toEqual([0, 1, 2]);
-  const seen: unknown[] = [];
-  for await (const item of cluster.streamFunction("count", 1000)) if (seen.push(item) === 2) break;
-  expect(seen).toEqual([0, 1]);
+  const received: unknown[] = [];
+  for await (const item of cluster.streamFunction("count", 1000)) if (received.push(item) === 2) break;
+  expect(received).toEqual([0, 1]);
 });
 
 test("each failure has a named error", async () => {
@@ -89,12 +89,12 @@ test("a generator that raises delivers its items and then fails with HandlerFail
   );
   const trace = { reason: "Trace", message: expect.stringMatching(/source\.py.*RuntimeError: no \*\*\*$/s) };
   const failed = { reason: "HandlerFailed", message: "RuntimeError: no ***", status: { details: { causes: [trace] } } };
-  const seen: unknown[] = [];
+  const received: unknown[] = [];
   const read = async () => {
-    for await (const item of cluster.streamFunction("half", [1, 2])) seen.push(item);
+    for await (const item of cluster.streamFunction("half", [1, 2])) received.push(item);
   };
   await expect(read()).rejects.toMatchObject(failed);
-  expect(seen).toEqual([1, 2]);
+  expect(received).toEqual([1, 2]);
   await expect(cluster.callFunction("half", [1])).rejects.toMatchObject(failed);
   await expect(cluster.callFunction("half", [])).rejects.toMatchObject(failed);
 });

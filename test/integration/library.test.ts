@@ -151,9 +151,9 @@ test("cancel takes a message and leaves a finished Run unchanged", async () => {
 
 test("failures throw errors that a program can tell apart", async () => {
   await expect(cluster.createRun({ ...script("true"), runtime: "none" })).rejects.toSatisfy(isNotFound);
-  const wrong = cluster.createRun({ ...script("true"), priority: "high" } as never);
-  await expect(wrong).rejects.toThrow(StatusError);
-  await expect(wrong).rejects.toThrow("priority");
+  const invalidRun = cluster.createRun({ ...script("true"), priority: "high" } as never);
+  await expect(invalidRun).rejects.toThrow(StatusError);
+  await expect(invalidRun).rejects.toThrow("priority");
   const run = await cluster.createRun(script("sleep 600"));
   const waited = run.wait();
   await cluster.of(runs).delete(run);

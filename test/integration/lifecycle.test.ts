@@ -37,7 +37,7 @@ const started = (name: string) =>
 
 const step = (name: string, run: string) => ({ name, run });
 
-function gone<T extends KubeObject>(resource: ResourceType<T>, name: string, where = namespace): Promise<void> {
+function untilDeleted<T extends KubeObject>(resource: ResourceType<T>, name: string, where = namespace): Promise<void> {
   return expect.poll(() => orNothing(cluster.client.of(resource).get({ name, namespace: where }))).toBeUndefined();
 }
 
@@ -61,9 +61,9 @@ test("deleting a running WorkflowRun ends its programs and removes its Runs, wor
   const directory = `${cluster.directory}/pods/${workspace?.status?.boundPodUID}/workspace/persistent`;
   expect(await readFile(`${directory}/${workspace?.metadata.name}/file`, "utf8")).toBe("data\n");
   await cluster.client.of(workflowRuns).delete({ name: "doomed", namespace });
-  await gone(runs, run?.metadata.name ?? "");
-  await gone(persistentWorkspaces, workspace?.metadata.name ?? "");
-  await gone(workflowRuns, "doomed");
+  await untilDeleted(runs, run?.metadata.name ?? "");
+  await untilDeleted(persistentWorkspaces, workspace?.metadata.name ?? "");
+  await untilDeleted(workflowRuns, "doomed");
   await expect(readFile(`${directory}/${workspace?.metadata.name}/file`)).rejects.toThrow("ENOENT");
   // The program has exited, so its slot is free again.
   await cluster.create(runs, bashRun("fits", "true", { runtime: "one", resources: { requests: { runs: 8 } } }));
@@ -158,7 +158,7 @@ test("after a template change, a running job stays on its Pod, new jobs use new 
   for (const { runName } of ended.status?.jobs?.long?.steps ?? []) {
     expect((await cluster.get(runs, runName ?? "")).status?.assignedPod).toBe(old?.metadata.name);
   }
-  await gone(pods, old?.metadata.name ?? "");
+  await untilDeleted(pods, old?.metadata.name ?? "");
   expect((await named(replicaSets, "runtime-rolled-")).length).toBe(1);
 });
 
@@ -219,7 +219,7 @@ test("a namespace with every kind of object works and can be deleted", async () 
   await cluster.create(runs, inNamespace(bashRun("plain", waiting("plain"))));
   await started("plain");
   await cluster.client.of(namespaces).delete({ name: where });
-  await gone(namespaces, where);
+  await untilDeleted(namespaces, where);
   for (const resource of [runs, workflowRuns, persistentWorkspaces, runtimes, pods, replicaSets]) {
     expect(
       (await cluster.client.of<KubeObject>(resource as ResourceType<KubeObject>).list({ namespace: where })).items,

@@ -10,7 +10,7 @@ import { readProcess } from "#runtime/executor/proc-scan.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRun, bashRuntime, claim, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let sdk: Cluster;
@@ -29,7 +29,7 @@ afterAll(async () => {
 
 const mib = 2 ** 20;
 const hold = (size: string) => `dd if=/dev/zero bs=${size} count=1 | sleep 120`;
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
 
 async function statusOf(name: string, script: string, limits?: Limits): Promise<Run["status"]> {
   await cluster.create(runs, bashRun(name, script, limits && { resources: { limits } }));

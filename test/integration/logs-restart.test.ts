@@ -2,12 +2,12 @@ import { afterEach, expect, test } from "vitest";
 import type { LogItem } from "#api/logs/api.ts";
 import { encodeRecord } from "#api/logs/record.ts";
 import { LogWorld } from "#test/support/log-world.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
-let world: AgentWorld | undefined;
+let fixture: AgentFixture | undefined;
 afterEach(() => {
-  world?.crash();
-  world?.api.close();
+  fixture?.crash();
+  fixture?.api.close();
 });
 
 const output = [
@@ -34,25 +34,25 @@ const texts = (items: readonly LogItem[]) => ({ stdout: textOf(items, "stdout"),
 
 /** Returns the agents' output when they are killed before or after the given writes, counted from 1 across all agents. */
 async function printed(when: "before" | "after", kills: readonly number[]) {
-  const made = new AgentWorld();
-  world = made;
-  made.programs.set("a", () => ({ durationMs: 4000, output }));
-  await made.createRun("a");
+  const newFixture = new AgentFixture();
+  fixture = newFixture;
+  newFixture.programs.set("a", () => ({ durationMs: 4000, output }));
+  await newFixture.createRun("a");
   let writes = 0;
-  let deaths = 0;
-  made.watcher = (point, at) => {
+  let crashCount = 0;
+  newFixture.watcher = (point, at) => {
     if (point !== "sink.write" || at !== when || !kills.includes(++writes)) return;
-    deaths++;
-    made.crash();
-    made.clock.after(20, () => made.start());
+    crashCount++;
+    newFixture.crash();
+    newFixture.clock.after(20, () => newFixture.start());
   };
-  await made.assign("a");
-  made.start();
-  expect(await made.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
-  const lines = made.sink.records.map((record) => encodeRecord({ ...record, run: "run-a" }));
-  made.crash();
-  made.api.close();
-  return { lines, deaths };
+  await newFixture.assign("a");
+  newFixture.start();
+  expect(await newFixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  const lines = newFixture.sink.records.map((record) => encodeRecord({ ...record, run: "run-a" }));
+  newFixture.crash();
+  newFixture.api.close();
+  return { lines, crashCount };
 }
 
 /** Reads the log in every way that the log API supports. */
@@ -82,19 +82,19 @@ async function readings(lines: readonly string[]): Promise<Record<string, readon
 test.each(["before", "after"] as const)(
   "the log API returns every byte once when agents are killed %s they print",
   async (when) => {
-    let deaths = 0;
+    let crashCount = 0;
     let records = 0;
     for (let first = 1; first <= 9; first++) {
       for (const kills of [[first], [first, first + 2], [first, first + 3, first + 5]]) {
         const { lines, ...result } = await printed(when, kills);
-        deaths += result.deaths;
+        crashCount += result.crashCount;
         records += lines.length;
         const reads = await readings(lines);
         for (const [how, items] of Object.entries(reads))
           expect([kills, how, texts(items)]).toEqual([kills, how, wanted]);
       }
     }
-    console.log(`killed ${deaths} times ${when} a write; ${records} records`);
-    expect(deaths).toBeGreaterThan(27);
+    console.log(`killed ${crashCount} times ${when} a write; ${records} records`);
+    expect(crashCount).toBeGreaterThan(27);
   },
 );

@@ -195,7 +195,7 @@ test("the response has one JSON record per line with a cursor, and sends headers
   expect(snapshot).toEqual({ items: [expect.objectContaining({ message: "hi" })], cursor: expect.any(String) });
 });
 
-const refusals: Record<string, { path: string; headers?: Record<string, string>; code: number; reason: string }> = {
+const rejections: Record<string, { path: string; headers?: Record<string, string>; code: number; reason: string }> = {
   "no such Run": { path: logPath(namespace, "nobody"), code: 404, reason: "NotFound" },
   "a Run of another namespace": { path: logPath("kube-system", "hello"), code: 404, reason: "NotFound" },
   "no token": { path: logPath(namespace, "hello"), headers: {}, code: 401, reason: "Unauthorized" },
@@ -208,10 +208,10 @@ const refusals: Record<string, { path: string; headers?: Record<string, string>;
   "no log": { path: `${logPath(namespace, "hello")}s`, code: 404, reason: "NotFound" },
 };
 
-test.each(Object.entries(refusals))("rejects with a Status: %s", async (_, { path, headers, code, reason }) => {
-  const answer = await raw(path, headers);
-  expect(answer.statusCode).toBe(code);
-  expect(JSON.parse(await text(answer))).toMatchObject({ kind: "Status", status: "Failure", code, reason });
+test.each(Object.entries(rejections))("rejects with a Status: %s", async (_, { path, headers, code, reason }) => {
+  const response = await raw(path, headers);
+  expect(response.statusCode).toBe(code);
+  expect(JSON.parse(await text(response))).toMatchObject({ kind: "Status", status: "Failure", code, reason });
 });
 
 test("the same client works in the cluster's process, without a network", async () => {
@@ -225,14 +225,14 @@ test("a line reaches the client while the program that printed it is still waiti
   await cluster.create(runs, bashRun("prompt", "echo first; until [ -e go ]; do sleep 0.02; done; echo second"));
   const run = await cluster.until(runs, "prompt", ({ status }) => status?.phase === "Running");
   const [pod] = await cluster.pods("bash");
-  const seen: string[] = [];
+  const received: string[] = [];
   for await (const { message } of await logs.getLogs(namespace, "prompt", { follow: true }).stream()) {
-    seen.push(message);
+    received.push(message);
     // The program continues only after its first line has arrived. Its directory is removed after the second line.
-    if (seen.length === 1)
+    if (received.length === 1)
       await writeFile(`${cluster.directory}/pods/${pod?.metadata.uid}/workspace/runs/${run.metadata.uid}/go`, "");
   }
-  expect(seen).toEqual(["first", "second"]);
+  expect(received).toEqual(["first", "second"]);
 });
 
 test("many followers of one Run each get the whole log, and a stalled follower does not affect the others", async () => {

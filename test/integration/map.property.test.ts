@@ -165,9 +165,9 @@ test.each(Object.entries(programs))(
       maxItems,
     } = program;
     await writeFile(join(cluster.directory, file), source);
-    const property = fc.asyncProperty(cases(maxItems), async (given) => {
-      const { padding, texts, failEvery, crashAt, parallelism, isOrdered, isReaderSlow } = given;
-      const indexes = Array.from({ length: Math.min(given.size, maxTotalPadding / padding) }, (_, index) => index);
+    const property = fc.asyncProperty(cases(maxItems), async (generated) => {
+      const { padding, texts, failEvery, crashAt, parallelism, isOrdered, isReaderSlow } = generated;
+      const indexes = Array.from({ length: Math.min(generated.size, maxTotalPadding / padding) }, (_, index) => index);
       const actionOf = (index: number) => {
         if (crashAt !== null && index === crashAt % indexes.length) return "crash";
         return failEvery > 0 && (index + 1) % failEvery === 0 ? "fail" : "ok";

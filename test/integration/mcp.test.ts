@@ -33,8 +33,8 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const textOf = async (answer: Promise<unknown>) => {
-  const { content, isError } = (await answer) as { content: { text: string }[]; isError?: boolean };
+const textOf = async (response: Promise<unknown>) => {
+  const { content, isError } = (await response) as { content: { text: string }[]; isError?: boolean };
   return { text: content.map(({ text }) => text).join(""), isError: isError === true };
 };
 
@@ -144,10 +144,10 @@ test("HTTP clients need the token, and each gets a separate sandbox", async () =
 
 test("clients that vanish free their capacity, and remaining clients keep their files", async () => {
   const { server, connect } = await overHttp();
-  const staying = await connect("secret");
-  await run(staying, "touch mine");
+  const remainingClient = await connect("secret");
+  await run(remainingClient, "touch mine");
   for (let n = 0; n < 40; n++) await (await connect("secret")).close();
-  expect((await run(staying, "ls")).text).toContain("mine");
+  expect((await run(remainingClient, "ls")).text).toContain("mine");
   await server.close();
   await allClosed();
 });
@@ -274,19 +274,19 @@ test("a sandbox that finds no Pod reports why, and leaves no session behind afte
     await client.connect(new V1StdioTransport({ command: process.execPath, args }));
     return client;
   };
-  const hasty = await start("--open-timeout", "1ms");
-  expect(await textOf(hasty.callTool({ name: "list_files", arguments: {} }))).toEqual({
+  const withShortTimeout = await start("--open-timeout", "1ms");
+  expect(await textOf(withShortTimeout.callTool({ name: "list_files", arguments: {} }))).toEqual({
     text: expect.stringContaining("was not ready after 1ms"),
     isError: true,
   });
-  await hasty.close();
+  await withShortTimeout.close();
 
-  const leaving = await start();
+  const closingClient = await start();
   const progress: string[] = [];
   const onprogress = ({ message = "" }: { message?: string | undefined }) => void progress.push(message);
-  leaving.callTool({ name: "list_files", arguments: {} }, undefined, { onprogress }).catch(() => {});
+  closingClient.callTool({ name: "list_files", arguments: {} }, undefined, { onprogress }).catch(() => {});
   await expect.poll(() => progress.join()).toMatch(/is waiting \(\w+\)/);
-  await leaving.close();
+  await closingClient.close();
   const phases = async () =>
     (await cluster.client.of(runs).list({ namespace })).items.flatMap(({ spec, status }) =>
       spec.runtime === "empty" ? [status?.phase] : [],

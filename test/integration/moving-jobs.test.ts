@@ -7,7 +7,7 @@ import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resourc
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const krt = (...args: string[]) => krtHere(`${cluster.directory}/kubeconfig`, args);
+const krt = (...args: string[]) => krtInProcess(`${cluster.directory}/kubeconfig`, args);
 
 test("jobs continue with their files, paths and masks when their Pod is deleted, unless they have a process", async () => {
   const signal = `${cluster.directory}/continue`;

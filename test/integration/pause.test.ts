@@ -12,39 +12,39 @@ import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { sleep } from "#system/ports.ts";
 import { namespace, Pool } from "#test/model/arrangements/pool.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const name = "lab";
 
 /** A session that has written one file, with its agent and the controllers. */
-async function arrange({ hasStore = true, pauseOnDrain = false, world = new AgentWorld() } = {}) {
-  const { client, clock, random, logger, files } = world;
+async function arrange({ hasStore = true, pauseOnDrain = false, fixture = new AgentFixture() } = {}) {
+  const { client, clock, random, logger, files } = fixture;
   const ending = new AbortController();
   onTestFinished(() => {
     ending.abort();
-    world.crash();
-    world.api.close();
+    fixture.crash();
+    fixture.api.close();
   });
   const pool = new Pool(client);
   await pool.ensureRuntime();
   const pod = await pool.createPod();
-  world.identity = { name: pod.metadata.name, uid: pod.metadata.uid };
-  world.hasStore = hasStore;
-  world.start();
+  fixture.identity = { name: pod.metadata.name, uid: pod.metadata.uid };
+  fixture.hasStore = hasStore;
+  fixture.start();
   const deps = { client, clock, random, logger };
   const informers = createInformers(deps);
   for (const create of [createRunRecovery, createSnapshotTtl]) create(deps, informers).start(ending.signal);
   void startInformers(informers, ending.signal);
 
-  const { uid } = (await world.createRun(name, { mode: { session: { pauseOnDrain } } })).metadata;
-  const reaches = (word: string) => world.until(async () => Object.values(await world.status(name)).includes(word));
+  const { uid } = (await fixture.createRun(name, { mode: { session: { pauseOnDrain } } })).metadata;
+  const reaches = (word: string) => fixture.until(async () => Object.values(await fixture.status(name)).includes(word));
   const setPaused = (paused: boolean) => client.of(runs).patch({ name, namespace }, { spec: { paused } });
-  await world.assign(name);
+  await fixture.assign(name);
   await reaches("Ready");
   const path = `${runLayout(files.root, { runUid: uid, attempt: 1 }).workingDirectory}/notes`;
   await files.writeFile(path, Buffer.from("precious"));
   return {
-    world,
+    fixture,
     pod,
     reaches,
     setPaused,
@@ -52,9 +52,9 @@ async function arrange({ hasStore = true, pauseOnDrain = false, world = new Agen
     async resume() {
       await setPaused(false);
       await reaches("Pending");
-      await world.assign(name);
+      await fixture.assign(name);
     },
-    sweep: () => sweepArtifacts({ ...deps, store: world.store, namespace }, 0, ending.signal),
+    sweep: () => sweepArtifacts({ ...deps, store: fixture.store, namespace }, 0, ending.signal),
   };
 }
 
@@ -62,23 +62,26 @@ const failing = (call: string) => (point: string) =>
   point === call ? Promise.reject(new StoreUnavailableError("the store is down")) : undefined;
 
 test("a session keeps its files through a failed pause and a failed resume", async () => {
-  const { world, reaches, setPaused, notes, resume } = await arrange();
-  world.hold = failing("store.put");
+  const { fixture, reaches, setPaused, notes, resume } = await arrange();
+  fixture.hold = failing("store.put");
   await setPaused(true);
   await reaches("PauseFailed");
-  expect(await world.status(name)).toMatchObject({ phase: "Ready", message: expect.stringContaining("store is down") });
+  expect(await fixture.status(name)).toMatchObject({
+    phase: "Ready",
+    message: expect.stringContaining("store is down"),
+  });
   expect(await notes()).toBe("precious");
 
-  world.hold = failing("store.open");
+  fixture.hold = failing("store.open");
   await setPaused(false);
   await setPaused(true);
   await reaches("Paused");
-  await world.until(async () => (await notes()) === undefined);
+  await fixture.until(async () => (await notes()) === undefined);
   await resume();
   await reaches("ResumeFailed");
-  expect((await world.status(name)).phase).toBe("Paused");
+  expect((await fixture.status(name)).phase).toBe("Paused");
 
-  world.hold = () => undefined;
+  fixture.hold = () => undefined;
   await setPaused(true);
   await resume();
   await reaches("Ready");
@@ -86,21 +89,21 @@ test("a session keeps its files through a failed pause and a failed resume", asy
 });
 
 test("a pause on a Runtime without a store explains what to configure", async () => {
-  const { world, reaches, setPaused } = await arrange({ hasStore: false });
+  const { fixture, reaches, setPaused } = await arrange({ hasStore: false });
   await setPaused(true);
   await reaches("PauseFailed");
-  expect((await world.status(name)).message).toContain("set spec.artifactStore of the Runtime");
+  expect((await fixture.status(name)).message).toContain("set spec.artifactStore of the Runtime");
 });
 
 test.each(["store.put", "executor.cancel", "api.request PUT"])(
   "a pause survives a crash of the agent at %s",
   async (call) => {
-    const { world, reaches, setPaused, notes, resume } = await arrange();
-    world.watcher = (point) => point === call && world.crash();
+    const { fixture, reaches, setPaused, notes, resume } = await arrange();
+    fixture.watcher = (point) => point === call && fixture.crash();
     await setPaused(true);
-    await world.until(() => world.agent === undefined);
-    world.watcher = () => {};
-    world.start();
+    await fixture.until(() => fixture.agent === undefined);
+    fixture.watcher = () => {};
+    fixture.start();
     await reaches("Paused");
     await resume();
     await reaches("Ready");
@@ -109,57 +112,57 @@ test.each(["store.put", "executor.cancel", "api.request PUT"])(
 );
 
 /** Lets a client change the spec after the agent has stored a status with this value, but before the agent receives the response. */
-function changeBeforeResponse(world: AgentWorld, value: string, spec: Partial<RunSpec>): void {
-  world.holdResult = (point, result) => {
+function changeBeforeResponse(fixture: AgentFixture, value: string, spec: Partial<RunSpec>): void {
+  fixture.holdResult = (point, result) => {
     if (point !== "api.request PUT" || !JSON.stringify(result).includes(value)) return undefined;
-    world.holdResult = () => undefined;
-    return world.client
+    fixture.holdResult = () => undefined;
+    return fixture.client
       .of(runs)
       .patch({ name, namespace }, { spec })
-      .then(() => sleep(world.clock, 100));
+      .then(() => sleep(fixture.clock, 100));
   };
 }
 
 test("a pause is not lost if it overtakes the response to the status Ready", async () => {
-  const world = new AgentWorld();
-  changeBeforeResponse(world, '"phase":"Ready"', { paused: true });
-  const { reaches } = await arrange({ world });
+  const fixture = new AgentFixture();
+  changeBeforeResponse(fixture, '"phase":"Ready"', { paused: true });
+  const { reaches } = await arrange({ fixture });
   await reaches("Paused");
-  expect((await world.status(name)).snapshot).toBeDefined();
+  expect((await fixture.status(name)).snapshot).toBeDefined();
 });
 
 test("a failed pause is tried again if a change overtakes the response to the status PauseFailed", async () => {
-  const { world, setPaused } = await arrange({ hasStore: false });
-  changeBeforeResponse(world, '"reason":"PauseFailed"', { timeout: "1h" });
+  const { fixture, setPaused } = await arrange({ hasStore: false });
+  changeBeforeResponse(fixture, '"reason":"PauseFailed"', { timeout: "1h" });
   await setPaused(true);
-  await world.until(async () => (await world.status(name)).observedGeneration === 3);
-  expect((await world.status(name)).reason).toBe("PauseFailed");
+  await fixture.until(async () => (await fixture.status(name)).observedGeneration === 3);
+  expect((await fixture.status(name)).reason).toBe("PauseFailed");
 });
 
 test("a session with pauseOnDrain is paused when its Pod starts to drain", async () => {
-  const { world, pod, reaches } = await arrange({ pauseOnDrain: true });
-  await world.client.of(pods).patch(pod.metadata, { metadata: { annotations: { [annotations.draining]: "now" } } });
+  const { fixture, pod, reaches } = await arrange({ pauseOnDrain: true });
+  await fixture.client.of(pods).patch(pod.metadata, { metadata: { annotations: { [annotations.draining]: "now" } } });
   await reaches("Paused");
-  expect((await world.run(name)).spec.paused).toBe(true);
+  expect((await fixture.run(name)).spec.paused).toBe(true);
 });
 
 test("saved files are kept while a paused session or a snapshot refers to them, until the snapshot's TTL", async () => {
-  const { world, reaches, setPaused, sweep } = await arrange();
+  const { fixture, reaches, setPaused, sweep } = await arrange();
   await setPaused(true);
   await reaches("Paused");
   expect(await sweep()).toBe(0);
 
-  const ref = (await world.status(name)).snapshot ?? expect.unreachable();
-  const snapshots = world.client.of(sessionSnapshots);
+  const ref = (await fixture.status(name)).snapshot ?? expect.unreachable();
+  const snapshots = fixture.client.of(sessionSnapshots);
   await snapshots.create({
     metadata: { name, namespace },
     spec: { runtime: "bash", session: name, ref, ttlSeconds: 60 },
   });
-  await world.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });
+  await fixture.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });
   await reaches("Cancelled");
   expect(await sweep()).toBe(0);
 
-  await world.until(async () => (await snapshots.list({ namespace })).items.length === 0);
+  await fixture.until(async () => (await snapshots.list({ namespace })).items.length === 0);
   await sweep();
-  expect(await world.store.stat(ref)).toBeUndefined();
+  expect(await fixture.store.stat(ref)).toBeUndefined();
 });

@@ -26,18 +26,18 @@ const sendable = (contentType: string | undefined) =>
   contentType === "application/vnd.kubernetes.protobuf" ? "application/json" : contentType;
 
 async function send(server: HttpHandler, request: Exchange["request"], bindings: Bindings): Promise<HttpAnswer> {
-  const leaving = new AbortController();
-  const answer = await server({
+  const abortController = new AbortController();
+  const response = await server({
     method: request.method,
     path: String(bindings.fill(request.path)),
     query: bindings.fill(request.query) as Record<string, string>,
     headers: { accept: request.accept, "content-type": sendable(request.contentType) },
     body: Buffer.from(request.body === undefined ? "" : JSON.stringify(bindings.fill(request.body))),
-    signal: leaving.signal,
+    signal: abortController.signal,
   });
   // For a stream, only check that it opens.
-  if (typeof answer.body !== "string") leaving.abort();
-  return answer;
+  if (typeof response.body !== "string") abortController.abort();
+  return response;
 }
 
 const hint = "if the change is meant, run `npm exec -- node test/conformance/record.ts` and look at what it changes";
@@ -53,18 +53,18 @@ const isWrite = ({ method }: Exchange["request"]) => method !== "GET";
 async function replay(recordings: readonly Recording[], ordered: boolean): Promise<string[]> {
   const server = newServer();
   const writes = recordings.flatMap(({ exchanges }) => exchanges.filter(({ request }) => isWrite(request)));
-  const bindings = new Bindings(new Set(symbolsIn(writes.map(({ answer }) => answer))));
+  const bindings = new Bindings(new Set(symbolsIn(writes.map(({ answer: response }) => response))));
   const found: string[] = [];
   for (const { scenario, exchanges } of recordings) {
-    for (const { request, answer } of exchanges) {
+    for (const { request, answer: response } of exchanges) {
       const actual = await send(server, request, bindings);
       const where = `${scenario}: ${request.method} ${request.path}`;
-      if (actual.code !== answer.code) {
-        found.push(`${where} is answered with ${actual.code}, not ${answer.code}: ${String(actual.body)}`);
-      } else if (answer.body !== undefined) {
+      if (actual.code !== response.code) {
+        found.push(`${where} is answered with ${actual.code}, not ${response.code}: ${String(actual.body)}`);
+      } else if (response.body !== undefined) {
         const body = comparable(JSON.parse(String(actual.body)));
-        if (!ordered && !isWrite(request)) bindings.bind(answer.body, body);
-        else found.push(...bindings.differences(answer.body, body).map((line) => `${where}: ${line}`));
+        if (!ordered && !isWrite(request)) bindings.bind(response.body, body);
+        else found.push(...bindings.differences(response.body, body).map((line) => `${where}: ${line}`));
       }
     }
   }
@@ -89,16 +89,16 @@ describe("the embedded API server responds as recorded", () => {
   });
 
   test.each([
-    ["another code", (answer: Exchange["answer"]) => ({ ...answer, code: 418 }), "is answered with 201, not 418"],
+    ["another code", (response: Exchange["answer"]) => ({ ...response, code: 418 }), "is answered with 201, not 418"],
     [
       "another field",
-      ({ body, ...answer }: Exchange["answer"]) => ({ ...answer, body: { ...(body as object), extra: 1 } }),
+      ({ body, ...response }: Exchange["answer"]) => ({ ...response, body: { ...(body as object), extra: 1 } }),
       ".extra: undefined, not 1",
     ],
     [
       "a value for a symbol that is bound",
-      ({ body, ...answer }: Exchange["answer"]) => ({
-        ...answer,
+      ({ body, ...response }: Exchange["answer"]) => ({
+        ...response,
         body: { ...(body as object), kind: "{name-9}", apiVersion: "{name-9}" },
       }),
       'not "{name-9}"',

@@ -11,7 +11,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import type { ClusterOptions } from "#local/cluster.ts";
 import { nodeLayout } from "#local/node/layout.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 type Resource = ResourceType<KubeObject>;
 const poolResources = [persistentVolumeClaims, replicaSets] as readonly Resource[];
@@ -19,7 +19,7 @@ const poolResources = [persistentVolumeClaims, replicaSets] as readonly Resource
 const otherResources = [controllerRevisions as Resource, ...ownResources].sort((a, b) =>
   a.plural.localeCompare(b.plural),
 );
-const patiently = { timeout: 60_000, interval: 100 };
+const polling = { timeout: 60_000, interval: 100 };
 
 const backup = new Map<Resource, readonly KubeObject[]>();
 let directory: string;
@@ -39,7 +39,7 @@ async function startCluster(stack: AsyncDisposableStack, pool: NonNullable<Clust
 }
 
 async function krt({ cluster }: TestCluster, ...args: string[]): Promise<string> {
-  const { code, out, err } = await krtHere(cluster.kubeconfig, args);
+  const { code, out, err } = await krtInProcess(cluster.kubeconfig, args);
   expect(code, err).toBe(0);
   return out.trim();
 }
@@ -73,7 +73,7 @@ async function sweepIn(cluster: TestCluster): Promise<void> {
   await cluster.finished("garbage");
   expect(await entries()).toContain(metadata.uid);
   await cluster.client.of(runs).delete(metadata);
-  await expect.poll(entries, patiently).not.toContain(metadata.uid);
+  await expect.poll(entries, polling).not.toContain(metadata.uid);
 }
 
 beforeAll(async () => {
@@ -121,7 +121,7 @@ test("a restore drill reads the old cluster's data, deletes none of it, and repe
     const [pod] = (await drill.client.of(pods).list({ namespace })).items;
     return readFile(`${nodeLayout(drill.directory).pods}/${pod?.metadata.uid}/runtimed.stderr`, "utf8");
   }
-  await expect.poll(agentLog, patiently).toMatch(/not sweeping|removed unreferenced/);
+  await expect.poll(agentLog, polling).toMatch(/not sweeping|removed unreferenced/);
   expect(await entries()).toEqual(oldEntries);
 
   expect(await restore(drill, otherResources)).toEqual(new Set(["Run", "Batch", "WorkflowRun", "PersistentWorkspace"]));
@@ -142,7 +142,7 @@ test("a cluster that takes ownership removes only the old data that nothing refe
   // The Runtime is last, because an operator takes ownership only after the restore has finished.
   await restore(successor, [persistentVolumeClaims, functions, sessionSnapshots, runtimes] as readonly Resource[]);
   const oldData = async () => (await entries()).filter((entry) => oldEntries.includes(entry));
-  await expect.poll(oldData, patiently).toEqual([/^snapshot-/, /^upload-/].map((kept) => expect.stringMatching(kept)));
+  await expect.poll(oldData, polling).toEqual([/^snapshot-/, /^upload-/].map((kept) => expect.stringMatching(kept)));
   await successor.until(functions, "answer", ({ status }) => status?.readyReplicas === 1);
   expect(await krt(successor, "function", "call", "answer")).toBe("42");
 }, 180_000);

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
@@ -11,14 +11,14 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...args]);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, ["workflow", ...args]);
 const wider = ["--restart-successful", "--node-field-selector", "job=report"];
 
 test("krt workflow retry --set rejects an invalid value, explains what is valid, and creates no action", async () => {
   await cluster.workflowFinished("regions");
-  const refused = await krt("retry", "regions", ...wider, "--set", "region=east");
-  expect(refused.code).toBe(1);
-  expect(refused.err).toContain('Workflow "regions" has no input "region". Available inputs: regions.');
+  const rejected = await krt("retry", "regions", ...wider, "--set", "region=east");
+  expect(rejected.code).toBe(1);
+  expect(rejected.err).toContain('Workflow "regions" has no input "region". Available inputs: regions.');
   const everything = await krt("retry", "regions", "--restart-successful");
   expect(everything).toMatchObject({ code: 2, err: expect.stringContaining("requires --node-field-selector") });
   expect((await cluster.client.of(workflowActions).list({ namespace })).items).toEqual([]);

@@ -169,13 +169,13 @@ interface Cause {
   readonly message: string;
 }
 
-interface Answer {
+interface ReviewResult {
   readonly errors: readonly string[];
   readonly warnings: readonly string[];
 }
 
 /** Returns the webhook's response as one `PATH: MESSAGE` per error. */
-async function answerOf(kind: string, spec: object, old?: object): Promise<Answer> {
+async function reviewOf(kind: string, spec: object, old?: object): Promise<ReviewResult> {
   const { client, handler } = arrange();
   for (const text of Object.values(templates)) {
     const { kind, metadata, spec } = parse(text);
@@ -200,8 +200,8 @@ async function answerOf(kind: string, spec: object, old?: object): Promise<Answe
   const body = JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request });
   const { status, body: text } = await handler.handle({ body });
   expect(status).toBe(200);
-  const { allowed, warnings = [], status: refusal } = JSON.parse(text).response;
-  const causes: readonly Cause[] = allowed ? [] : refusal.details.causes;
+  const { allowed, warnings = [], status: rejection } = JSON.parse(text).response;
+  const causes: readonly Cause[] = allowed ? [] : rejection.details.causes;
   return { errors: causes.map(({ field, message }) => `${field}: ${message}`), warnings };
 }
 
@@ -224,13 +224,13 @@ const plainly = (text: string) => text.replace(/: \d+:\d+: /, ": ").replace(/\n[
 
 const all = { ...graphs, ...artifacts, ...references };
 /** A valid spec. */
-const sound = parse(`{jobs: {a: {${plain}}}}`);
+const validSpec = parse(`{jobs: {a: {${plain}}}}`);
 
 test.each(Object.entries(all))(
   "%s: rejected with the field path by both admission and lint",
   async (_, { spec, want }) => {
     const known = Object.values(templates);
-    const ofRun = await answerOf("WorkflowRun", parse(spec));
+    const ofRun = await reviewOf("WorkflowRun", parse(spec));
     expect(ofRun.errors.map((text) => text.slice(0, text.indexOf(": ")))).toEqual(want.map(([path]) => path));
     for (const [index, [, expectedMessage]] of want.entries()) expect(ofRun.errors[index]).toMatch(expectedMessage);
     const linted = await lintOf("WorkflowRun", spec, known);
@@ -241,11 +241,11 @@ test.each(Object.entries(all))(
 test.each(Object.entries({ ...graphs, ...artifacts }))(
   "%s: also rejected in a Workflow, on create and on update",
   async (_, { spec, want }) => {
-    const made = await answerOf("Workflow", parse(spec));
-    expect(made.errors.map((text) => text.slice(0, text.indexOf(": ")))).toEqual(want.map(([path]) => path));
-    expect(await answerOf("Workflow", parse(spec), sound)).toEqual(made);
+    const result = await reviewOf("Workflow", parse(spec));
+    expect(result.errors.map((text) => text.slice(0, text.indexOf(": ")))).toEqual(want.map(([path]) => path));
+    expect(await reviewOf("Workflow", parse(spec), validSpec)).toEqual(result);
     expect((await lintOf("Workflow", spec, Object.values(templates))).toSorted()).toEqual(
-      made.errors.map(plainly).toSorted(),
+      result.errors.map(plainly).toSorted(),
     );
   },
 );
@@ -253,7 +253,7 @@ test.each(Object.entries({ ...graphs, ...artifacts }))(
 test.each(Object.entries(references))(
   "%s: a Workflow gets a warning with that path, because its references may still change",
   async (_, { spec, want }) => {
-    const { errors, warnings } = await answerOf("Workflow", parse(spec));
+    const { errors, warnings } = await reviewOf("Workflow", parse(spec));
     expect(errors).toEqual([]);
     expect(warnings.map((text) => text.slice(0, text.indexOf(": ")))).toEqual(want.map(([path]) => path));
     const linted = await lintOf("Workflow", spec, Object.values(templates));
@@ -270,10 +270,10 @@ test.each(Object.entries(absent))(
   "a missing %s: rejected for a WorkflowRun, which freezes it, and a warning for a Workflow",
   async (what, [spec, path]) => {
     const expectedMessage = `${path}: there is no ${what.replace(/^an? /, "")} "gone"`;
-    const { errors } = await answerOf("WorkflowRun", parse(spec));
+    const { errors } = await reviewOf("WorkflowRun", parse(spec));
     expect(errors).toEqual([expect.stringContaining(expectedMessage)]);
     expect(await lintOf("WorkflowRun", spec, [])).toEqual(errors);
-    expect(await answerOf("Workflow", parse(spec))).toEqual({ errors: [], warnings: [expectedMessage] });
+    expect(await reviewOf("Workflow", parse(spec))).toEqual({ errors: [], warnings: [expectedMessage] });
     expect(await lintOf("Workflow", spec, [])).toEqual([]);
   },
 );
@@ -281,7 +281,7 @@ test.each(Object.entries(absent))(
 test("a valid spec is admitted and passes lint", async () => {
   const spec = taking("from: jobs.make.artifacts.x, path: in/x", "from: jobs.make.artifacts.dist.tgz, path: dist.tgz");
   for (const kind of ["Workflow", "WorkflowRun"]) {
-    expect(await answerOf(kind, parse(spec))).toEqual({ errors: [], warnings: [] });
+    expect(await reviewOf(kind, parse(spec))).toEqual({ errors: [], warnings: [] });
     expect(await lintOf(kind, spec, Object.values(templates))).toEqual([]);
   }
 });

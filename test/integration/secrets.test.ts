@@ -96,7 +96,7 @@ test("neither status nor Events reveal a value, whatever the program does with i
   expect(JSON.stringify([items.map(({ status }) => status), recordedEvents.items])).not.toContain("horse");
 });
 
-const slips: Record<string, { script: string; reason: string; expectedMessage: string }> = {
+const leakCases: Record<string, { script: string; reason: string; expectedMessage: string }> = {
   "as a line of the outputs file": {
     script: 'echo "$LONG" >> "$KRUNTIME_OUTPUTS"',
     reason: "OutputsInvalid",
@@ -129,7 +129,7 @@ const slips: Record<string, { script: string; reason: string; expectedMessage: s
   },
 };
 
-test.each(Object.entries(slips))(
+test.each(Object.entries(leakCases))(
   "no part of a value gets into the status %s",
   async (what, { script, reason, expectedMessage }) => {
     const env = [fromSecret("LONG", "odd", "long"), fromSecret("KEY", "odd", "key")];

@@ -32,7 +32,7 @@ import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let client: Cluster;
@@ -105,7 +105,7 @@ describe("a port URL", () => {
     await expect.poll(async () => new Set([await clientPort(), await clientPort()]).size).toBe(1);
   });
 
-  test("streams a response as it is written, and tells the server when the caller leaves", async () => {
+  test("streams a response as it is written, and notifies the server when the caller disconnects", async () => {
     const response = await get("/stream");
     expect(String((await once(response, "data"))[0])).toBe("first\n");
     response.destroy();
@@ -130,22 +130,26 @@ describe("a port URL", () => {
       cookie: `a=1; ${cookie(address)}; b=2`,
       referer: address.url,
     };
-    const seen = await text(await send(`${origin}/path?x=%20&kruntimes-token=${token}&y`, headers));
-    expect(JSON.parse(seen)).toMatchObject({ url: "/path?x=%20&y", headers: { cookie: "a=1; b=2" } });
+    const received = await text(await send(`${origin}/path?x=%20&kruntimes-token=${token}&y`, headers));
+    expect(JSON.parse(received)).toMatchObject({ url: "/path?x=%20&y", headers: { cookie: "a=1; b=2" } });
 
     const protocol = `base64url.bearer.authorization.k8s.io.${gateway.token}`;
     const socket = webSocket(address.url, headers, [protocol, "chat"]);
     const [greeting] = await once(socket, "message");
     expect(socket.protocol).toBe("chat");
-    for (const secret of [token, gateway.token]) expect(seen + greeting).not.toContain(secret);
+    for (const secret of [token, gateway.token]) expect(received + greeting).not.toContain(secret);
     socket.send("hi");
     expect(String((await once(socket, "message"))[0])).toBe("hi");
   });
 
   test("accepts neither a Kubernetes token nor the token of another session or port", async () => {
     await using other = await client.openSession({ runtime: "bash" });
-    const wrong = [gateway.token, (await other.portUrl(port)).token, (await session.portUrl(await freePort())).token];
-    for (const token of wrong) {
+    const invalidTokens = [
+      gateway.token,
+      (await other.portUrl(port)).token,
+      (await session.portUrl(await freePort())).token,
+    ];
+    for (const token of invalidTokens) {
       const response = await get("/", { ...address, token });
       expect(await json(response)).toMatchObject({ code: 401 });
     }
@@ -189,8 +193,8 @@ describe("a port URL", () => {
     const deps = { client: cluster.client, link: socketLink((uid) => layout.serviceSocket(uid)), logger: silentLogger };
     const replica = await servePorts({ ...deps, clock, site: () => portSite, pair, host: "127.0.0.1", port: 0 });
     onTestFinished(() => replica.close());
-    const asked = { namespace, name: "web", user: "ada", port, expiresInSeconds: 60 };
-    const at = await issuePortUrl({ ...deps, clock, portSite }, asked);
+    const urlRequest = { namespace, name: "web", user: "ada", port, expiresInSeconds: 60 };
+    const at = await issuePortUrl({ ...deps, clock, portSite }, urlRequest);
     const headers = { host: new URL(at.origin).host, ...bearer(at) };
     const target = { host: "127.0.0.1", port: replica.port, servername: "localhost", ca: pair.cert, agent: false };
     const stream = async (): Promise<IncomingMessage> =>
@@ -205,8 +209,8 @@ describe("a port URL", () => {
   });
 
   test("is rejected with advice if the cluster has no domain, or the request is out of range", async () => {
-    const asked = { namespace, name: "web", user: "ada", port };
-    await expect(issuePortUrl({ client: cluster.client, clock: systemClock }, asked)).rejects.toMatchObject({
+    const urlRequest = { namespace, name: "web", user: "ada", port };
+    await expect(issuePortUrl({ client: cluster.client, clock: systemClock }, urlRequest)).rejects.toMatchObject({
       reason: "PortUrlsDisabled",
       message: expect.stringContaining("gateway.ports.domain"),
     });
@@ -270,7 +274,7 @@ test("neither the agent's ports nor the cluster's own ports can be reached", asy
 });
 
 test("krt prints a URL, and forwards ports until it is interrupted", async () => {
-  const krt = (args: string[], change = {}) => krtHere(kubeconfig(), ["session", ...args], change);
+  const krt = (args: string[], change = {}) => krtInProcess(kubeconfig(), ["session", ...args], change);
   const { out: url } = await krt(["url", "web", String(port), "--expires-in", "5m"]);
   expect((await send(url.trim())).resume().statusCode).toBe(200);
 

@@ -9,7 +9,7 @@ import { Capture } from "#cli/testing/capture.ts";
 import { connect, type Session } from "#sdk/index.ts";
 import { systemClock } from "#system/clock.ts";
 import { bashRuntime, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 let session: Session;
@@ -31,9 +31,9 @@ beforeAll(async () => {
   };
 });
 
-const patiently = { timeout: 30_000 };
+const polling = { timeout: 30_000 };
 const krt = (line: string, change: Partial<Environment> = {}) =>
-  krtHere(join(cluster.directory, "kubeconfig"), ["session", ...line.split(" ")], change);
+  krtInProcess(join(cluster.directory, "kubeconfig"), ["session", ...line.split(" ")], change);
 
 test("krt lists a background command with its PID, and signals it", async () => {
   const command = session.spawn("echo $$\nexec sleep 600", { background: true, id: "web" });
@@ -52,9 +52,9 @@ test("krt describes a link, and prints changes until it is interrupted", async (
   const err = new Capture();
   const interrupt = new AbortController();
   const watching = krt("watch lab d", { out, err, interrupted: interrupt.signal });
-  await expect.poll(() => err.text, patiently).toBe("krt: watching d\n");
+  await expect.poll(() => err.text, polling).toBe("krt: watching d\n");
   await session.writeFile("d/new\nline", "x");
-  await expect.poll(() => out.text, patiently).toBe("Created new\\nline\n");
+  await expect.poll(() => out.text, polling).toBe("Created new\\nline\n");
   interrupt.abort();
   expect((await watching).code).not.toBe(0);
 });
@@ -65,8 +65,8 @@ test("a model starts a background command, reads its output, and stops it", asyn
   const model = new Client({ name: "test", version: "1" });
   await model.connect(near);
   onTestFinished(() => model.close());
-  const call = async (name: string, given: Record<string, unknown>) =>
-    ((await model.callTool({ name, arguments: given })).content as { text: string }[])[0]?.text ?? "";
+  const call = async (name: string, args: Record<string, unknown>) =>
+    ((await model.callTool({ name, arguments: args })).content as { text: string }[])[0]?.text ?? "";
 
   const id = (await call("start_process", { command: "echo listening; exec sleep 600" })).replace("started ", "");
   const read = () => call("read_process_output", { id, waitSeconds: 60 });

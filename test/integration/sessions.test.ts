@@ -61,13 +61,13 @@ test("a command accepts input, and its terminal can be resized", async () => {
   await using session = await open();
   expect(await session.exec(["cat"], { input: "typed" })).toMatchObject({ exitCode: 0, stdout: "typed" });
   const shell = session.spawn(["sh"], { input: true, terminal: { columns: 101, rows: 33 } });
-  let seen = "";
+  let received = "";
   const output = shell.output[Symbol.asyncIterator]();
   const until = async (text: string) => {
-    while (!seen.includes(text)) {
+    while (!received.includes(text)) {
       const { value, done } = await output.next();
-      if (done) throw new Error(`the shell ended after ${seen}`);
-      seen += value.data.toString();
+      if (done) throw new Error(`the shell ended after ${received}`);
+      received += value.data.toString();
     }
   };
   await shell.write("stty size\n");
@@ -177,7 +177,7 @@ test("a restart of the agent interrupts no command, and none runs twice", async 
 test("a session ends with its Pod and reports that", async () => {
   const session = await open();
   const sleeping = session.exec("sleep 100");
-  sleeping.catch(() => {}); // told below
+  sleeping.catch(() => {}); // reported below
   const { status } = await session.run.get();
   await cluster.killPod(status?.assignedPod ?? "");
   expect((await session.run.wait()).status).toMatchObject({ phase: "Failed", reason: "PodDeleted" });

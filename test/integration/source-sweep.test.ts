@@ -14,7 +14,7 @@ import { runUidOf } from "#stores/location.ts";
 import { receiveUpload } from "#stores/uploads.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const hour = 3_600_000;
 const namespace = "default";
@@ -23,7 +23,7 @@ const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
 
 /** Returns a cluster without controllers, whose store has one old source. */
 async function createFixture() {
-  const { api, client, clock, store } = new AgentWorld();
+  const { api, client, clock, store } = new AgentFixture();
   const local = {
     description: { name: "source", type: "Directory" },
     leftOut: [],

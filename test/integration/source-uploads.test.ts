@@ -16,7 +16,7 @@ import { isSourceEntry } from "#stores/location.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { leaveCluster } from "#test/support/archived-runs.ts";
 import { folderOf } from "#test/support/folders.ts";
 
@@ -55,7 +55,7 @@ async function uploadAll(files: Record<string, string>, ...objects: ReturnType<t
 }
 
 async function krt(...args: string[]): Promise<string> {
-  const { code, out, err } = await krtHere(cluster.cluster.kubeconfig, args);
+  const { code, out, err } = await krtInProcess(cluster.cluster.kubeconfig, args);
   expect(code, err).toBe(0);
   return out;
 }
@@ -107,7 +107,7 @@ test("krt local run uploads the folder next to the file, and reports a wrong pat
     "bad.json": JSON.stringify(workflowOf("a", jobs, "missing")),
   });
   expect(await krt("local", "run", join(folder, "good.json"), "--follow")).toContain("hello from the source");
-  const { err } = await krtHere(cluster.cluster.kubeconfig, ["local", "run", join(folder, "bad.json")]);
+  const { err } = await krtInProcess(cluster.cluster.kubeconfig, ["local", "run", join(folder, "bad.json")]);
   expect(err).toMatch(/bad.json:1:\d+: spec.source.path of Workflow a: could not read the folder/);
 }, 120_000);
 

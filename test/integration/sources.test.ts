@@ -44,11 +44,11 @@ test("a Runtime's custom command gets the script's path and the arguments", asyn
 });
 
 test("without a source the arguments are the command", async () => {
-  const made = await cluster.create(runs, {
+  const created = await cluster.create(runs, {
     metadata: { name: "command", namespace },
     spec: { runtime: "bash", mode: { task: { args: ["printf", "%s-%s\\n", "a b", "$HOME"] } } },
   });
-  expect(await outputOf(made)).toEqual(["a b-$HOME"]);
+  expect(await outputOf(created)).toEqual(["a b-$HOME"]);
 });
 
 test("a missing command fails as StartFailed, with advice", async () => {
@@ -158,7 +158,7 @@ test("output that is not UTF-8 is preserved and does not harm the Run", async ()
   ).toEqual(["61fffe62"]);
 });
 
-test("a program that leaves the process group and ignores SIGTERM is gone before a cancelled Run ends", async () => {
+test("a program that leaves the process group and ignores SIGTERM is killed before a cancelled Run ends", async () => {
   const directory = await mkdtemp(join(tmpdir(), "krt-test-"));
   await run(
     "escape",

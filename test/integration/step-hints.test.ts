@@ -5,7 +5,7 @@ import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { folderOf } from "#test/support/folders.ts";
 import { bashRuntime, claim, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 const job = (runtime: string, ...steps: object[]) => ({ "runs-on": runtime, steps });
 const workflow = (jobs: object) =>
@@ -25,7 +25,7 @@ test("krt local run explains the first mistakes", async () => {
     },
   };
   const folder = await folderOf({ "ci.yaml": workflow(jobs), "src/train.py": "", "x.txt": "" });
-  const { code, out } = await krtHere("", ["local", "run", join(folder, "ci.yaml")]);
+  const { code, out } = await krtInProcess("", ["local", "run", join(folder, "ci.yaml")]);
   expect(code).toBe(1);
   expect(hintsIn(out).sort()).toEqual([
     expect.stringContaining(`${folder}/src/train.py is on this machine, but a job starts in an empty directory`),
@@ -42,6 +42,6 @@ test("krt workflow run looks for a missing file beside the submitted file", asyn
   await cluster.create(runtimes, bashRuntime());
   const folder = await folderOf({ "ci.yaml": workflow({ a: job("bash", { run: "./test.sh" }) }), "test.sh": "" });
   const args = ["workflow", "run", "-f", join(folder, "ci.yaml"), "--follow"];
-  const { out } = await krtHere(join(cluster.directory, "kubeconfig"), args);
+  const { out } = await krtInProcess(join(cluster.directory, "kubeconfig"), args);
   expect(hintsIn(out)).toEqual([expect.stringContaining(`${folder}/test.sh is on this machine`)]);
 });

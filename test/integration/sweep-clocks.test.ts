@@ -28,7 +28,7 @@ async function* bytes() {
   yield Buffer.from("x");
 }
 
-const behind = (clock: VirtualClock, skewMs: number): Clock => ({
+const skewedClock = (clock: VirtualClock, skewMs: number): Clock => ({
   now: () => clock.now() + skewMs,
   monotonic: () => clock.monotonic(),
   after: (ms, fn) => clock.after(ms, fn),
@@ -79,14 +79,14 @@ test.each(Object.entries(skews))(
         metadata: { name, namespace },
         spec: { runtime: "bash", source, artifactInputs: inputs.map((ref) => ({ ref, path: "in" })) },
       });
-    const living = await make("living");
-    await put(living.metadata.uid);
+    const liveRun = await make("living");
+    await put(liveRun.metadata.uid);
     await make("consumer", [await put("input")]);
     const jobs = { build: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
-    const flow = await client.of(workflowRuns).create({ metadata: { name: "flow", namespace }, spec: { jobs } });
+    const workflowRun = await client.of(workflowRuns).create({ metadata: { name: "flow", namespace }, spec: { jobs } });
     const artifacts = { a: await put("recorded") };
     const status = { phase: "Running" as const, jobs: { build: { phase: "Running" as const, artifacts } } };
-    await client.of(workflowRuns).update({ ...flow, status }, "status");
+    await client.of(workflowRuns).update({ ...workflowRun, status }, "status");
     await put("orphan");
 
     let sweeps = 0;
@@ -113,11 +113,11 @@ test.each(Object.entries(skews))(
         delete: (runUid) => store.delete(runUid),
       };
       void runSweeper(
-        { client, clock: behind(clock, skewMs), random, logger: silentLogger, store: counting, ...of },
+        { client, clock: skewedClock(clock, skewMs), random, logger: silentLogger, store: counting, ...of },
         ending.signal,
       );
     }
-    const wanted = [living.metadata.uid, "input", "recorded"].sort();
+    const wanted = [liveRun.metadata.uid, "input", "recorded"].sort();
     for (let n = 0; n < 48; n++) {
       await pass(hour);
       expect((await left()).filter((uid) => uid !== "orphan")).toEqual(wanted);

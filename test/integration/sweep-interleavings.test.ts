@@ -40,14 +40,14 @@ function unlessKilled(error: unknown): undefined {
   if (error instanceof Killed) throw error;
 }
 
-class Episode {
+class SweepScenario {
   readonly random;
   readonly clock = new VirtualClock();
   readonly api;
   readonly order;
   readonly volume = memoryVolume({ now: () => this.clock.now() });
   /** A client that sees everything immediately. */
-  readonly god: Client;
+  readonly admin: Client;
   /**
    * UIDs of Runs that exist, or whose artifacts have been referenced continuously since they existed, and whether each has
    * artifacts.
@@ -62,7 +62,7 @@ class Episode {
     this.random = seededRandom(seed);
     this.api = createApiServer({ crds: platformCrds(), clock: this.clock, random: seededRandom(seed + 1) });
     this.order = new Interleaving(this.random);
-    this.god = createClient(memoryTransport(this.api, this.clock));
+    this.admin = createClient(memoryTransport(this.api, this.clock));
     this.order.onTurn = (call) => this.#check(call);
   }
 
@@ -76,7 +76,7 @@ class Episode {
   }
 
   async #list<T extends KubeObject>(resource: ResourceType<T>): Promise<T[]> {
-    return (await this.god.of(resource).list({ namespace })).items;
+    return (await this.admin.of(resource).list({ namespace })).items;
   }
 
   /** Returns the UIDs of all Runs whose artifacts must still exist. */
@@ -179,14 +179,14 @@ class Episode {
     this.#working++;
     const client = this.client();
     const jobs = { build: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
-    const flow = await client.of(workflowRuns).create({ metadata: { name, namespace }, spec: { jobs } });
+    const workflowRun = await client.of(workflowRuns).create({ metadata: { name, namespace }, spec: { jobs } });
     const children: string[] = [];
-    const isThere = async () =>
+    const exists = async () =>
       (await orNothing(client.of(workflowRuns).get({ name, namespace })))?.metadata.uid !== undefined;
     const child = async (title: string, inputs: readonly ArtifactRef[]): Promise<Run | undefined> => {
       children.push(title);
       await client.of(runs).create({
-        metadata: { name: title, namespace, ownerReferences: [controllerReference(workflowRuns, flow)] },
+        metadata: { name: title, namespace, ownerReferences: [controllerReference(workflowRuns, workflowRun)] },
         spec: {
           runtime: "bash",
           source: { inline: "x" },
@@ -196,14 +196,14 @@ class Episode {
       await this.agent(title);
       return orNothing(client.of(runs).get({ name: title, namespace }));
     };
-    for (let attempt = 1; attempt <= attempts && (await isThere()); attempt++) {
+    for (let attempt = 1; attempt <= attempts && (await exists()); attempt++) {
       const producer = await child(`${name}-${attempt}-make`, []);
       const refs = producer?.status?.artifactRefs ?? [];
       if (refs.length === 0 || !(await this.#record(client, name, refs))) continue;
       await child(`${name}-${attempt}-take`, refs);
     }
     // Simulate the garbage collection that follows some time after the owner is deleted.
-    while (await isThere()) if (this.random.next() < 0.3) await this.#remove(client, workflowRuns, name);
+    while (await exists()) if (this.random.next() < 0.3) await this.#remove(client, workflowRuns, name);
     for (const title of children) await this.#remove(client, runs, title);
     this.#working--;
   }
@@ -211,12 +211,12 @@ class Episode {
   /** Records references in the status if the WorkflowRun still exists. */
   async #record(client: Client, name: string, refs: readonly ArtifactRef[]): Promise<boolean> {
     for (;;) {
-      const flow = await orNothing(client.of(workflowRuns).get({ name, namespace }));
-      if (flow === undefined) return false;
+      const workflowRun = await orNothing(client.of(workflowRuns).get({ name, namespace }));
+      if (workflowRun === undefined) return false;
       const artifacts = Object.fromEntries(refs.map((ref) => [ref.name, ref]));
       const status = { phase: "Running" as const, jobs: { build: { phase: "Running" as const, artifacts } } };
       try {
-        await client.of(workflowRuns).update({ ...flow, status }, "status");
+        await client.of(workflowRuns).update({ ...workflowRun, status }, "status");
         return true;
       } catch (error) {
         if (!isConflict(error) && !isNotFound(error)) throw error;
@@ -225,7 +225,7 @@ class Episode {
   }
 
   /** Deletes other actors' Runs at any stage, sometimes after creating Runs that consume their artifacts. */
-  async meddler(): Promise<void> {
+  async deleter(): Promise<void> {
     const client = this.client();
     for (let n = 0; this.#working > 0; n++) {
       const { items } = await client.of(runs).list({ namespace });
@@ -275,13 +275,13 @@ class Episode {
     await this.order.run([
       () => this.workflow("one", 2),
       () => this.workflow("two", 1),
-      () => this.meddler(),
+      () => this.deleter(),
       () => this.sweeper(),
       () => this.sweeper(),
     ]);
     // Two Pods share a Runtime and all actors have finished, so only referenced data should remain.
     const store = createFilesystemStore({ files: this.volume, owner, random: this.random, volumeClaimName: "store" });
-    await this.sweep({ client: this.god, store });
+    await this.sweep({ client: this.admin, store });
     const left = await this.volume.list(`${this.volume.root}/runs`, 1000).catch(() => []);
     const referred = await this.referred();
     expect(left.map(({ name }) => name).filter((uid) => !referred.has(uid))).toEqual([]);
@@ -294,7 +294,7 @@ test("in any interleaving of sweep, upload, deletion, retry and crash, exactly t
 }, async () => {
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 1, max: 1_000_000 }), async (seed) => {
-      await new Episode(seed).run();
+      await new SweepScenario(seed).run();
     }),
     { numRuns: 40, endOnFailure: true },
   );

@@ -12,7 +12,7 @@ import { configMaps, persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { signatureHeader } from "#test/support/signature.ts";
 import { timestamp } from "#util/time.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
 
@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const krt = (line: string) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...line.split(" ")]);
+const krt = (line: string) => krtInProcess(cluster.cluster.kubeconfig, ["workflow", ...line.split(" ")]);
 
 async function succeeds(line: string): Promise<{ out: string; err: string }> {
   const { code, out, err } = await krt(line);

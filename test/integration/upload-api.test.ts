@@ -14,14 +14,14 @@ import { systemClock as clock } from "#system/adapters.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { sha256 } from "#util/hash.ts";
 import { frontProxy, requestHeaders } from "../support/extension-server.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 import { bashRuntime, namespace } from "./support/cluster.ts";
 
 const body = JSON.stringify({ digest: `sha256:${sha256("a")}`, sizeBytes: 1, part: { offset: 0, data: btoa("a") } });
 
 /** Starts the server and an agent, which takes the server for `caller`. The Runtime also has a Pod that cannot be reached. */
 async function start(caller: CallerName) {
-  const { client, store } = new AgentWorld();
+  const { client, store } = new AgentFixture();
   await client.of(runtimes).create(bashRuntime());
   for (const name of ["a-unreachable", "b-working"]) {
     const metadata = { name, namespace, labels: { [labels.runtime]: "bash" } };
@@ -46,8 +46,8 @@ async function start(caller: CallerName) {
     const dispatcher = new Agent({ connect: { ...tls, cert, key } });
     const headers = { "x-remote-user": "ada", "content-type": "application/json" };
     const url = `https://localhost:${server.port}${uploadPath(namespace, "bash")}`;
-    const answer = await request(url, { method: "POST", headers, body: text, dispatcher });
-    return { code: answer.statusCode, json: await answer.body.json().finally(() => dispatcher.destroy()) };
+    const response = await request(url, { method: "POST", headers, body: text, dispatcher });
+    return { code: response.statusCode, json: await response.body.json().finally(() => dispatcher.destroy()) };
   };
 }
 

@@ -7,15 +7,15 @@ import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { sha256 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const hour = 3_600_000;
 const namespace = "default";
 const refOf = (text: string) => ({ digest: `sha256:${sha256(text)}`, sizeBytes: text.length });
 
 test("an upload is kept while a Run or a revision of a Function refers to it, and for an hour after its last use", async () => {
-  const world = new AgentWorld();
-  const { client, clock, store } = world;
+  const fixture = new AgentFixture();
+  const { client, clock, store } = fixture;
   const entryOf = (text: string) => uploadTarget(store, refOf(text).digest).runUid;
   async function leftAfterSweep(): Promise<Set<string>> {
     await sweepArtifacts({ client, clock, store, namespace, logger }, hour, new AbortController().signal);
@@ -26,11 +26,13 @@ test("an upload is kept while a Run or a revision of a Function refers to it, an
   }
   const part = { offset: 0, data: Buffer.alloc(uploadPartBytes).toString("base64") };
   await receiveUpload(store, { ...refOf("abandoned"), sizeBytes: 2 * uploadPartBytes, part });
-  await world.createRun("run", { source: { upload: refOf("run") } });
+  await fixture.createRun("run", { source: { upload: refOf("run") } });
   const spec = { runtime: "bash", source: { upload: refOf("template") }, mode: { function: { handler: "a.b" } } };
-  const made = await client.of(functions).create({ metadata: { name: "f", namespace }, spec: { template: { spec } } });
+  const created = await client
+    .of(functions)
+    .create({ metadata: { name: "f", namespace }, spec: { template: { spec } } });
   const revision = { number: 1, hash: "h", name: "f-h", creationTime: timestamp(0), upload: refOf("revision").digest };
-  await client.of(functions).update({ ...made, status: { phase: "Pending", revisions: [revision] } }, "status");
+  await client.of(functions).update({ ...created, status: { phase: "Pending", revisions: [revision] } }, "status");
   clock.advance(2 * hour);
   await receiveUpload(store, refOf("reused"));
   expect(await leftAfterSweep()).toEqual(new Set(["run", "template", "revision", "reused"].map(entryOf)));
@@ -42,7 +44,7 @@ test("an upload is kept while a Run or a revision of a Function refers to it, an
 });
 
 test("a Batch keeps its code, items and results until it is deleted", async () => {
-  const { client, clock, store } = new AgentWorld();
+  const { client, clock, store } = new AgentFixture();
   const sweep = () => sweepArtifacts({ client, clock, store, namespace, logger }, 0, new AbortController().signal);
   for (const text of ["code", "items"])
     await receiveUpload(store, { ...refOf(text), part: { offset: 0, data: btoa(text) } });
@@ -62,8 +64,8 @@ test("a Batch keeps its code, items and results until it is deleted", async () =
   expect(await sweep()).toBe(3);
 });
 
-test("a WorkflowRun keeps its original artifact inputs and those of a Retry until it is deleted", async () => {
-  const { client, clock, store } = new AgentWorld();
+test("a WorkflowRun keeps its original artifact inputs and a Retry's inputs until it is deleted", async () => {
+  const { client, clock, store } = new AgentFixture();
   const sweep = () => sweepArtifacts({ client, clock, store, namespace, logger }, 0, new AbortController().signal);
   async function inputsWith(text: string) {
     await receiveUpload(store, { ...refOf(text), part: { offset: 0, data: btoa(text) } });

@@ -7,7 +7,7 @@ import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.
 import { orNothing } from "#kube/or-nothing.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
 const namespace = "default";
@@ -38,42 +38,42 @@ const faults: Record<string, () => EventFault> = {
 test.each(Object.entries(faults))(
   "an agent whose events arrive %s starts and ends each Run once, and removes an unused workspace",
   async (_, fault) => {
-    const world = new AgentWorld();
+    const fixture = new AgentFixture();
     cleanups.push(() => {
-      world.crash();
-      world.api.close();
+      fixture.crash();
+      fixture.api.close();
     });
-    world.api.faults.onWatchEvent = fault;
+    fixture.api.faults.onWatchEvent = fault;
     const workspace = { name: "ws" };
-    const api = world.client.of(persistentWorkspaces);
-    await world.createWorkspace("ws");
-    world.programs.set("writer", () => ({ durationMs: 10_000, writesFiles: [{ path: "kept", content: "x" }] }));
-    world.programs.set("endless", () => ({ durationMs: 3_600_000 }));
-    world.start();
+    const api = fixture.client.of(persistentWorkspaces);
+    await fixture.createWorkspace("ws");
+    fixture.programs.set("writer", () => ({ durationMs: 10_000, writesFiles: [{ path: "kept", content: "x" }] }));
+    fixture.programs.set("endless", () => ({ durationMs: 3_600_000 }));
+    fixture.start();
     for (const name of ["writer", "endless"]) {
-      await world.createRun(name, { workspace });
-      await world.assign(name);
+      await fixture.createRun(name, { workspace });
+      await fixture.assign(name);
     }
-    await world.createRun("taken-away");
-    await world.assign("taken-away");
-    await world.until(() => world.executor.running.length === 3);
-    await world.client.of(runs).delete({ name: "taken-away", namespace });
-    await world.until(() => world.executor.running.length === 2);
+    await fixture.createRun("taken-away");
+    await fixture.assign("taken-away");
+    await fixture.until(() => fixture.executor.running.length === 3);
+    await fixture.client.of(runs).delete({ name: "taken-away", namespace });
+    await fixture.until(() => fixture.executor.running.length === 2);
 
     await api.delete({ name: "ws", namespace });
-    expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+    expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Succeeded", attempt: 1 });
     // Wait longer than any event's delay. The workspace is still in use.
-    const since = world.clock.now();
-    await world.until(() => world.clock.now() > since + 20_000);
-    expect(await world.files.stat("/workspace/persistent/ws/kept")).toBeDefined();
-    await world.client
+    const since = fixture.clock.now();
+    await fixture.until(() => fixture.clock.now() > since + 20_000);
+    expect(await fixture.files.stat("/workspace/persistent/ws/kept")).toBeDefined();
+    await fixture.client
       .of(runs)
       .patch({ name: "endless", namespace }, { spec: { termination: { mode: "Immediate", message: "enough" } } });
-    expect(await world.untilOver("endless")).toMatchObject({ phase: "Cancelled", attempt: 1 });
-    await world.until(async () => (await orNothing(api.get({ name: "ws", namespace }))) === undefined);
-    expect(await world.files.stat("/workspace/persistent/ws")).toBeUndefined();
-    expect([...world.executor.starts.values()]).toEqual([1, 1, 1]);
-    await world.until(async () => (await world.executor.list()).length === 0);
+    expect(await fixture.untilOver("endless")).toMatchObject({ phase: "Cancelled", attempt: 1 });
+    await fixture.until(async () => (await orNothing(api.get({ name: "ws", namespace }))) === undefined);
+    expect(await fixture.files.stat("/workspace/persistent/ws")).toBeUndefined();
+    expect([...fixture.executor.starts.values()]).toEqual([1, 1, 1]);
+    await fixture.until(async () => (await fixture.executor.list()).length === 0);
   },
 );
 
@@ -109,8 +109,8 @@ test.each(Object.entries(faults))(
     for (const name of ["used", "lost", "deleted"]) {
       // A lost workspace would also be deleted after its TTL, but this one must stay.
       const ttl = name === "lost" ? {} : { ttlSecondsAfterUnused: 60 };
-      const made = { metadata: { name, namespace }, spec: { runtime: "bash", ...ttl } };
-      await plane.create(persistentWorkspaces, made);
+      const manifest = { metadata: { name, namespace }, spec: { runtime: "bash", ...ttl } };
+      await plane.create(persistentWorkspaces, manifest);
     }
     const pod = await makePod("p");
     for (const name of ["used", "lost", "deleted"]) await plane.until(async () => (await phaseOf(name)) === "Bound");

@@ -18,7 +18,7 @@ import { type Cluster, connect } from "#sdk/index.ts";
 import { cachedPython } from "../support/data-python.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 const apps = join(import.meta.dirname, "web-apps");
 let server: TestCluster;
@@ -35,7 +35,8 @@ beforeAll(async () => {
   const { artifactStore: _, ...spec } = bashRuntime({ capacity: { resources: { runs: 16 } } }).spec;
   await server.create(runtimes, { ...bashRuntime(), spec });
   const { data } = await server.client.of(configMaps).get(gatewayAddress);
-  [url, token] = [data?.url ?? "", await server.token()];
+  url = data?.url ?? "";
+  token = await server.token();
   gateway = new Pool(url, { connect: { ca: data?.["ca.crt"] ?? "" } });
   cluster = await connect({ kubeconfig: server.cluster.kubeconfig });
   const sources = { fastapi: "fastapi_app.py", flask: "flask_app.py", express: "express" };
@@ -76,13 +77,13 @@ const open = (name: string, path: string, { method = "GET", headers, ...rest }: 
     headers: { authorization: `Bearer ${token}`, ...headers },
   });
 
-async function ask(...args: Parameters<typeof open>) {
+async function send(...args: Parameters<typeof open>) {
   const { statusCode: code, headers, body } = await open(...args);
   const bytes = Buffer.from(await body.bytes());
   return { code, headers, bytes, text: bytes.toString(), json: () => JSON.parse(bytes.toString()) };
 }
 
-const krt = (...args: string[]) => krtHere(server.cluster.kubeconfig, ["function", ...args]);
+const krt = (...args: string[]) => krtInProcess(server.cluster.kubeconfig, ["function", ...args]);
 
 const drain = (name: string) =>
   server.client.of(runs).patch({ name, namespace }, { spec: { termination: { mode: "Drain" } } });
@@ -97,15 +98,15 @@ describe.each(["fastapi", "flask", "express"])("%s", (name) => {
   test("gets the path, query, headers and its own cookies, but no credentials", async () => {
     const cookie = "sso=secret; kruntimes-app.a=1; kruntimes-app.b=2";
     const headers = { "x-tag": ["a", "b"], cookie, "kruntimes-app-prefix": "/secret" };
-    const seen = (await ask(name, "/echo/caf%C3%A9%20%3F%2541?q=1%262&q=%C3%A9", { headers })).json();
+    const echoedRequest = (await send(name, "/echo/caf%C3%A9%20%3F%2541?q=1%262&q=%C3%A9", { headers })).json();
     const expected = { name: "café ?%41", query: ["1&2", "é"], tags: "a, b", cookie: "a=1; b=2", started: true };
-    expect(seen).toMatchObject(expected);
-    expect(seen.headers).not.toMatch(/secret|authorization/i);
-    expect(seen.headers).not.toContain(token);
+    expect(echoedRequest).toMatchObject(expected);
+    expect(echoedRequest.headers).not.toMatch(/secret|authorization/i);
+    expect(echoedRequest.headers).not.toContain(token);
   });
 
   test("builds URLs below its route, and cannot affect the gateway's origin", async () => {
-    const { code, headers } = await ask(name, "/login");
+    const { code, headers } = await send(name, "/login");
     expect([code, headers.location]).toEqual([302, `${url}${prefixOf(name)}/echo/ada`]);
     expect([headers["set-cookie"]].flat().map((cookie) => cookie?.replace("; SameSite=lax", ""))).toEqual([
       `kruntimes-app.a=1; Path=${prefixOf(name)}`,
@@ -117,18 +118,18 @@ describe.each(["fastapi", "flask", "express"])("%s", (name) => {
 
   test("passes bodies unchanged, and responds to HEAD and with 204 without one", async () => {
     const body = randomBytes(1024 * 1024);
-    const echoed = await ask(name, "", { method: "POST", body, headers: { "content-type": "text/plain" } });
+    const echoed = await send(name, "", { method: "POST", body, headers: { "content-type": "text/plain" } });
     expect([echoed.bytes.equals(body), echoed.headers["content-length"]]).toEqual([true, `${body.length}`]);
-    expect((await ask(name, "/large")).bytes.equals(Buffer.alloc(3_000_000, "x"))).toBe(true);
-    expect(await ask(name, "/", { method: "HEAD" })).toMatchObject({ code: 200, headers: { "content-length": "5" } });
-    const { code, headers } = await ask(name, "/release", { method: "DELETE" });
+    expect((await send(name, "/large")).bytes.equals(Buffer.alloc(3_000_000, "x"))).toBe(true);
+    expect(await send(name, "/", { method: "HEAD" })).toMatchObject({ code: 200, headers: { "content-length": "5" } });
+    const { code, headers } = await send(name, "/release", { method: "DELETE" });
     expect([code, headers["content-length"]]).toEqual([204, undefined]);
   });
 
   test("sends each event as it is produced, while the same process serves other requests", async () => {
     const received: string[] = [];
     for await (const chunk of (await open(name, "/events")).body) {
-      if (received.push(String(chunk)) === 1) await ask(name, "/release", { method: "DELETE" });
+      if (received.push(String(chunk)) === 1) await send(name, "/release", { method: "DELETE" });
     }
     expect(received).toEqual(["data: 1\n\n", "data: 2\n\n"]);
   });
@@ -136,7 +137,7 @@ describe.each(["fastapi", "flask", "express"])("%s", (name) => {
   test("waits for a client that does not read, and stops when the client leaves", async () => {
     const { body } = await open(name, "/endless");
     const counts: number[] = [];
-    const state = async () => (await ask(name, "/state")).json();
+    const state = async () => (await send(name, "/state")).json();
     await expect.poll(async () => counts.unshift((await state()).chunks) > 2 && counts[0] === counts[2]).toBe(true);
     expect(counts[0]).toBeLessThan(1000);
     body.on("error", () => {}).destroy();
@@ -144,7 +145,7 @@ describe.each(["fastapi", "flask", "express"])("%s", (name) => {
   });
 
   test("leaves a stream that fails incomplete", async () => {
-    await expect(ask(name, "/broken")).rejects.toThrow("other side closed");
+    await expect(send(name, "/broken")).rejects.toThrow("other side closed");
     const failed = await krt("call", name, "--path", "/broken");
     expect(failed).toMatchObject({ code: 1, out: "first", err: expect.stringContaining("HandlerFailed") });
   });
@@ -159,30 +160,30 @@ test.each(["fastapi", "flask"])("%s receives an upload", async (name) => {
   form.set("file", new Blob([Uint8Array.of(0, 255, 13, 10)]), "a.bin");
   const encoded = new Response(form);
   const options = { method: "POST", headers: Object.fromEntries(encoded.headers), body: await encoded.bytes() };
-  expect((await ask(name, "/upload", options)).json()).toEqual(["a.bin", "00ff0d0a"]);
+  expect((await send(name, "/upload", options)).json()).toEqual(["a.bin", "00ff0d0a"]);
 });
 
 test("FastAPI's documentation refers to the function's route", async () => {
-  expect((await ask("fastapi", "/docs")).text).toContain(`${prefixOf("fastapi")}/openapi.json`);
-  expect((await ask("fastapi", "/openapi.json")).json().servers).toEqual([{ url: prefixOf("fastapi") }]);
+  expect((await send("fastapi", "/docs")).text).toContain(`${prefixOf("fastapi")}/openapi.json`);
+  expect((await send("fastapi", "/openapi.json")).json().servers).toEqual([{ url: prefixOf("fastapi") }]);
 });
 
 test("Express sends a file, and a redirect to a literal path stays in the application", async () => {
-  expect((await ask("express", "/file")).text).toBe(await readFile(join(apps, "express/app.cjs"), "utf8"));
-  expect((await ask("express", "/literal")).headers.location).toBe(`${prefixOf("express")}/login`);
+  expect((await send("express", "/file")).text).toBe(await readFile(join(apps, "express/app.cjs"), "utf8"));
+  expect((await send("express", "/literal")).headers.location).toBe(`${prefixOf("express")}/login`);
   expect((await krt("call", "express", "--path", "/literal")).err).toMatch(/302\. It redirects to \S+\/http\/login\n/);
 });
 
 test("Express sends files below the dot directories of kruntimes, but keeps its own protections", async () => {
-  expect((await ask("express", "/dependency")).text).toContain("module.exports");
+  expect((await send("express", "/dependency")).text).toContain("module.exports");
   const headers = { "cache-control": "public, max-age=5" };
-  expect(await ask("express", "/temporary?name=report")).toMatchObject({ text: "report", headers });
-  expect((await ask("express", "/temporary?name=.env")).code).toBe(404);
-  expect((await ask("express", "/parent")).code).toBe(403);
+  expect(await send("express", "/temporary?name=report")).toMatchObject({ text: "report", headers });
+  expect((await send("express", "/temporary?name=.env")).code).toBe(404);
+  expect((await send("express", "/parent")).code).toBe(403);
 });
 
 test("the body of a GET request arrives, up to the usual limit", async () => {
-  const get = (body: string | Readable) => ask("express", "/", { body, headers: { "content-type": "text/plain" } });
+  const get = (body: string | Readable) => send("express", "/", { body, headers: { "content-type": "text/plain" } });
   expect((await get("red")).text).toBe("red");
   expect((await get(Readable.from(["r", "ed"]))).text).toBe("red");
   expect((await get("x".repeat(1024 * 1024 + 1))).code).toBe(413);
@@ -196,14 +197,14 @@ test("krt deploys a stock Django project, whose static files work with the manua
   expect((await deployFolder("stock", "--handler", "mysite.asgi:application")).out).toContain(
     `${url}${prefixOf("stock")}/\n`,
   );
-  expect((await ask("stock", "/admin/login/")).text).toContain("Django administration");
+  expect((await send("stock", "/admin/login/")).text).toContain("Django administration");
 
   const manual = await readFile(join(import.meta.dirname, "../../docs/reference/function-behavior.md"), "utf8");
   await appendFile(join(folder, "mysite/settings.py"), /^FORCE_SCRIPT_NAME[^`]+/m.exec(manual)?.[0] ?? "");
   expect(await deployFolder("mysite")).toMatchObject({ code: 0 });
   const style = "/static/admin/css/base.css";
-  expect((await ask("mysite", "/admin/login/")).text).toContain(`href="${prefixOf("mysite")}${style}"`);
-  expect(await ask("mysite", style)).toMatchObject({ code: 200, text: expect.stringContaining("body {") });
+  expect((await send("mysite", "/admin/login/")).text).toContain(`href="${prefixOf("mysite")}${style}"`);
+  expect(await send("mysite", style)).toMatchObject({ code: 200, text: expect.stringContaining("body {") });
 });
 
 test.each(["%00", "%0A", "%E2%82%AC"])("a namespace with %s is a client error", async (character) => {
@@ -213,21 +214,21 @@ test.each(["%00", "%0A", "%E2%82%AC"])("a namespace with %s is a client error", 
 });
 
 test("a WebSocket handshake is rejected with advice", async () => {
-  const { code, text } = await ask("fastapi", "/", { headers: { "sec-websocket-key": "a2V5" } });
+  const { code, text } = await send("fastapi", "/", { headers: { "sec-websocket-key": "a2V5" } });
   expect([code, text]).toEqual([400, expect.stringContaining("do not support WebSockets")]);
 });
 
 test("krt sends requests for a path, and reports an error status", async () => {
   const { out } = await krt("call", "fastapi", "--path", "/../echo/a b?q=é");
   expect(JSON.parse(out)).toMatchObject({ name: "a b", query: ["é"] });
-  const wrong = await krt("call", "fastapi", "--path", "/state", "--method", "put");
-  expect(wrong).toMatchObject({ code: 1, err: expect.stringContaining("HTTP status 405") });
+  const failedCall = await krt("call", "fastapi", "--path", "/state", "--method", "put");
+  expect(failedCall).toMatchObject({ code: 1, err: expect.stringContaining("HTTP status 405") });
   expect((await krt("call", "fastapi", "--path", "state")).err).toContain("must start with a slash");
 });
 
 test("a drain waits for background tasks, and then runs the shutdown hooks", async () => {
   const until = join(await folderOf({}), "released");
-  expect((await ask("fastapi", `/later?until=${until}`, { method: "POST" })).code).toBe(200);
+  expect((await send("fastapi", `/later?until=${until}`, { method: "POST" })).code).toBe(200);
   await drain("fastapi");
   await server.until(runs, "fastapi", ({ status }) => status?.phase === "Finalizing");
   await writeFile(until, "");
@@ -280,12 +281,12 @@ test.each([
   ["listener", "listener.mjs", listener],
 ])("the process of a plain %s survives errors, timeouts and disconnects", async (name, file, source) => {
   await deployFile(name, file, source, { callTimeout: "2s", parallelism: 1 });
-  const [pid] = (await ask(name, "/")).text.split(" ");
-  expect((await ask(name, "/throw")).json()).toMatchObject({ code: 500, message: expect.stringContaining("oops") });
-  expect((await ask(name, "/short")).json()).toMatchObject({ code: 500, reason: "HandlerFailed" });
-  expect((await ask(name, "/hang")).json()).toMatchObject({ code: 504 });
+  const [pid] = (await send(name, "/")).text.split(" ");
+  expect((await send(name, "/throw")).json()).toMatchObject({ code: 500, message: expect.stringContaining("oops") });
+  expect((await send(name, "/short")).json()).toMatchObject({ code: 500, reason: "HandlerFailed" });
+  expect((await send(name, "/hang")).json()).toMatchObject({ code: 504 });
   (await open(name, "/idle")).body.on("error", () => {}).destroy();
-  await expect.poll(async () => (await ask(name, "/")).text).toBe(`${pid} 1`);
+  await expect.poll(async () => (await send(name, "/")).text).toBe(`${pid} 1`);
 });
 
 test.each([
@@ -310,10 +311,10 @@ test("a plain handler cannot affect the gateway's origin, and keeps its other he
   ];
   const originWide = { "service-worker-allowed": "/", "strict-transport-security": "max-age=0" };
   const cookies = [...reserved, ...kept["set-cookie"]];
-  const given = { ...kept, ...originWide, "set-cookie": cookies, "content-security-policy": "img-src 'none'" };
-  const source = `def handle(event, context):\n  return context.response("page", headers=${JSON.stringify(given)})`;
+  const sentHeaders = { ...kept, ...originWide, "set-cookie": cookies, "content-security-policy": "img-src 'none'" };
+  const source = `def handle(event, context):\n  return context.response("page", headers=${JSON.stringify(sentHeaders)})`;
   await deployFile("page", "main.py", source);
-  const { headers } = await ask("page", "/");
+  const { headers } = await send("page", "/");
   expect(headers).toMatchObject(kept);
   expect(Object.keys(originWide).filter((name) => name in headers)).toEqual([]);
   expect(headers["content-security-policy"]).toEqual([expect.stringMatching(/^sandbox /), "img-src 'none'"]);

@@ -6,7 +6,7 @@ import { persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { strictestConfinement } from "#runtime/testing/landlock.ts";
 import { folderOf } from "../support/folders.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 import { startPackageIndex, wheel } from "./support/package-index.ts";
 
 const password = "correct-horse";
@@ -30,7 +30,7 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
-const krt = (...args: string[]) => krtHere(`${cluster.directory}/kubeconfig`, args);
+const krt = (...args: string[]) => krtInProcess(`${cluster.directory}/kubeconfig`, args);
 const job = (...scripts: string[]): JobSpec => ({ "runs-on": "bash", steps: scripts.map((run) => ({ run })) });
 const secret = (key: string) => ({ valueFrom: { secretKeyRef: { name: "index", key } } });
 const indexEnv = () => Object.fromEntries(index.env.map(({ name, value }) => [name, value]));

@@ -8,7 +8,7 @@ import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { persistentVolumeClaims, secrets } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { type GitServer, startGitServer } from "./support/git-server.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 const login = { username: "ada", password: "correct-horse" };
 const named = (name: string) => ({ metadata: { name, namespace } });
@@ -32,7 +32,7 @@ afterAll(async () => {
   await git?.[Symbol.asyncDispose]();
 });
 
-const krt = (...args: string[]) => krtHere(`${cluster.directory}/kubeconfig`, args);
+const krt = (...args: string[]) => krtInProcess(`${cluster.directory}/kubeconfig`, args);
 const release = (version: string, branch?: string) => git.push(`echo ${version} > app/version`, branch);
 const source = (more: object = { directory: "app" }) => ({
   git: { repoURL: git.url, credentialsSecretName: "git", "runs-on": "bash", ...more },

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { type Case, readCase, shownOf, start } from "#test/support/workflow-case.ts";
+import { type Case, readCase, start, summaryOf } from "#test/support/workflow-case.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 
 const directory = `${import.meta.dirname}/workflows`;
@@ -28,12 +28,12 @@ test("there are enough cases", () => {
 });
 
 test.each(cases)("%s", async (name, each) => {
-  const refusal = await started.get(name);
+  const rejection = await started.get(name);
   if (each.refused !== undefined) {
-    expect(refusal).toContain(each.refused);
+    expect(rejection).toContain(each.refused);
     return;
   }
-  expect(refusal).toBeUndefined();
+  expect(rejection).toBeUndefined();
   const run = await cluster.workflowFinished(name);
-  expect(shownOf(run)).toMatchObject(each.expect);
+  expect(summaryOf(run)).toMatchObject(each.expect);
 });

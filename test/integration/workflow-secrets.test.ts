@@ -68,7 +68,7 @@ test.each([
   [{}, "plain", /workflow-secrets/],
   [{ run: "echo ${{ toJSON(env) }}" }, "bash", /is a secret/],
   [{ env: { B: "Bearer ${{ env.A }}" } }, "bash", /is a secret/],
-])("%j on %s fails, and says why", async (step, runtime, message) => {
+])("%j on %s fails, and reports why", async (step, runtime, message) => {
   expect(await stepOf(step, runtime)).toMatchObject({ phase: "Failed", message: expect.stringMatching(message) });
 });
 

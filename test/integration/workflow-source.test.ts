@@ -15,7 +15,7 @@ import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { packSources } from "#sdk/workflows/local-sources.ts";
 import { systemClock } from "#system/adapters.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 const timeout = 180_000;
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
 }, timeout);
 afterAll(() => cluster?.stop());
 
-const krt = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, ["workflow", ...args]);
+const krt = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, ["workflow", ...args]);
 const job = (...steps: StepSpec[]): JobSpec => ({ "runs-on": "bash", steps });
 const finds = (version: string): StepSpec => ({ run: `./bin/check ${version}` });
 const edits: StepSpec = { run: "echo edited > version" };
@@ -123,7 +123,7 @@ test("the items of a batch job find the source, and their results contain only t
   expect(await failures("items")).toEqual({ writesToSource: expect.any(String) });
   const { status } = await cluster.client.of(workflowRuns).get({ name: "items", namespace });
   const name = status?.jobs?.writesToSource?.batchName ?? "";
-  const { out, err } = await krtHere(cluster.cluster.kubeconfig, ["batch", "results", name, "--failed"]);
+  const { out, err } = await krtInProcess(cluster.cluster.kubeconfig, ["batch", "results", name, "--failed"]);
   expect(out + err).toMatch(/bin\/a.* in the source/);
 });
 

@@ -4,7 +4,7 @@ import { apiVersion } from "#api/labels.ts";
 import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { configMaps, persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
-import { krtHere } from "./support/krt-in-process.ts";
+import { krtInProcess } from "./support/krt-in-process.ts";
 
 const named = (name: string) => ({ metadata: { name, namespace } });
 const password = { valueFrom: { secretKeyRef: { name: "db", key: "password" } } };
@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-const krt = (...args: string[]) => krtHere(`${cluster.directory}/kubeconfig`, args);
+const krt = (...args: string[]) => krtInProcess(`${cluster.directory}/kubeconfig`, args);
 
 test("scripts, built-in actions and Batches get the values, and a missing value is never an empty expression", async () => {
   const steps = [

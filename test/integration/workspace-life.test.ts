@@ -40,7 +40,7 @@ const inWorkspace = (name: string, workspace: string, script: string, more: obje
 
 const remove = (name: string) => cluster.client.of(persistentWorkspaces).delete({ name, namespace });
 
-const gone = (name: string) =>
+const untilDeleted = (name: string) =>
   expect
     .poll(
       () =>
@@ -55,7 +55,7 @@ const gone = (name: string) =>
 /** A program that reports that it has started, and runs until {@link release} is called. */
 const held = (name: string) =>
   `echo $$ > ${outside}/${name}.new; mv ${outside}/${name}.new ${outside}/${name}.begun; until test -e ${outside}/${name}.end; do sleep 0.05; done`;
-const begun = (name: string) => expect.poll(() => existsSync(`${outside}/${name}.begun`)).toBe(true);
+const startedAt = (name: string) => expect.poll(() => existsSync(`${outside}/${name}.begun`)).toBe(true);
 const isAlive = async (name: string) =>
   existsSync(`/proc/${(await readFile(`${outside}/${name}.begun`, "utf8")).trim()}`);
 const release = (name: string) => writeFile(`${outside}/${name}.end`, "");
@@ -68,8 +68,8 @@ test("a workspace keeps its files when a Run fails, times out, is cancelled or i
   await cluster.create(runs, inWorkspace("late", "kept", held("late"), { timeout: "1s" }));
   await cluster.create(runs, inWorkspace("cancelled", "kept", `echo 3 > cancelled; ${held("cancelled")}`));
   await cluster.create(runs, inWorkspace("deleted", "kept", `echo 4 > deleted; ${held("deleted")}`));
-  await begun("cancelled");
-  await begun("deleted");
+  await startedAt("cancelled");
+  await startedAt("deleted");
   const termination = { mode: "Immediate" as const };
   await cluster.client.of(runs).patch({ name: "cancelled", namespace }, { spec: { termination } });
   await cluster.client.of(runs).delete({ name: "deleted", namespace });
@@ -87,7 +87,7 @@ test("a workspace keeps its files when a Run fails, times out, is cancelled or i
 test("a workspace in use is deleted after its Run finishes with its files, and no new Run starts", async () => {
   const directory = await workspace("used");
   await cluster.create(runs, inWorkspace("worker", "used", `echo mine > file; ${held("worker")}; cat file`));
-  await begun("worker");
+  await startedAt("worker");
   await remove("used");
   await cluster.until(persistentWorkspaces, "used", ({ status }) => status?.phase === "Released");
   await cluster.create(runs, inWorkspace("next", "used", "ls -A > seen; cat seen"));
@@ -97,7 +97,7 @@ test("a workspace in use is deleted after its Run finishes with its files, and n
   expect(await readFile(`${directory}/file`, "utf8")).toBe("mine\n");
   await release("worker");
   expect((await cluster.finished("worker")).status?.phase).toBe("Succeeded");
-  await gone("used");
+  await untilDeleted("used");
   expect(existsSync(directory)).toBe(false);
   // A new workspace with the same name unblocks the Run, and starts empty.
   await cluster.until(runs, "next", ({ status }) => status?.reason === "WorkspaceNotFound");
@@ -117,12 +117,12 @@ test("an unused workspace and its files are deleted after the TTL, but kept with
   // Set the TTL only now. On a slow machine, it would expire before the Run started.
   const ttl = { spec: { ttlSecondsAfterUnused: 1 } };
   await cluster.client.of(persistentWorkspaces).patch({ name: "short", namespace }, ttl);
-  await gone("short");
+  await untilDeleted("short");
   expect([retained, unlimited, short].map(existsSync)).toEqual([true, true, false]);
   for (const name of ["retained", "unlimited"]) {
     expect((await cluster.get(persistentWorkspaces, name)).status?.phase).toBe("Bound");
     await remove(name);
-    await gone(name);
+    await untilDeleted(name);
   }
   expect([retained, unlimited].map(existsSync)).toEqual([false, false]);
 });
@@ -137,7 +137,7 @@ test("a lost workspace on a claim leaves no files to a successor with the same n
   await cluster.killPod(status?.assignedPod ?? "");
   await cluster.until(persistentWorkspaces, name, (one) => one.status?.phase === "Lost");
   await remove(name);
-  await gone(name);
+  await untilDeleted(name);
   const directory = `${cluster.directory}/claims/${namespace}/files/persistent/${name}`;
   expect(await readFile(`${directory}/dir/file`, "utf8")).toBe("old\n");
   await workspace(name, { runtime: "claimed" });

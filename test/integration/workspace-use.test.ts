@@ -2,119 +2,121 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentWorld } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-world.ts";
 
 const namespace = "default";
 const hour = 3_600_000;
 const directory = "/workspace/persistent/ws";
 const inWorkspace = { workspace: { name: "ws" } };
 
-let world: AgentWorld;
+let fixture: AgentFixture;
 beforeEach(async () => {
-  world = new AgentWorld();
-  await world.createWorkspace("ws");
-  world.programs.set("writer", () => ({ durationMs: 5, writesFiles: [{ path: "kept", content: "x" }] }));
-  for (const name of ["writer", "reader"]) await world.createRun(name, inWorkspace);
-  world.start();
+  fixture = new AgentFixture();
+  await fixture.createWorkspace("ws");
+  fixture.programs.set("writer", () => ({ durationMs: 5, writesFiles: [{ path: "kept", content: "x" }] }));
+  for (const name of ["writer", "reader"]) await fixture.createRun(name, inWorkspace);
+  fixture.start();
 });
 afterEach(() => {
-  world.crash();
-  world.api.close();
+  fixture.crash();
+  fixture.api.close();
 });
 
 const note = (change: object) =>
-  world.client.of(persistentWorkspaces).patch({ name: "ws", namespace }, { status: change }, { subresource: "status" });
+  fixture.client
+    .of(persistentWorkspaces)
+    .patch({ name: "ws", namespace }, { status: change }, { subresource: "status" });
 
 /** Removes the ownership records, as if someone had cleaned up the volume. */
-const cleanOwned = () => world.files.remove("/workspace/.kruntimes/persistent");
+const cleanOwned = () => fixture.files.remove("/workspace/.kruntimes/persistent");
 
 async function restart(): Promise<void> {
-  world.crash();
-  world.start();
-  await world.until(() => world.agent?.ready === true);
+  fixture.crash();
+  fixture.start();
+  await fixture.until(() => fixture.agent?.ready === true);
 }
 
-const isKept = async () => (await world.files.stat(`${directory}/kept`)) !== undefined;
+const isKept = async () => (await fixture.files.stat(`${directory}/kept`)) !== undefined;
 
 test.each([
   ["an hour ahead", hour],
   ["an hour behind", -hour],
   ["right", 0],
 ])("with the controller's clock %s, the next Run finds the previous Run's files", async (_, aheadMs) => {
-  await note({ boundTime: timestamp(world.clock.now() + aheadMs) });
-  await world.assign("writer");
-  expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
-  await note({ lastUsedTime: timestamp(world.clock.now() + aheadMs) });
+  await note({ boundTime: timestamp(fixture.clock.now() + aheadMs) });
+  await fixture.assign("writer");
+  expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
+  await note({ lastUsedTime: timestamp(fixture.clock.now() + aheadMs) });
   await cleanOwned();
   await restart();
-  await world.assign("reader");
-  expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  await fixture.assign("reader");
+  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
   expect(await isKept()).toBe(true);
 });
 
 test("files are kept if the controller has not yet recorded that the workspace was used", async () => {
-  await world.assign("writer");
-  expect(await world.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
+  await fixture.assign("writer");
+  expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
   await cleanOwned();
   await restart();
-  await world.assign("reader");
-  expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  await fixture.assign("reader");
+  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
   expect(await isKept()).toBe(true);
 });
 
 test("a running Run keeps its files while its agent is replaced", async () => {
-  world.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
-  await world.assign("writer");
-  await world.until(isKept);
+  fixture.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
+  await fixture.assign("writer");
+  await fixture.until(isKept);
   await cleanOwned();
   await restart();
-  await world.assign("reader");
-  expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  await fixture.assign("reader");
+  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
   expect(await isKept()).toBe(true);
 });
 
 test("in-memory files are lost in a node restart, even for a Run that was waiting", async () => {
-  world.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
-  await world.assign("writer");
-  await world.until(isKept);
-  world.crash();
-  world.executor.crash();
-  await world.files.remove("/workspace/persistent");
-  world.clock.advance(30_000);
-  world.executor.boot();
-  world.start();
-  expect(await world.untilOver("writer")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
-  await world.assign("reader");
-  expect(await world.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  fixture.programs.set("writer", () => ({ durationMs: 60_000, writesFiles: [{ path: "kept", content: "x" }] }));
+  await fixture.assign("writer");
+  await fixture.until(isKept);
+  fixture.crash();
+  fixture.executor.crash();
+  await fixture.files.remove("/workspace/persistent");
+  fixture.clock.advance(30_000);
+  fixture.executor.boot();
+  fixture.start();
+  expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  await fixture.assign("reader");
+  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("lost files are detected before the controller has recorded that the workspace was used", async () => {
-  await world.assign("writer");
-  await world.untilOver("writer");
-  await world.files.remove("/workspace/persistent");
+  await fixture.assign("writer");
+  await fixture.untilOver("writer");
+  await fixture.files.remove("/workspace/persistent");
   await cleanOwned();
   await restart();
-  await world.assign("reader");
-  expect(await world.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  await fixture.assign("reader");
+  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("a Run on an earlier Pod with the same name does not count as a use of this Pod's workspace", async () => {
-  const now = world.clock.now();
-  await world.move("writer", { type: "ASSIGN", pod: world.identity.name, podUID: "earlier", now });
-  await world.move("writer", { type: "CLAIM", now });
-  await world.move("writer", { type: "CANCEL", message: "not needed", now });
+  const now = fixture.clock.now();
+  await fixture.move("writer", { type: "ASSIGN", pod: fixture.identity.name, podUID: "earlier", now });
+  await fixture.move("writer", { type: "CLAIM", now });
+  await fixture.move("writer", { type: "CANCEL", message: "not needed", now });
   await note({ lastUsedTime: timestamp(now) });
-  await world.assign("reader");
-  expect(await world.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  await fixture.assign("reader");
+  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a removal that fails is tried again", async () => {
-  await world.assign("writer");
-  await world.untilOver("writer");
+  await fixture.assign("writer");
+  await fixture.untilOver("writer");
   let failures = 0;
-  world.hold = (point) => (point === "files.remove" && failures++ < 2 ? Promise.reject(new Error("EIO")) : undefined);
-  const workspaces = world.client.of(persistentWorkspaces);
+  fixture.hold = (point) => (point === "files.remove" && failures++ < 2 ? Promise.reject(new Error("EIO")) : undefined);
+  const workspaces = fixture.client.of(persistentWorkspaces);
   await workspaces.delete({ name: "ws", namespace });
-  await world.until(async () => (await workspaces.list({ namespace })).items.length === 0);
+  await fixture.until(async () => (await workspaces.list({ namespace })).items.length === 0);
   expect([failures > 2, await isKept()]).toEqual([true, false]);
 });

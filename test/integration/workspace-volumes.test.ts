@@ -43,14 +43,15 @@ test("a missing claim is reported in status and Events, and the Pod starts once 
   expect(degraded(degradedRuntime)?.message).toContain(
     'ClaimNotFound: persistentvolumeclaim "files" not found; create it',
   );
-  const noted = async () => (await cluster.client.of(events).list({ namespace })).items.map(({ note }) => note).join();
-  await expect.poll(noted).toContain('persistentvolumeclaim "files" not found');
+  const recordedEvents = async () =>
+    (await cluster.client.of(events).list({ namespace })).items.map(({ note }) => note).join();
+  await expect.poll(recordedEvents).toContain('persistentvolumeclaim "files" not found');
   await cluster.create(persistentVolumeClaims, { ...claim, metadata: { name: "files", namespace } });
   await cluster.ready("kept", 1);
   await succeeds("in-claim", "kept", "true");
   expect(existsSync(`${cluster.directory}/claims/${namespace}/files/runs`)).toBe(true);
-  const healed = await cluster.until(runtimes, "kept", (one) => degraded(one)?.status === "False");
-  expect(degraded(healed)?.reason).toBe("Healthy");
+  const recovered = await cluster.until(runtimes, "kept", (one) => degraded(one)?.status === "False");
+  expect(degraded(recovered)?.reason).toBe("Healthy");
 });
 
 test("an unsupported volume is reported, and the Runtime recovers with another volume", async () => {

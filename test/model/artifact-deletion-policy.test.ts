@@ -1,7 +1,7 @@
 /** Tests the policy for the deletion of artifacts, evaluated as an API server would. */
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
-import { refusals } from "./evaluate-policy.ts";
+import { denials } from "./evaluate-policy.ts";
 
 const completionTime = "2030-01-01T00:00:00.000000Z";
 const finished = { metadata: { name: "a" }, status: { completionTime } };
@@ -18,5 +18,5 @@ test.each<[string, object, object, boolean, string?]>([
   ["a step cannot be marked", step, marked(completionTime), true, "part of a WorkflowRun"],
 ])("%s", (_, oldObject, object, isAuthorized, message) => {
   const write = { operation: "UPDATE", resource: "workflowruns", oldObject, object, isAuthorized } as const;
-  expect(refusals("artifact-deletion", write)).toEqual(message ? [expect.stringContaining(message)] : []);
+  expect(denials("artifact-deletion", write)).toEqual(message ? [expect.stringContaining(message)] : []);
 });

@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from "vitest";
-import { arrangedPaths, cover, nameOf, shownBy } from "./arranged-paths.ts";
-import { arrangedCharts, arrangementsOf } from "./arrangements/index.ts";
+import { arrangedPaths, cover, coveredBy, nameOf } from "./arranged-paths.ts";
+import { arrangedStatecharts, arrangementsOf } from "./arrangements/index.ts";
 import { coverageOf, coverageTable } from "./coverage.ts";
 import { modelled } from "./models.ts";
 import { judge, play } from "./play.ts";
@@ -12,12 +12,14 @@ const isFull = process.env.KRT_MODEL === "full";
 const replays = new Map(modelled.map((each) => [each.name, new Replay(each)]));
 const played = new Map<string, number>();
 afterAll(() => {
-  const rows = [...replays].map(([chart, replay]) => coverageOf("components", replay, played.get(chart) ?? 0));
+  const rows = [...replays].map(([statechart, replay]) =>
+    coverageOf("components", replay, played.get(statechart) ?? 0),
+  );
   process.stdout.write(coverageTable(rows));
 });
 
 test("every statechart has arrangements, and none are obsolete", () => {
-  expect([...arrangedCharts].sort()).toEqual(modelled.map(({ name }) => name).sort());
+  expect([...arrangedStatecharts].sort()).toEqual(modelled.map(({ name }) => name).sort());
 });
 
 describe.each(modelled)("$name", (each) => {
@@ -28,13 +30,13 @@ describe.each(modelled)("$name", (each) => {
   const paths = isFull ? all : cover(all);
 
   test("the statechart's events and arrangements match one to one", () => {
-    const events = new Set(replay.chart.transitions.map(({ event }) => event));
+    const events = new Set(replay.statechart.transitions.map(({ event }) => event));
     expect([...arrangements.events].sort()).toEqual([...events].sort());
   });
 
   test("the arrangeable paths cover every transition", () => {
-    const shown = new Set(paths.flatMap(shownBy));
-    expect(replay.chart.transitions.map(({ id }) => id).filter((id) => !shown.has(id))).toEqual([]);
+    const covered = new Set(paths.flatMap(coveredBy));
+    expect(replay.statechart.transitions.map(({ id }) => id).filter((id) => !covered.has(id))).toEqual([]);
   });
 
   test.each(paths.map((path) => [nameOf(path), path] as const))("%s", async (_, path) => {
@@ -44,7 +46,7 @@ describe.each(modelled)("$name", (each) => {
 
   test("the real components reached every state and took every transition", () => {
     const { taken, states } = replays.get(name) ?? replay;
-    expect([...taken].sort()).toEqual(replay.chart.transitions.map(({ id }) => id).sort());
-    expect([...states].sort()).toEqual(replay.chart.states.map((state) => state.name).sort());
+    expect([...taken].sort()).toEqual(replay.statechart.transitions.map(({ id }) => id).sort());
+    expect([...states].sort()).toEqual(replay.statechart.states.map((state) => state.name).sort());
   });
 });

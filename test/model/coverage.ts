@@ -5,11 +5,11 @@ const head = ["chart", "replay", "states", "transitions", "refusals", "paths", "
 
 /** Returns a replay's coverage of its statechart so far, as a row of the table that the model tests print. */
 export function coverageOf(kind: "pure" | "components", replay: Replay, paths: number | string): string[] {
-  const { name, states, transitions } = replay.chart;
+  const { name, states, transitions } = replay.statechart;
   const parts = [
     `${replay.states.size}/${states.length}`,
     `${replay.taken.size}/${transitions.length}`,
-    `${replay.refused.size}/${replay.refusable.size}`,
+    `${replay.refused.size}/${replay.rejectable.size}`,
   ];
   return [name, kind, ...parts, String(paths), String(replay.steps)];
 }

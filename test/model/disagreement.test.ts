@@ -17,15 +17,15 @@ test("a scheduler whose placements the statechart rejects retries after a delay"
   // A rejected event is only offered to the statechart, and never sent.
   const offers = vi.spyOn(mutant.machine, "getTransitionData");
   const arrangements = arrangementsOf("run");
-  const stage = await arrangements.scenes[0]?.build();
-  if (stage === undefined) throw new RangeError("no scene");
+  const fixture = await arrangements.scenarios[0]?.build();
+  if (fixture === undefined) throw new RangeError("no scenario");
   try {
-    await arrangements.perform(stage, { type: "ASSIGN" });
+    await arrangements.perform(fixture, { type: "ASSIGN" });
     for (let n = 0; n < 100; n++) await turn();
     const tries = offers.mock.calls.filter(([, event]) => event.type === "ASSIGN").length;
     expect(tries).toBeGreaterThan(0);
     expect(tries).toBeLessThan(10);
   } finally {
-    await stage.stop();
+    await fixture.stop();
   }
 });

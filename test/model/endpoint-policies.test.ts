@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refusals, type Write } from "./evaluate-policy.ts";
+import { denials, type Write } from "./evaluate-policy.ts";
 
 type Case = [title: string, write: Omit<Write, "resource">, isAdmitted: boolean];
 
@@ -24,7 +24,7 @@ test.each<Case>([
   ["a user writes an ordinary Lease", { ...ann, object: lease(undefined) }, true],
   ["an administrator restores it", { ...ann, isAuthorized: true, object: lease("a") }, true],
 ])("only the agent of a Pod publishes an endpoint in its Lease: %s", (_, write, isAdmitted) => {
-  expect(refusals("leases-endpoints", { ...write, resource: "leases" })).toEqual(
+  expect(denials("leases-endpoints", { ...write, resource: "leases" })).toEqual(
     isAdmitted ? [] : [expect.stringContaining("only the agent of Pod own-pod")],
   );
 });
@@ -43,7 +43,7 @@ test.each<Case>([
   ["a forced upgrade removes the keys", { ...ann, ...update(keys({ a: "1" }), keys()) }, true],
   ["a user writes in another namespace", { ...ann, namespace: "n", object: keys({ a: "1" }) }, true],
 ])("only a caller publishes its keys: %s", (_, write, isAdmitted) => {
-  expect(refusals("caller-keys", { namespace: "kruntimes", ...write, resource: "configmaps" })).toEqual(
+  expect(denials("caller-keys", { namespace: "kruntimes", ...write, resource: "configmaps" })).toEqual(
     isAdmitted ? [] : [expect.stringContaining("only the component that owns ConfigMap k-gateway-keys")],
   );
 });
@@ -59,7 +59,7 @@ test.each<Case>([
   ["a user removes the CA", { ...ann, ...update(published, address({ url: "a" })) }, false],
   ["a user leaves the data unchanged", { ...ann, ...update(published, published) }, true],
 ])("only the installer and the gateway publish the gateway's address: %s", (_, write, isAdmitted) => {
-  expect(refusals("gateway-address", { namespace: "kube-public", ...write, resource: "configmaps" })).toEqual(
+  expect(denials("gateway-address", { namespace: "kube-public", ...write, resource: "configmaps" })).toEqual(
     isAdmitted ? [] : [expect.stringContaining("ann may not set the address or the CA")],
   );
 });

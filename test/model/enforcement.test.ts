@@ -25,11 +25,16 @@ import { memberCases, noStatuses, stepCases } from "./write-cases.ts";
 
 const namespace = "default";
 const jobs = { build: { "runs-on": "bash", steps: [{ name: "test", run: "true" }] } };
-const workflow = { chart: "workflow-run", resource: workflowRuns, phases: workflowRunPhases, spec: { jobs } } as const;
+const workflow = {
+  statechart: "workflow-run",
+  resource: workflowRuns,
+  phases: workflowRunPhases,
+  spec: { jobs },
+} as const;
 const kinds = [
-  { chart: "run", resource: runs, phases: runPhases, spec: { runtime: "bash", source: { inline: "true" } } },
+  { statechart: "run", resource: runs, phases: runPhases, spec: { runtime: "bash", source: { inline: "true" } } },
   {
-    chart: "function",
+    statechart: "function",
     resource: functions,
     phases: functionPhases,
     spec: {
@@ -42,16 +47,21 @@ const kinds = [
       },
     },
   },
-  { chart: "batch", resource: batches, phases: batchPhases, spec: { runtime: "bash", args: ["true"], completions: 1 } },
   {
-    chart: "persistent-workspace",
+    statechart: "batch",
+    resource: batches,
+    phases: batchPhases,
+    spec: { runtime: "bash", args: ["true"], completions: 1 },
+  },
+  {
+    statechart: "persistent-workspace",
     resource: persistentWorkspaces,
     phases: workspacePhases,
     spec: { runtime: "bash" },
   },
   workflow,
   {
-    chart: "workflow-action",
+    statechart: "workflow-action",
     resource: workflowActions,
     phases: workflowActionPhases,
     spec: { workflowRef: { name: "ci" }, action: "Stop" },
@@ -88,7 +98,7 @@ function store(of: (typeof kinds)[number], status: object | undefined): void {
 }
 
 /** HTTP status of a write; 200 when it was stored. */
-async function answer(write: Promise<unknown>): Promise<number> {
+async function statusCodeOf(write: Promise<unknown>): Promise<number> {
   try {
     await write;
     return 200;
@@ -98,10 +108,10 @@ async function answer(write: Promise<unknown>): Promise<number> {
   }
 }
 
-group.each(kinds)("$chart", (kind) => {
-  const { chart, phases } = kind;
+group.each(kinds)("$statechart", (kind) => {
+  const { statechart, phases } = kind;
   const resource = kind.resource as unknown as ResourceType<Subject>;
-  const { moves } = transitionTable(describe(lifecycle(chart).machine));
+  const { moves } = transitionTable(describe(lifecycle(statechart).machine));
   const admits = (from: string, to: string) => (moves[from]?.includes(to) ? 200 : 422);
   const api = () => client.of(resource);
   const put = async (status: unknown) => api().update({ ...(await api().get(ref)), status } as Subject, "status");
@@ -112,7 +122,7 @@ group.each(kinds)("$chart", (kind) => {
       for (const to of phases) {
         for (const write of [() => put({ phase: to }), () => patch({ status: { phase: to } })]) {
           store(kind, { phase: from });
-          expect(await answer(write()), `${from} -> ${to}`).toBe(admits(from, to));
+          expect(await statusCodeOf(write()), `${from} -> ${to}`).toBe(admits(from, to));
         }
       }
     }
@@ -123,7 +133,7 @@ group.each(kinds)("$chart", (kind) => {
       const writes = [() => put(null), () => put(undefined), () => patch({ status: null })];
       for (const write of writes) {
         store(kind, { phase: from, reason: "Because" });
-        expect(await answer(write()), from).toBe(admits(from, "Pending"));
+        expect(await statusCodeOf(write()), from).toBe(admits(from, "Pending"));
         const { phase } = (await api().get(ref)).status as { phase: string };
         expect(phase).toBe(admits(from, "Pending") === 200 ? "Pending" : from);
       }
@@ -133,23 +143,27 @@ group.each(kinds)("$chart", (kind) => {
   test("a status with a missing or unknown phase is rejected", async () => {
     for (const status of noStatuses) {
       store(kind, { phase: "Pending" });
-      expect(await answer(put(status)), JSON.stringify(status)).not.toBe(200);
+      expect(await statusCodeOf(put(status)), JSON.stringify(status)).not.toBe(200);
     }
-    expect(await answer(patch({ status: { phase: null } }))).toBe(422);
+    expect(await statusCodeOf(patch({ status: { phase: null } }))).toBe(422);
   });
 
   test("a new object is Pending, whatever status it specifies", async () => {
-    const made = await api().create({ metadata: ref, spec: kind.spec, status: { phase: "Running" } } as New<Subject>);
-    expect(made.status).toEqual({ phase: "Pending", observedGeneration: -1 });
+    const created = await api().create({
+      metadata: ref,
+      spec: kind.spec,
+      status: { phase: "Running" },
+    } as New<Subject>);
+    expect(created.status).toEqual({ phase: "Pending", observedGeneration: -1 });
   });
 
   test("the first write to a new object must follow the statechart from its initial state", async () => {
     for (const [index, to] of phases.entries()) {
-      const made = await api().create({
+      const created = await api().create({
         metadata: { name: `new-${index}`, namespace },
         spec: kind.spec,
       } as New<Subject>);
-      expect(await answer(api().update({ ...made, status: { phase: to } } as Subject, "status")), to).toBe(
+      expect(await statusCodeOf(api().update({ ...created, status: { phase: to } } as Subject, "status")), to).toBe(
         admits("Pending", to),
       );
     }
@@ -158,13 +172,13 @@ group.each(kinds)("$chart", (kind) => {
   test("an object that never had a status can start only as Pending", async () => {
     for (const to of phases) {
       store(kind, undefined);
-      expect(await answer(put({ phase: to })), to).toBe(to === "Pending" ? 200 : 422);
+      expect(await statusCodeOf(put({ phase: to })), to).toBe(to === "Pending" ? 200 : 422);
     }
   });
 
   test("a write of the object itself leaves the status alone", async () => {
-    const made = await api().create({ metadata: ref, spec: kind.spec } as New<Subject>);
-    const updated = await api().update({ ...made, status: { phase: "Running" } } as Subject);
+    const created = await api().create({ metadata: ref, spec: kind.spec } as New<Subject>);
+    const updated = await api().update({ ...created, status: { phase: "Running" } } as Subject);
     expect(updated.status).toEqual({ phase: "Pending", observedGeneration: -1 });
   });
 });
@@ -175,6 +189,6 @@ test.each(Object.entries({ ...memberCases, ...stepCases }))(
     store(workflow, { phase: "Running" });
     const api = client.of(workflowRuns as unknown as ResourceType<Subject>);
     const write = api.update({ ...(await api.get(ref)), status: { phase: "Running", ...status } } as Subject, "status");
-    expect(await answer(write)).toBe(code);
+    expect(await statusCodeOf(write)).toBe(code);
   },
 );

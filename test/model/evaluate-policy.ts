@@ -25,7 +25,7 @@ export interface Write {
 }
 
 /** Returns the messages of the validations that fail. Match conditions that check a permission count as met. */
-export function refusals(name: string, write: Write): string[] {
+export function denials(name: string, write: Write): string[] {
   const { operation = "CREATE", resource, namespace = "n", username = controller, isAuthorized = false } = write;
   const { pod = { name: "own-pod", uid: "own-uid" }, object = null, oldObject = null } = write;
   const policy = policies.find((each) => each.name === name);
@@ -44,8 +44,8 @@ export function refusals(name: string, write: Write): string[] {
       throw error;
     }
   };
-  const asked = policy.matchConditions.filter(({ expression }) => !expression.includes("authorizer"));
-  if (asked.some(({ expression }) => evaluate(expression, {}) === false)) return [];
+  const conditions = policy.matchConditions.filter(({ expression }) => !expression.includes("authorizer"));
+  if (conditions.some(({ expression }) => evaluate(expression, {}) === false)) return [];
   const variables: Record<string, unknown> = {};
   for (const { name: variable, expression } of policy.variables) {
     variables[variable] = expression.includes("authorizer") ? isAuthorized : evaluate(expression, variables);

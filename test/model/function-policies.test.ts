@@ -1,6 +1,6 @@
 /** Tests the policies for the replicas and revisions of Functions, evaluated as an API server would. */
 import { expect, test } from "vitest";
-import { refusals, type Write } from "./evaluate-policy.ts";
+import { denials, type Write } from "./evaluate-policy.ts";
 
 const ownedBy = (kind: string, uid = "1", apiVersion = "kruntimes.io/v1alpha1") => ({
   metadata: {
@@ -28,12 +28,12 @@ test.each<[string, Omit<Write, "resource">, number]>([
     1,
   ],
 ])("%s", (_, write, count) => {
-  expect(refusals("functions-replicas", { ...write, resource: "runs" })).toHaveLength(count);
+  expect(denials("functions-replicas", { ...write, resource: "runs" })).toHaveLength(count);
 });
 
 test("the controller can delete only the ControllerRevisions of Functions", () => {
   const deletion = (oldObject: object) =>
-    refusals("controller-revisions", { operation: "DELETE", resource: "controllerrevisions", oldObject });
+    denials("controller-revisions", { operation: "DELETE", resource: "controllerrevisions", oldObject });
   expect(deletion(replica)).toEqual([]);
   expect(deletion(ownedBy("StatefulSet", "1", "apps/v1"))).toHaveLength(1);
   expect(deletion(plain)).toHaveLength(1);

@@ -37,13 +37,13 @@ class Subject {
   /** Applies an event as its writer would. A writer of an earlier release preserves the history, but does not add to it. */
   send(event: Event, { isOld = false, skewMs = 0 } = {}): this {
     const { kind, object } = this;
-    const chart = kindLifecycles.find((each) => each.kind === kind);
-    if (chart?.persistence === undefined) throw new Error(`${kind} has no statechart`);
+    const statechart = kindLifecycles.find((each) => each.kind === kind);
+    if (statechart?.persistence === undefined) throw new Error(`${kind} has no statechart`);
     this.#seconds += 100;
     const now = at(this.#seconds) + skewMs;
-    const before = chart.persistence.restore(object.status);
-    const { snapshot, taken } = step<AnyStateMachine>(chart.machine, before, { ...event, now });
-    const status = chart.persistence.toStatus(snapshot);
+    const before = statechart.persistence.restore(object.status);
+    const { snapshot, taken } = step<AnyStateMachine>(statechart.machine, before, { ...event, now });
+    const status = statechart.persistence.toStatus(snapshot);
     if (snapshot.value !== before.value || (snapshot !== before && /^(SAVE|RESTORED)/.test(event.type))) {
       const { reason: stored } = status as { readonly reason?: string };
       const hasFailed = kind !== "WorkflowAction" && ["Failed", "Timeout"].includes(snapshot.value);

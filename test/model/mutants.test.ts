@@ -3,7 +3,7 @@ import { describe as describeChart } from "#machines/lib/describe.ts";
 import { arrangedPaths } from "./arranged-paths.ts";
 import { arrangementsOf } from "./arrangements/index.ts";
 import { modelled } from "./models.ts";
-import { deleted, Hunt, type Mutant, negated, retargeted, unchanged, unguarded } from "./mutants.ts";
+import { deleted, type Mutant, MutantTester, negated, retargeted, unchanged, unguarded } from "./mutants.ts";
 import { isFoundByComponents } from "./mutation.ts";
 
 /**
@@ -23,13 +23,13 @@ test("a statechart that rejects an expired deadline is detected", async () => {
 });
 
 describe.each(modelled)("$name", (each) => {
-  const hunt = new Hunt(each);
+  const tester = new MutantTester(each);
   const control = unchanged(each).filter((_, index) => index % 5 === 0);
   const survivors = (mutants: readonly Mutant[]) =>
-    mutants.filter((mutant) => !hunt.finds(mutant, "memory")).map(({ name }) => name);
+    mutants.filter((mutant) => !tester.finds(mutant, "memory")).map(({ name }) => name);
 
   test("an unchanged statechart has no findings", () => {
-    for (const each of control) expect(hunt.finds(each, "memory"), each.name).toBe(false);
+    for (const each of control) expect(tester.finds(each, "memory"), each.name).toBe(false);
   });
 
   test("detects a deleted transition", () => {
@@ -47,7 +47,7 @@ describe.each(modelled)("$name", (each) => {
   test("also detects a wrong target through the status", () => {
     if (each.persistence === undefined) return;
     const few = retargeted(each).filter((_, index) => index % 20 === 0);
-    expect(few.filter((mutant) => !hunt.finds(mutant, "status")).map(({ name }) => name)).toEqual([]);
+    expect(few.filter((mutant) => !tester.finds(mutant, "status")).map(({ name }) => name)).toEqual([]);
   });
 
   test("the real components fail with a deleted transition", async () => {

@@ -5,7 +5,7 @@ import type { modelled } from "./models.ts";
 import { type Carrier, Replay } from "./replay.ts";
 import { coveringPaths, type Paths } from "./walk.ts";
 
-type Modelled = (typeof modelled)[number];
+type ModelledStatechart = (typeof modelled)[number];
 
 /** A statechart with one mutation. */
 export interface Mutant {
@@ -36,17 +36,17 @@ interface Config {
 }
 
 /** Returns mutants without any mutation. A finding in these is a bug in the detection. */
-export function unchanged({ machine }: Modelled): Mutant[] {
+export function unchanged({ machine }: ModelledStatechart): Mutant[] {
   return sitesOf(machine).map((site) => mutant(machine, site, "is as it was", [site.branch]));
 }
 
 /** Returns one mutant for each deleted transition. */
-export function deleted({ machine }: Modelled): Mutant[] {
+export function deleted({ machine }: ModelledStatechart): Mutant[] {
   return sitesOf(machine).map((site) => mutant(machine, site, "is gone", []));
 }
 
 /** Returns one mutant for each way to redirect a transition. */
-export function retargeted({ machine }: Modelled): Mutant[] {
+export function retargeted({ machine }: ModelledStatechart): Mutant[] {
   const states = Object.keys(machine.states);
   return sitesOf(machine).flatMap((site) =>
     states
@@ -56,7 +56,7 @@ export function retargeted({ machine }: Modelled): Mutant[] {
 }
 
 /** Returns one mutant for each negated guard. */
-export function negated({ machine }: Modelled): Mutant[] {
+export function negated({ machine }: ModelledStatechart): Mutant[] {
   type Guard = (args: unknown, params: unknown) => boolean;
   const known = machine.implementations.guards as Readonly<Record<string, Guard>>;
   return guardedSitesOf(machine).map((site) => {
@@ -70,7 +70,7 @@ export function negated({ machine }: Modelled): Mutant[] {
 }
 
 /** Returns one mutant for each guard that is made always true. */
-export function unguarded({ machine }: Modelled): Mutant[] {
+export function unguarded({ machine }: ModelledStatechart): Mutant[] {
   return guardedSitesOf(machine).map((site) =>
     mutant(machine, site, "has no guard", [withGuard(machine, site, undefined)]),
   );
@@ -111,10 +111,10 @@ function mutant(
   const on = { ...old?.on, [event]: branches.toSpliced(index, 1, ...by) };
   const mutated = { ...config, states: { ...config.states, [state]: { ...old, on } } };
   const implementations = { ...machine.implementations, guards: { ...machine.implementations.guards, ...guards } };
-  const made = createMachine(mutated as unknown as Parameters<typeof createMachine>[0]).provide(
+  const mutatedMachine = createMachine(mutated as unknown as Parameters<typeof createMachine>[0]).provide(
     implementations as Parameters<AnyStateMachine["provide"]>[0],
   );
-  return { name, state, event, branch: index, machine: made };
+  return { name, state, event, branch: index, machine: mutatedMachine };
 }
 
 /** A path with the `STATE EVENT` of each step of its prefix, and the state in which the prefix ends. */
@@ -125,11 +125,11 @@ interface Trace {
 }
 
 /** Detects mutants on the paths of the original statechart, because walking a mutant may never end. */
-export class Hunt {
-  readonly #of: Modelled;
+export class MutantTester {
+  readonly #of: ModelledStatechart;
   readonly #traces: readonly Trace[];
 
-  constructor(of: Modelled) {
+  constructor(of: ModelledStatechart) {
     // Omit the schema, which treats all phases alike and is slow to compile.
     const { schema: _, ...rest } = of;
     this.#of = rest;

@@ -3,24 +3,24 @@ import { type ArrangedPath, arrangedPaths, cover } from "./arranged-paths.ts";
 import { arrangementsOf } from "./arrangements/index.ts";
 import { type Recorded, substitute } from "./arrangements/recorder.ts";
 import type { modelled } from "./models.ts";
-import { deleted, Hunt, type Mutant, negated, retargeted, unguarded } from "./mutants.ts";
+import { deleted, type Mutant, MutantTester, negated, retargeted, unguarded } from "./mutants.ts";
 import { judge, play } from "./play.ts";
 import { Replay } from "./replay.ts";
 
-type Modelled = (typeof modelled)[number];
+type ModelledStatechart = (typeof modelled)[number];
 
 /** The replays, each of which detects mutants independently. */
 export type Finder = "pure" | "status" | "components";
 
 export interface Tally {
-  readonly chart: string;
+  readonly statechart: string;
   readonly faults: number;
   readonly by: Readonly<Record<Finder, { readonly tried: number; readonly missed: readonly string[] }>>;
   /** Names of the mutants that no replay detected. */
   readonly survivors: readonly string[];
 }
 
-/** How long to wait for an event, in virtual milliseconds. Every scene takes less than two minutes. */
+/** How long to wait for an event, in virtual milliseconds. Every scenario takes less than two minutes. */
 const timeoutMs = 180_000;
 
 /**
@@ -28,8 +28,8 @@ const timeoutMs = 180_000;
  * transition, every negated guard, and one wrong target per transition. They cannot detect most always-true guards, because
  * their observers check before sending.
  */
-export async function huntAll(of: Modelled): Promise<Tally> {
-  const hunt = new Hunt(of);
+export async function testAllMutants(of: ModelledStatechart): Promise<Tally> {
+  const tester = new MutantTester(of);
   const retargets = retargeted(of);
   const thorough = new Set([...deleted(of), ...oneForEachSite(retargets), ...negated(of)]);
   const faults = [...new Set([...thorough, ...retargets, ...unguarded(of)])];
@@ -37,14 +37,14 @@ export async function huntAll(of: Modelled): Promise<Tally> {
   const by: Record<Finder, Count> = { pure: none(), status: none(), components: none() };
   const survivors: string[] = [];
   for (const mutant of faults) {
-    const found = [note(by.pure, mutant, hunt.finds(mutant, "memory"))];
-    if (of.persistence !== undefined) found.push(note(by.status, mutant, hunt.finds(mutant, "status")));
+    const found = [note(by.pure, mutant, tester.finds(mutant, "memory"))];
+    if (of.persistence !== undefined) found.push(note(by.status, mutant, tester.finds(mutant, "status")));
     if (thorough.has(mutant)) {
       found.push(note(by.components, mutant, await isFoundByComponents(of, mutant, paths)));
     }
     if (!found.includes(true)) survivors.push(mutant.name);
   }
-  return { chart: of.name, faults: faults.length, by, survivors };
+  return { statechart: of.name, faults: faults.length, by, survivors };
 }
 
 interface Count {
@@ -68,7 +68,7 @@ function oneForEachSite(mutants: readonly Mutant[]): Mutant[] {
 
 /** Runs the real components with the mutant, on the paths through the mutated location. */
 export async function isFoundByComponents(
-  of: Modelled,
+  of: ModelledStatechart,
   { state, event, machine }: Mutant,
   paths: readonly ArrangedPath[],
 ): Promise<boolean> {
@@ -81,7 +81,7 @@ export async function isFoundByComponents(
     for (const path of passing) {
       const records = await playBy(of, machine, path);
       judge(
-        records.filter(({ chart }) => chart === of.name),
+        records.filter(({ statechart }) => statechart === of.name),
         replays,
       );
     }
@@ -92,7 +92,11 @@ export async function isFoundByComponents(
 }
 
 /** Plays a path while the components use another statechart, and then checks their behaviour against the original. */
-async function playBy(of: Modelled, machine: AnyStateMachine, path: ArrangedPath): Promise<readonly Recorded[]> {
+async function playBy(
+  of: ModelledStatechart,
+  machine: AnyStateMachine,
+  path: ArrangedPath,
+): Promise<readonly Recorded[]> {
   const undo = substitute(of.machine, machine);
   try {
     return await play(of, arrangementsOf(of.name), path, timeoutMs);

@@ -1,6 +1,6 @@
 /** Tests the ownership policies, evaluated as an API server would. */
 import { expect, test } from "vitest";
-import { refusals, type Write } from "./evaluate-policy.ts";
+import { denials, type Write } from "./evaluate-policy.ts";
 
 const owner = (kind: string, uid = "1", isController = true) => ({
   apiVersion: kind === "ReplicaSet" ? "apps/v1" : "kruntimes.io/v1alpha1",
@@ -15,34 +15,34 @@ const owned = (by: object | undefined, rest: object = {}, name = "runtime-bash")
 });
 
 const ofWorkflow = owned(owner("WorkflowRun"));
-const notYours = [expect.stringMatching(/^ann may not set a WorkflowRun as the controller/)];
+const notOwnerMessage = [expect.stringMatching(/^ann may not set a WorkflowRun as the controller/)];
 
-const children: Record<string, { write: Omit<Write, "resource">; refused: unknown[] }> = {
-  "a Run in the place of a step": { write: { username: "ann", object: ofWorkflow }, refused: notYours },
+const children: Record<string, { write: Omit<Write, "resource">; denied: unknown[] }> = {
+  "a Run in the place of a step": { write: { username: "ann", object: ofWorkflow }, denied: notOwnerMessage },
   "a Run that is given to a WorkflowRun later": {
     write: { username: "ann", operation: "UPDATE", object: ofWorkflow, oldObject: owned(undefined) },
-    refused: notYours,
+    denied: notOwnerMessage,
   },
   "a step that is given to another WorkflowRun": {
     write: { username: "ann", operation: "UPDATE", object: owned(owner("WorkflowRun", "2")), oldObject: ofWorkflow },
-    refused: notYours,
+    denied: notOwnerMessage,
   },
   "a step that gets a label": {
     write: { username: "ann", operation: "UPDATE", object: ofWorkflow, oldObject: ofWorkflow },
-    refused: [],
+    denied: [],
   },
   "a Run that goes with a WorkflowRun, which does not control it": {
     write: { username: "ann", object: owned(owner("WorkflowRun", "1", false)) },
-    refused: [],
+    denied: [],
   },
-  "a Run without an owner": { write: { username: "ann", object: owned(undefined) }, refused: [] },
-  "a step by the controller": { write: { object: ofWorkflow }, refused: [] },
+  "a Run without an owner": { write: { username: "ann", object: owned(undefined) }, denied: [] },
+  "a step by the controller": { write: { object: ofWorkflow }, denied: [] },
 };
 
 test.each(Object.entries(children))(
   "who may create objects that a WorkflowRun controls: %s",
-  (_, { write, refused }) => {
-    expect(refusals("workflowruns-children", { ...write, resource: "runs" })).toEqual(refused);
+  (_, { write, denied }) => {
+    expect(denials("workflowruns-children", { ...write, resource: "runs" })).toEqual(denied);
   },
 );
 
@@ -64,7 +64,7 @@ const restored = (name: string, ownerReferences: readonly object[] = []) => {
   return { metadata: { ...metadata, labels: { ...metadata.labels, "app.kubernetes.io/managed-by": "kruntimes" } } };
 };
 
-const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
+const ofRuntimes: Record<string, { write: Write; denied: boolean }> = {
   "the adoption of a restored ServiceAccount": {
     write: {
       resource: "serviceaccounts",
@@ -72,99 +72,99 @@ const ofRuntimes: Record<string, { write: Write; refused: boolean }> = {
       object: held([runtime]),
       oldObject: restored("runtime-bash"),
     },
-    refused: false,
+    denied: false,
   },
   "the adoption of a restored ReplicaSet": {
     write: { resource: "replicasets", operation: "UPDATE", object: pool, oldObject: restored("runtime-bash-1") },
-    refused: true,
+    denied: true,
   },
-  "the removal of a restored ReplicaSet": { write: removal("replicasets", restored("runtime-bash-1")), refused: false },
+  "the removal of a restored ReplicaSet": { write: removal("replicasets", restored("runtime-bash-1")), denied: false },
   "the removal of a labeled ReplicaSet with another name": {
     write: removal("replicasets", restored("web")),
-    refused: true,
+    denied: true,
   },
   "the removal of a labeled ReplicaSet with another owner": {
     write: removal("replicasets", restored("runtime-bash-1", [owner("Deployment")])),
-    refused: true,
+    denied: true,
   },
-  "the ReplicaSet of a Runtime": { write: { resource: "replicasets", object: pool }, refused: false },
-  "its removal": { write: { resource: "replicasets", operation: "DELETE", oldObject: pool }, refused: false },
+  "the ReplicaSet of a Runtime": { write: { resource: "replicasets", object: pool }, denied: false },
+  "its removal": { write: { resource: "replicasets", operation: "DELETE", oldObject: pool }, denied: false },
   "a ReplicaSet of a Deployment": {
     write: { resource: "replicasets", operation: "DELETE", oldObject: owned({ ...runtime, apiVersion: "apps/v1" }) },
-    refused: true,
+    denied: true,
   },
   "a ReplicaSet that it takes over": {
     write: { resource: "replicasets", operation: "UPDATE", object: pool, oldObject: owned(undefined) },
-    refused: true,
+    denied: true,
   },
   "Pods with another identity": {
     write: { resource: "replicasets", object: owned(runtime, template("default"), "bash-1") },
-    refused: true,
+    denied: true,
   },
-  "a ServiceAccount of a Runtime": { write: { resource: "serviceaccounts", object: owned(runtime) }, refused: false },
+  "a ServiceAccount of a Runtime": { write: { resource: "serviceaccounts", object: owned(runtime) }, denied: false },
   "another ServiceAccount": {
     write: { resource: "serviceaccounts", object: owned(runtime, {}, "default") },
-    refused: true,
+    denied: true,
   },
   "the binding of an agent": {
     write: { resource: "rolebindings", object: owned(runtime, binding("runtime-bash")) },
-    refused: false,
+    denied: false,
   },
   "a binding with another owner": {
     write: { resource: "rolebindings", object: owned(runtime, binding("default")) },
-    refused: true,
+    denied: true,
   },
   "the removal of a binding of people": {
     write: { resource: "rolebindings", operation: "DELETE", oldObject: owned(undefined) },
-    refused: true,
+    denied: true,
   },
   "the removal of a ServiceAccount that is left over": {
     write: removal("serviceaccounts", held([role])),
-    refused: false,
+    denied: false,
   },
-  "the removal of a binding that is left over": { write: removal("rolebindings", held([role])), refused: false },
+  "the removal of a binding that is left over": { write: removal("rolebindings", held([role])), denied: false },
   "the removal of a NetworkPolicy that is left over": {
     write: removal("networkpolicies", held([role])),
-    refused: false,
+    denied: false,
   },
-  "the removal of a ServiceAccount without an owner": { write: removal("serviceaccounts", held([])), refused: true },
+  "the removal of a ServiceAccount without an owner": { write: removal("serviceaccounts", held([])), denied: true },
   "the removal of a NetworkPolicy without an owner": {
     write: removal("networkpolicies", owned(undefined)),
-    refused: true,
+    denied: true,
   },
   "the removal of another ServiceAccount of a role": {
     write: removal("serviceaccounts", held([role], "ci")),
-    refused: true,
+    denied: true,
   },
-  "the removal of a ReplicaSet of a role": { write: removal("replicasets", held([role])), refused: true },
+  "the removal of a ReplicaSet of a role": { write: removal("replicasets", held([role])), denied: true },
   "a ServiceAccount that is left over, for the next Runtime of the name": {
     write: { resource: "serviceaccounts", operation: "UPDATE", object: held([runtime, role]), oldObject: held([role]) },
-    refused: false,
+    denied: false,
   },
   "a change of one that is left over, for nobody": {
     write: { resource: "serviceaccounts", operation: "UPDATE", object: held([role]), oldObject: held([role]) },
-    refused: true,
+    denied: true,
   },
   "a PodDisruptionBudget for the Pods of the Runtime": {
     write: {
       resource: "poddisruptionbudgets",
       object: owned(runtime, { spec: { selector: { matchLabels: { "kruntimes.io/runtime": "bash" } } } }),
     },
-    refused: false,
+    denied: false,
   },
   "a PodDisruptionBudget for all Pods": {
     write: { resource: "poddisruptionbudgets", object: owned(runtime, { spec: { selector: {} } }) },
-    refused: true,
+    denied: true,
   },
   "a NetworkPolicy for all Pods": {
     write: { resource: "networkpolicies", object: owned(runtime, { spec: { podSelector: {} } }) },
-    refused: true,
+    denied: true,
   },
 };
 
-test.each(Object.entries(ofRuntimes))("what the controller may write: %s", (_, { write, refused }) => {
-  expect(refusals("controller-objects", write).length > 0).toBe(refused);
-  expect(refusals("controller-objects", { ...write, username: "ann" })).toEqual([]);
+test.each(Object.entries(ofRuntimes))("what the controller may write: %s", (_, { write, denied }) => {
+  expect(denials("controller-objects", write).length > 0).toBe(denied);
+  expect(denials("controller-objects", { ...write, username: "ann" })).toEqual([]);
 });
 
 const pod = (annotations: object, labels: object = { "kruntimes.io/runtime": "bash" }, image = "a") => ({
@@ -173,34 +173,34 @@ const pod = (annotations: object, labels: object = { "kruntimes.io/runtime": "ba
 });
 const draining = { "kruntimes.io/draining": "now", note: "a" };
 
-const marks: Record<string, { object: object; oldObject: object; refused: boolean }> = {
-  "a mark on a Pod of a pool": { object: pod(draining), oldObject: pod({ note: "a" }), refused: false },
-  "its removal": { object: pod({ note: "a" }), oldObject: pod(draining), refused: false },
+const marks: Record<string, { object: object; oldObject: object; denied: boolean }> = {
+  "a mark on a Pod of a pool": { object: pod(draining), oldObject: pod({ note: "a" }), denied: false },
+  "its removal": { object: pod({ note: "a" }), oldObject: pod(draining), denied: false },
   "the label that allows eviction": {
     object: pod({}, { "kruntimes.io/runtime": "bash", "kruntimes.io/evictable": "true" }),
     oldObject: pod({}),
-    refused: false,
+    denied: false,
   },
   "another label": {
     object: pod({}, { "kruntimes.io/runtime": "bash", app: "db" }),
     oldObject: pod({}),
-    refused: true,
+    denied: true,
   },
-  "the loss of another label": { object: pod({}, {}), oldObject: pod({}), refused: true },
-  "another annotation": { object: pod({ note: "b" }), oldObject: pod({ note: "a" }), refused: true },
-  "the loss of another annotation": { object: pod({}), oldObject: pod({ note: "a" }), refused: true },
-  "another image": { object: pod({}, undefined, "b"), oldObject: pod({}), refused: true },
-  "a Pod with another owner": { object: pod(draining, {}), oldObject: pod({ note: "a" }, {}), refused: true },
+  "the loss of another label": { object: pod({}, {}), oldObject: pod({}), denied: true },
+  "another annotation": { object: pod({ note: "b" }), oldObject: pod({ note: "a" }), denied: true },
+  "the loss of another annotation": { object: pod({}), oldObject: pod({ note: "a" }), denied: true },
+  "another image": { object: pod({}, undefined, "b"), oldObject: pod({}), denied: true },
+  "a Pod with another owner": { object: pod(draining, {}), oldObject: pod({ note: "a" }, {}), denied: true },
 };
 
-test.each(Object.entries(marks))("what the controller may change in Pods: %s", (_, { refused, ...objects }) => {
-  expect(refusals("controller-pods", { resource: "pods", operation: "UPDATE", ...objects }).length > 0).toBe(refused);
+test.each(Object.entries(marks))("what the controller may change in Pods: %s", (_, { denied, ...objects }) => {
+  expect(denials("controller-pods", { resource: "pods", operation: "UPDATE", ...objects }).length > 0).toBe(denied);
 });
 
 test("an agent writes the Lease of its Runtime and no other", () => {
   const username = "system:serviceaccount:n:runtime-bash";
   const write = (name: string) =>
-    refusals("leases-agents", { resource: "leases", username, object: { metadata: { name } } });
+    denials("leases-agents", { resource: "leases", username, object: { metadata: { name } } });
   expect(write("runtime-bash-sweep")).toEqual([]);
   expect(write("own-pod")).toEqual([]);
   expect(write("leader")).toEqual([
@@ -224,8 +224,8 @@ test.each([
   ["removing an annotation", changed({ role: "a", note: "b" }, { role: "a" }), false],
 ])("setting annotations of a ServiceAccount requires permission to patch it: %s", (_, change, needsPermission) => {
   const write = { ...change, resource: "runtimes", username: "ann" };
-  expect(refusals("runtimes-service-account", write)).toEqual(
+  expect(denials("runtimes-service-account", write)).toEqual(
     needsPermission ? [expect.stringContaining("requires the verb patch on ServiceAccount runtime-bash")] : [],
   );
-  expect(refusals("runtimes-service-account", { ...write, isAuthorized: true })).toEqual([]);
+  expect(denials("runtimes-service-account", { ...write, isAuthorized: true })).toEqual([]);
 });

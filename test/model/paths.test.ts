@@ -27,7 +27,7 @@ describe.each(modelled)("$name", (each) => {
   };
 
   test("the statechart's events and samples match one to one", () => {
-    const events = new Set(replay.chart.transitions.map((transition) => transition.event));
+    const events = new Set(replay.statechart.transitions.map((transition) => transition.event));
     expect(Object.keys(walk.samples).sort()).toEqual([...events].sort());
     for (const samples of Object.values(walk.samples)) expect(samples.length).toBeGreaterThan(0);
   });
@@ -37,9 +37,9 @@ describe.each(modelled)("$name", (each) => {
   });
 
   test("the paths cover every state, transition and guard outcome", () => {
-    expect([...replay.states].sort()).toEqual(replay.chart.states.map((state) => state.name).sort());
-    expect([...replay.taken].sort()).toEqual(replay.chart.transitions.map((transition) => transition.id).sort());
-    expect([...replay.refused].sort()).toEqual([...replay.refusable].sort());
+    expect([...replay.states].sort()).toEqual(replay.statechart.states.map((state) => state.name).sort());
+    expect([...replay.taken].sort()).toEqual(replay.statechart.transitions.map((transition) => transition.id).sort());
+    expect([...replay.refused].sort()).toEqual([...replay.rejectable].sort());
   });
 
   test("every reachable path is walked", () => {

@@ -36,18 +36,18 @@ const clock = systemClock;
 /** Creates an API server that records its requests. */
 function arrange() {
   const api = new TinyApi();
-  const asked = new Set<string>();
-  api.before = (request) => void asked.add(permissionFor(request));
+  const usedPermissions = new Set<string>();
+  api.before = (request) => void usedPermissions.add(permissionFor(request));
   const transport: Transport = {
     ...memoryTransport(api, clock),
     async streamBytes(request) {
-      asked.add(permissionFor(request));
+      usedPermissions.add(permissionFor(request));
       return (async function* () {})();
     },
   };
   return {
     api,
-    asked,
+    usedPermissions,
     deps: { client: createClient(transport), clock, random: seededRandom(1), logger: silentLogger },
   };
 }
@@ -55,22 +55,22 @@ function arrange() {
 type Deps = ReturnType<typeof arrange>["deps"];
 
 /** Emits one Event and then repeats it. */
-async function warn(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
+async function warn(deps: Deps, usedPermissions: ReadonlySet<string>): Promise<void> {
   const recorder = createRecorder({ ...deps, component: "kruntimes.io/test", instance: "a" });
-  const about = { apiVersion: "v1", kind: "Pod", name: "a", namespace };
-  recorder.event(about, "Warning", "CertificateExpiring", "soon");
-  await eventually("the Event is there", () => asked.has("create events.events.k8s.io"));
-  recorder.event(about, "Warning", "CertificateExpiring", "soon");
+  const involvedObject = { apiVersion: "v1", kind: "Pod", name: "a", namespace };
+  recorder.event(involvedObject, "Warning", "CertificateExpiring", "soon");
+  await eventually("the Event is there", () => usedPermissions.has("create events.events.k8s.io"));
+  recorder.event(involvedObject, "Warning", "CertificateExpiring", "soon");
   await recorder.close();
 }
 
 /** Looks for a function, and reports a call. */
-async function route(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
+async function route(deps: Deps, usedPermissions: ReadonlySet<string>): Promise<void> {
   const router = new FunctionRouter({ ...deps, replica: "a", link: () => expect.unreachable() });
   await router.start();
   await expect(router.endpoints.find(namespace, "a")).rejects.toThrow('function "a" not found');
   await eventually("both kinds are watched", () =>
-    ["runs", "functions"].every((kind) => asked.has(`watch ${kind}.kruntimes.io`)),
+    ["runs", "functions"].every((kind) => usedPermissions.has(`watch ${kind}.kruntimes.io`)),
   );
   router.metrics.begin(namespace, "a")(200, undefined);
   await router.close();
@@ -79,19 +79,19 @@ async function route(deps: Deps, asked: ReadonlySet<string>): Promise<void> {
 const sorted = (permissions: Iterable<string>) => [...new Set(permissions)].sort();
 
 test("the webhook has exactly the permissions that its code needs", async () => {
-  const { asked, deps } = arrange();
+  const { usedPermissions, deps } = arrange();
   const { inSlices: _, mayUse, mayStart, mayRestore, workflowPage, ...reads } = liveLookups(() => deps.client, clock);
   for (const read of Object.values(reads)) expect(await read(namespace, "a")).toBeUndefined();
   await workflowPage(namespace);
   await mayStart({ username: "ann", groups: [] }, namespace).catch(() => {});
   await mayRestore({ username: "ann", groups: [] }, namespace, "a").catch(() => {});
   await mayUse({ username: "ann", groups: [] }, namespace, "a").catch(() => {}); // the response is not meaningful
-  await warn(deps, asked);
-  expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/webhook.yaml")));
+  await warn(deps, usedPermissions);
+  expect(sorted(usedPermissions)).toEqual(sorted(chartPermissions("rbac/webhook.yaml")));
 });
 
 test("the run-extension-api has exactly the permissions that its code needs", async () => {
-  const { api, asked, deps } = arrange();
+  const { api, usedPermissions, deps } = arrange();
   const stopping = new AbortController();
   const { signal } = stopping;
 
@@ -102,7 +102,7 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   leave();
 
   await api.handle({ method: "POST", path: pathOf(pods, { namespace }), body: { metadata: { name: "a", namespace } } });
-  asked.delete("create pods");
+  usedPermissions.delete("create pods");
   const log = await podLogs(deps).open({ namespace, name: "a", uid: undefined }, false, signal);
   await log.has(undefined, 0);
   await log.close();
@@ -119,7 +119,7 @@ test("the run-extension-api has exactly the permissions that its code needs", as
     path: pathOf(configMaps, { namespace }),
     body: { metadata: { name: "k-run-extension-api-keys", namespace } },
   });
-  for (const made of ["pods", "configmaps"]) asked.delete(`create ${made}`);
+  for (const created of ["pods", "configmaps"]) usedPermissions.delete(`create ${created}`);
   const link = tlsLink({
     ...deps,
     installation: { namespace, name: "k" },
@@ -131,9 +131,9 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   await expect(keptLogs({ ...deps, link }).open(wanted, signal)).rejects.toThrow("has not published its address");
   const batch = { metadata: { name: "a", namespace }, spec: { runtime: "r", args: ["true"], completions: 1 } };
   await api.handle({ method: "POST", path: pathOf(batches, { namespace }), body: batch });
-  asked.delete("create batches.kruntimes.io");
+  usedPermissions.delete("create batches.kruntimes.io");
   await expect(relayResults({ ...deps, link }, batch.metadata, { wait: "true" })).rejects.toThrow("not found");
-  await route(deps, asked);
+  await route(deps, usedPermissions);
   const upload = { digest: `sha256:${"0".repeat(64)}`, sizeBytes: 1 };
   await expect(relayUpload({ ...deps, link }, { namespace, name: "r" }, upload)).rejects.toThrow("not found");
   const archive = sqliteArchive(":memory:");
@@ -141,16 +141,16 @@ test("the run-extension-api has exactly the permissions that its code needs", as
   await archive.close();
   const session = { namespace, name: "a" };
   await expect(requireCreate(deps.client.transport)({ user: "ann", groups: [] }, session)).rejects.toThrow("check");
-  await warn(deps, asked);
-  expect(sorted(asked)).toEqual(
+  await warn(deps, usedPermissions);
+  expect(sorted(usedPermissions)).toEqual(
     sorted([...chartPermissions("rbac/run-extension-api.yaml"), ...chartPermissions("_caller-keys.tpl")]),
   );
   stopping.abort();
 });
 
 test("the gateway has exactly the permissions that its code needs, and otherwise uses the caller's token", async () => {
-  const { api, asked, deps } = arrange();
-  await route(deps, asked);
+  const { api, usedPermissions, deps } = arrange();
+  await route(deps, usedPermissions);
   const { transport } = deps.client;
   const access = new AccessControl({ transport, clock, authenticate: tokenReviews(transport) });
   await access.user("Bearer x").catch(() => {}); // the responses are not meaningful
@@ -158,16 +158,16 @@ test("the gateway has exactly the permissions that its code needs, and otherwise
   const status = { phase: "Ready", startTime: "2020-01-01T00:00:00Z" };
   const sandbox = { metadata: { name: "sandbox", namespace }, spec: { timeout: "1m", mode: { session: {} } }, status };
   await api.handle({ method: "POST", path: pathOf(runs, { namespace }), body: sandbox });
-  asked.delete("create runs.kruntimes.io");
+  usedPermissions.delete("create runs.kruntimes.io");
   await keepRunning("sandbox", 300, { ...deps, namespace }, new AbortController().signal);
-  expect(sorted(asked)).toEqual(sorted(chartPermissions("rbac/gateway.yaml")));
+  expect(sorted(usedPermissions)).toEqual(sorted(chartPermissions("rbac/gateway.yaml")));
 });
 
 test("a standby replica has the Lease permissions that its code needs", async () => {
-  const { asked, deps } = arrange();
+  const { usedPermissions, deps } = arrange();
   const identity = { namespace, name: "kruntimes-scheduler", identity: "a" };
   const election = createLeaseElection({ ...deps, ...identity, retryPeriodMs: 10 });
-  const lead = () => eventually("the Lease is renewed", () => asked.has("update leases.coordination.k8s.io"));
+  const lead = () => eventually("the Lease is renewed", () => usedPermissions.has("update leases.coordination.k8s.io"));
   await election.run(async () => void (await lead()), new AbortController().signal);
-  expect(sorted(asked)).toEqual(sorted(chartPermissions("_rbac.tpl")));
+  expect(sorted(usedPermissions)).toEqual(sorted(chartPermissions("_rbac.tpl")));
 });

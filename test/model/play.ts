@@ -1,11 +1,11 @@
 import { stableJson } from "#util/json.ts";
 import type { ArrangedPath, ArrangedStep } from "./arranged-paths.ts";
-import type { AnyArrangements, Stage } from "./arrangements/arranged.ts";
+import type { AnyArrangements, Fixture } from "./arrangements/arranged.ts";
 import { type Recorded, Recorder } from "./arrangements/recorder.ts";
 import type { modelled } from "./models.ts";
 import { drawnTransition, type Replay } from "./replay.ts";
 
-type Modelled = (typeof modelled)[number];
+type ModelledStatechart = (typeof modelled)[number];
 
 /** How long to wait for an event, in virtual milliseconds. */
 const timeoutMs = 600_000;
@@ -17,38 +17,38 @@ const timeoutMs = 600_000;
  * @returns every event that a component sent to any statechart
  */
 export async function play(
-  of: Modelled,
+  of: ModelledStatechart,
   arrangements: AnyArrangements,
   path: ArrangedPath,
   limitMs = timeoutMs,
 ): Promise<readonly Recorded[]> {
   const recorder = new Recorder();
-  let stage: Stage | undefined;
+  let fixture: Fixture | undefined;
   try {
-    stage = await path.scene.build();
+    fixture = await path.scenario.build();
     const begin = recorder.records.length;
     let cursor = begin;
     for (const each of path.steps) {
-      await arrangements.perform(stage, each.event);
+      await arrangements.perform(fixture, each.event);
       const find = () => recorder.records.findIndex((record, index) => index >= cursor && isStep(of, each, record));
       try {
-        await stage.until(() => find() >= 0, limitMs);
+        await fixture.until(() => find() >= 0, limitMs);
       } catch (cause) {
         const found = new Set(recorder.records.slice(cursor).map((record) => summarize(of, record)));
         throw new Error(`${describeStep(each)} did not happen; since then: ${[...found].join(", ")}`, { cause });
       }
       cursor = find() + 1;
     }
-    await checkEnd(of, stage, path, recorder.records.slice(begin));
+    await checkEnd(of, fixture, path, recorder.records.slice(begin));
     return recorder.records.slice(begin);
   } finally {
-    await stage?.stop();
+    await fixture?.stop();
     recorder.stop();
   }
 }
 
-function isStep(of: Modelled, { event, from, transition }: ArrangedStep, record: Recorded): boolean {
-  if (record.chart !== of.name || record.event.type !== event.type || record.before.value !== from) return false;
+function isStep(of: ModelledStatechart, { event, from, transition }: ArrangedStep, record: Recorded): boolean {
+  if (record.statechart !== of.name || record.event.type !== event.type || record.before.value !== from) return false;
   if (drawnTransition(of.machine, record.before, record.event)?.id !== transition?.id) return false;
   return wording(event) === wording(record.event);
 }
@@ -64,12 +64,17 @@ function wording(event: object): string {
   return stableJson([reason, steps && phases(steps), jobs && phases(jobs)]);
 }
 
-async function checkEnd(of: Modelled, stage: Stage, path: ArrangedPath, records: readonly Recorded[]): Promise<void> {
+async function checkEnd(
+  of: ModelledStatechart,
+  fixture: Fixture,
+  path: ArrangedPath,
+  records: readonly Recorded[],
+): Promise<void> {
   const end = path.steps.at(-1);
   const expected = end?.transition?.to ?? end?.from;
-  await stage.until(async () => ((await stage.state()) ?? expected) === expected, 0);
+  await fixture.until(async () => ((await fixture.state()) ?? expected) === expected, 0);
   const moves = records
-    .filter(({ chart, before, after }) => chart === of.name && before.value !== after.value)
+    .filter(({ statechart, before, after }) => statechart === of.name && before.value !== after.value)
     .map(({ before, after }) => `${before.value} -> ${after.value}`);
   const wanted = path.steps.flatMap(({ transition }) =>
     transition?.changesState ? [`${transition.from} -> ${transition.to}`] : [],
@@ -81,25 +86,26 @@ async function checkEnd(of: Modelled, stage: Stage, path: ArrangedPath, records:
     if (index < 0) throw new Error(`${move} is missing among ${moves.join(", ")}`);
     extra.splice(index, 1);
   }
-  if (!path.scene.hasNeighbours && extra.length > 0) {
+  if (!path.scenario.hasNeighbours && extra.length > 0) {
     throw new Error(`besides ${wanted.join(", ")} there was ${extra.join(", ")}`);
   }
 }
 
 /** Checks the components' behaviour against the statecharts and their oracles, and records the coverage. */
 export function judge(records: readonly Recorded[], replays: ReadonlyMap<string, Replay>): void {
-  for (const { chart, before, event, after, effects } of records) {
-    const replay = replays.get(chart);
-    if (replay === undefined) throw new RangeError(`no replay of the ${chart} chart`);
+  for (const { statechart, before, event, after, effects } of records) {
+    const replay = replays.get(statechart);
+    if (replay === undefined) throw new RangeError(`no replay of the ${statechart} chart`);
     const again = replay.step(before, event);
     const was = stableJson([replay.statusOf(after), effects]);
     const is = stableJson([replay.statusOf(again), replay.lastEffects]);
-    if (was !== is) throw new Error(`${chart}: ${JSON.stringify(event)} led to\n  ${was}\nand the chart says\n  ${is}`);
+    if (was !== is)
+      throw new Error(`${statechart}: ${JSON.stringify(event)} led to\n  ${was}\nand the chart says\n  ${is}`);
   }
 }
 
-function summarize(of: Modelled, { chart, before, event }: Recorded): string {
-  if (chart !== of.name) return `(${chart}: ${event.type})`;
+function summarize(of: ModelledStatechart, { statechart, before, event }: Recorded): string {
+  if (statechart !== of.name) return `(${statechart}: ${event.type})`;
   return drawnTransition(of.machine, before, event)?.id ?? `${before.value} ${event.type} refused`;
 }
 

@@ -19,10 +19,10 @@ const users = {
 } as const;
 
 const kinds = [
-  { chart: "run", policy: "runs-status", phases: runPhases },
-  { chart: "persistent-workspace", policy: "persistentworkspaces-status", phases: workspacePhases },
-  { chart: "workflow-run", policy: "workflowruns-status", phases: workflowRunPhases },
-  { chart: "workflow-action", policy: "workflowactions-status", phases: workflowActionPhases },
+  { statechart: "run", policy: "runs-status", phases: runPhases },
+  { statechart: "persistent-workspace", policy: "persistentworkspaces-status", phases: workspacePhases },
+  { statechart: "workflow-run", policy: "workflowruns-status", phases: workflowRunPhases },
+  { statechart: "workflow-action", policy: "workflowactions-status", phases: workflowActionPhases },
 ] as const;
 
 const policies = admissionPolicies({ ...users, release: { namespace: "kruntimes", name: "kruntimes" } });
@@ -36,15 +36,15 @@ interface Request {
   readonly override?: boolean;
 }
 
-interface Answer {
+interface Decision {
   /** The rejection messages. */
-  readonly refused: readonly string[];
+  readonly denied: readonly string[];
   /** The audit log annotations. Undefined if evaluation fails, which rejects the request. */
   readonly audited: readonly unknown[];
 }
 
 /** Evaluates a policy as an API server does. An evaluation error rejects the request. */
-function review(name: string, { username, object, oldObject, pod, override = false }: Request): Answer {
+function review(name: string, { username, object, oldObject, pod, override = false }: Request): Decision {
   const policy = policies.find((each) => each.name === name);
   if (policy === undefined) throw new RangeError(name);
   const extra = pod && {
@@ -66,23 +66,23 @@ function review(name: string, { username, object, oldObject, pod, override = fal
     variables[variable] = variable === "override" ? override : evaluate(expression, variables);
   }
   return {
-    refused: policy.validations
+    denied: policy.validations
       .filter(({ expression }) => evaluate(expression, variables) !== true)
       .map(({ messageExpression }) => String(evaluate(messageExpression, variables))),
     audited: policy.auditAnnotations.map(({ valueExpression }) => evaluate(valueExpression, variables)),
   };
 }
 
-const refusals = (name: string, request: Request) => review(name, request).refused;
+const denials = (name: string, request: Request) => review(name, request).denied;
 
 const assigned = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1, attempt: 1 };
 const own = { name: "p", uid: "u" };
 const run = (phase: string, status: object = assigned) => ({ status: { phase, ...status } });
 
-for (const { chart, policy, phases } of kinds) {
-  test(`for every pair of phases and every identity, the policy of ${chart} says what the chart says`, () => {
-    const machine = lifecycles.find(({ name }) => name === chart)?.machine;
-    if (machine === undefined) throw new RangeError(chart);
+for (const { statechart, policy, phases } of kinds) {
+  test(`for every pair of phases and every identity, the policy of ${statechart} matches the statechart`, () => {
+    const machine = lifecycles.find(({ name }) => name === statechart)?.machine;
+    if (machine === undefined) throw new RangeError(statechart);
     const tables = writerTables(describe(machine));
     let admitted = 0;
     for (const [writer, username] of Object.entries(users)) {
@@ -90,10 +90,10 @@ for (const { chart, policy, phases } of kinds) {
         for (const to of phases) {
           const request = { username, object: run(to), oldObject: run(from), pod: own };
           const expected = tables[writer as keyof typeof users]?.moves[from]?.includes(to) ?? false;
-          expect(refusals(policy, request).length === 0, `${writer}: ${from} to ${to}`).toBe(expected);
+          expect(denials(policy, request).length === 0, `${writer}: ${from} to ${to}`).toBe(expected);
           // An override admits everything, and marks would-be rejections in the audit log.
           expect(review(policy, { ...request, override: true })).toEqual({
-            refused: [],
+            denied: [],
             audited: [expected ? "" : expect.stringMatching(` from ${from} to ${to}$`)],
           });
           if (expected) admitted++;
@@ -106,7 +106,7 @@ for (const { chart, policy, phases } of kinds) {
 
 test("a rejected transition names the writer and both phases", () => {
   const request = { username: users.scheduler, object: run("Succeeded"), oldObject: run("Running") };
-  expect(refusals("runs-status", request)).toEqual([
+  expect(denials("runs-status", request)).toEqual([
     `${users.scheduler} (as scheduler) may not move this Run from Running to Succeeded; see docs/statecharts/run.md`,
   ]);
 });
@@ -115,41 +115,41 @@ const claim = { object: run("Running"), oldObject: run("Scheduled") };
 const onlyOwn =
   "an agent may only write the status of Runs that are assigned to its own Pod, and must use the token of that Pod; this Run is assigned to Pod p";
 
-const fence: Record<string, { request: Omit<Request, "username">; refused: string[] }> = {
-  "the agent of the Pod claims": { request: { ...claim, pod: own }, refused: [] },
-  "the agent of another Pod does not": { request: { ...claim, pod: { name: "q", uid: "v" } }, refused: [onlyOwn] },
+const fence: Record<string, { request: Omit<Request, "username">; denied: string[] }> = {
+  "the agent of the Pod claims": { request: { ...claim, pod: own }, denied: [] },
+  "the agent of another Pod does not": { request: { ...claim, pod: { name: "q", uid: "v" } }, denied: [onlyOwn] },
   "a token of an earlier Pod of the same name is stale": {
     request: { ...claim, pod: { name: "p", uid: "old" } },
-    refused: [onlyOwn],
+    denied: [onlyOwn],
   },
-  "a token that is bound to no Pod is worth nothing": { request: claim, refused: [onlyOwn] },
+  "a token that is bound to no Pod is worth nothing": { request: claim, denied: [onlyOwn] },
   "an unassigned Run has no agent": {
     request: { object: run("Pending", {}), oldObject: run("Pending", {}), pod: own },
-    refused: [onlyOwn.replace("Pod p", "no Pod")],
+    denied: [onlyOwn.replace("Pod p", "no Pod")],
   },
   "an agent hands back": {
     request: { object: run("Pending", { assignmentEpoch: 1 }), oldObject: run("Scheduled"), pod: own },
-    refused: [],
+    denied: [],
   },
   "an agent cannot hand on to another Pod": {
     request: { object: run("Running", { ...assigned, assignedPod: "q" }), oldObject: run("Scheduled"), pod: own },
-    refused: ["an agent may clear the assignment of a Run, but may not change it"],
+    denied: ["an agent may clear the assignment of a Run, but may not change it"],
   },
   "an agent cannot raise the epoch": {
     request: { object: run("Running", { ...assigned, assignmentEpoch: 2 }), oldObject: run("Scheduled"), pod: own },
-    refused: ["an agent may clear the assignment of a Run, but may not change it"],
+    denied: ["an agent may clear the assignment of a Run, but may not change it"],
   },
-  "a user with the override permission can do anything": { request: { ...claim, override: true }, refused: [] },
+  "a user with the override permission can do anything": { request: { ...claim, override: true }, denied: [] },
 };
 
-test.each(Object.entries(fence))("%s", (_, { request, refused }) => {
-  expect(refusals("runs-status", { username: users.agent, ...request })).toEqual(refused);
+test.each(Object.entries(fence))("%s", (_, { request, denied }) => {
+  expect(denials("runs-status", { username: users.agent, ...request })).toEqual(denied);
 });
 
 test("an override works on a phase that the statechart lacks, and is audited", () => {
   const request = { username: "somebody", object: run("Failed"), oldObject: run("Frozen"), override: true };
   expect(review("runs-status", request)).toEqual({
-    refused: [],
+    denied: [],
     audited: ["Run from Frozen to Failed"],
   });
 });
@@ -185,61 +185,61 @@ const saving = (metadata: object = {}) =>
   );
 const report = { annotations: { [annotations.transferReport]: "{}" } };
 
-const workspaceFence: Record<string, { request: Omit<Request, "username">; refused: string[] }> = {
-  "the agent takes its finalizer away": { request: { object: after, oldObject: before, pod: own }, refused: [] },
+const workspaceFence: Record<string, { request: Omit<Request, "username">; denied: string[] }> = {
+  "the agent takes its finalizer away": { request: { object: after, oldObject: before, pod: own }, denied: [] },
   "the last finalizer goes with the list": {
     request: {
       object: workspace({ deletionTimestamp: deleted }),
       oldObject: workspace({ deletionTimestamp: deleted, finalizers: [workspaceFinalizer] }),
       pod: own,
     },
-    refused: [],
+    denied: [],
   },
   "the agent of another Pod does not": {
     request: { object: after, oldObject: before, pod: { name: "q", uid: "v" } },
-    refused: [onlyBound],
+    denied: [onlyBound],
   },
   "no one does while the workspace exists": {
     request: { object: workspace({}), oldObject: workspace({ finalizers: [workspaceFinalizer] }), pod: own },
-    refused: [onlyBound, onlyFinalizer],
+    denied: [onlyBound, onlyFinalizer],
   },
-  "the agent reports a save": { request: { object: saving(report), oldObject: saving(), pod: own }, refused: [] },
+  "the agent reports a save": { request: { object: saving(report), oldObject: saving(), pod: own }, denied: [] },
   "the agent of another Pod cannot report a save": {
     request: { object: saving(report), oldObject: saving(), pod: { name: "q", uid: "v" } },
-    refused: [onlyBound],
+    denied: [onlyBound],
   },
   "a save allows no other annotation": {
     request: { object: saving({ annotations: { a: "b" } }), oldObject: saving(), pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
   "a save does not allow removing the finalizer": {
     request: { object: saving({ finalizers: [] }), oldObject: saving(), pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
   "another finalizer stays": {
     request: { object: edit({ finalizers: ["a"] }), oldObject: before, pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
   "labels stay": {
     request: { object: edit({ labels: { x: "z" } }), oldObject: before, pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
   "annotations stay": {
     request: { object: edit({ annotations: { a: "b" } }), oldObject: before, pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
   "owners stay": {
     request: { object: edit({ ownerReferences: [] }), oldObject: before, pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
   "the spec stays": {
     request: { object: edit({}, { spec: { runtime: "other" } }), oldObject: before, pod: own },
-    refused: [onlyFinalizer],
+    denied: [onlyFinalizer],
   },
 };
 
-test.each(Object.entries(workspaceFence))("for a workspace: %s", (_, { request, refused }) => {
-  expect(refusals("persistentworkspaces-agents", { username: users.agent, ...request })).toEqual(refused);
+test.each(Object.entries(workspaceFence))("for a workspace: %s", (_, { request, denied }) => {
+  expect(denials("persistentworkspaces-agents", { username: users.agent, ...request })).toEqual(denied);
 });
 
 test.each(["scheduler", "controller"] as const)(
@@ -247,7 +247,7 @@ test.each(["scheduler", "controller"] as const)(
   (writer) => {
     const serving = (url: string) => run("Ready", { ...assigned, endpoint: { url, caBundle: "pem" } });
     const write = (object: object) =>
-      refusals("runs-status", { username: users[writer], object, oldObject: serving("a") });
+      denials("runs-status", { username: users[writer], object, oldObject: serving("a") });
     expect([write(serving("a")), write(run("Ready")), write(serving("b"))]).toEqual([
       [],
       [],

@@ -7,12 +7,12 @@ import type { modelled } from "./models.ts";
 import { mustTake, type Status, wrongEnd } from "./oracles/oracle.ts";
 import type { Paths } from "./walk.ts";
 
-type Modelled = (typeof modelled)[number];
+type ModelledStatechart = (typeof modelled)[number];
 
 /** How the snapshot gets from one event to the next. */
 export type Carrier = "memory" | "status";
 
-function refusableOf({ states, transitions }: StatechartModel): Set<string> {
+function rejectableOf({ states, transitions }: StatechartModel): Set<string> {
   const unguarded = Map.groupBy(
     transitions.filter(({ guard }) => guard === undefined),
     siteOf,
@@ -27,7 +27,7 @@ function refusableOf({ states, transitions }: StatechartModel): Set<string> {
 
 const siteOf = ({ from, event }: TransitionModel) => `${from} ${event}`;
 
-const charts = new WeakMap<AnyStateMachine, StatechartModel>();
+const statecharts = new WeakMap<AnyStateMachine, StatechartModel>();
 
 /** Returns the model of the transition that a machine selects, or undefined if it selects none. */
 export function drawnTransition(
@@ -38,10 +38,10 @@ export function drawnTransition(
   const [picked] = machine.getTransitionData(snapshot, event);
   if (picked === undefined) return undefined;
   const state = String(snapshot.value);
-  const chart = charts.get(machine) ?? describe(machine);
-  charts.set(machine, chart);
+  const statechart = statecharts.get(machine) ?? describe(machine);
+  statecharts.set(machine, statechart);
   const index = machine.states[state]?.transitions.get(event.type)?.indexOf(picked) ?? -1;
-  const drawn = chart.transitions.filter((each) => each.from === state && each.event === event.type)[index];
+  const drawn = statechart.transitions.filter((each) => each.from === state && each.event === event.type)[index];
   if (drawn === undefined) throw new Error(`${state} ${event.type} is taken and not drawn`);
   return drawn;
 }
@@ -62,24 +62,24 @@ function wrongSubstate(
 
 /** Replays the paths of one statechart, and checks every step against its oracle. */
 export class Replay {
-  readonly chart: StatechartModel;
+  readonly statechart: StatechartModel;
   /** Ids of the transitions taken. */
   readonly taken = new Set<string>();
   /** Each `STATE EVENT` at which the guards of all branches rejected the event. */
   readonly refused = new Set<string>();
   readonly states = new Set<string>();
   /** Each `STATE EVENT` at which every branch has a guard, so that the event may be rejected. */
-  readonly refusable: ReadonlySet<string>;
+  readonly rejectable: ReadonlySet<string>;
   steps = 0;
   /** Types of the effects of the last step. */
   lastEffects: readonly string[] = [];
-  readonly #of: Modelled;
+  readonly #of: ModelledStatechart;
   readonly #fitsSchema: ValidateFunction | undefined;
 
-  constructor(of: Modelled) {
+  constructor(of: ModelledStatechart) {
     this.#of = of;
-    this.chart = describe(of.machine);
-    this.refusable = refusableOf(this.chart);
+    this.statechart = describe(of.machine);
+    this.rejectable = rejectableOf(this.statechart);
     const ajv = new Ajv({ strict: false, validateFormats: false });
     this.#fitsSchema = of.schema && ajv.compile(of.schema);
   }
@@ -123,27 +123,27 @@ export class Replay {
     this.states.add(String(snapshot.value)).add(String(next.value));
     const types = effects.map((effect) => (effect as { type: string }).type);
     this.lastEffects = types;
-    const wrong = [
-      ...this.#againstChart(drawn, before, after, types, changed),
+    const problems = [
+      ...this.#checkAgainstStatechart(drawn, before, after, types, changed),
       ...wrongSubstate(drawn, snapshot, next),
     ];
     const expected = mustTake(this.#of.oracle, before, event);
     if (expected !== (drawn !== undefined)) {
-      wrong.push(`${event.type} in ${before.phase} ${expected ? "must do something" : "must be ignored"}`);
+      problems.push(`${event.type} in ${before.phase} ${expected ? "must do something" : "must be ignored"}`);
     }
     if (drawn !== undefined) {
       const move = { before, event, after, effects: types };
-      wrong.push(...this.#of.oracle.check(move), ...wrongEnd(this.#of.oracle, move));
+      problems.push(...this.#of.oracle.check(move), ...wrongEnd(this.#of.oracle, move));
       const writers = this.#of.oracle.writersOf(move);
       if (String(drawn.writers) !== String(writers)) {
-        wrong.push(`${drawn.id} names the writer ${drawn.writers}, and it is ${writers} who may do that`);
+        problems.push(`${drawn.id} names the writer ${drawn.writers}, and it is ${writers} who may do that`);
       }
     }
     if (this.#fitsSchema !== undefined && !this.#fitsSchema(JSON.parse(JSON.stringify(after)))) {
-      wrong.push(`the status breaks its schema: ${JSON.stringify(this.#fitsSchema.errors)}`);
+      problems.push(`the status breaks its schema: ${JSON.stringify(this.#fitsSchema.errors)}`);
     }
-    if (wrong.length > 0) {
-      throw new Error(`${JSON.stringify(event)}:\n  ${wrong.join("\n  ")}\n  ${JSON.stringify(after)}`);
+    if (problems.length > 0) {
+      throw new Error(`${JSON.stringify(event)}:\n  ${problems.join("\n  ")}\n  ${JSON.stringify(after)}`);
     }
     return next;
   }
@@ -152,13 +152,13 @@ export class Replay {
   #drawn(snapshot: AnyMachineSnapshot, event: { readonly type: string }): TransitionModel | undefined {
     const drawn = drawnTransition(this.#of.machine, snapshot, event);
     if (drawn !== undefined) this.taken.add(drawn.id);
-    else if (this.chart.transitions.some((each) => each.from === snapshot.value && each.event === event.type)) {
+    else if (this.statechart.transitions.some((each) => each.from === snapshot.value && each.event === event.type)) {
       this.refused.add(`${String(snapshot.value)} ${event.type}`);
     }
     return drawn;
   }
 
-  #againstChart(
+  #checkAgainstStatechart(
     drawn: TransitionModel | undefined,
     before: Status,
     after: Status,
@@ -168,13 +168,13 @@ export class Replay {
     if (drawn === undefined) {
       return changed || effects.length > 0 ? ["an event without a transition changed something"] : [];
     }
-    const wrong: string[] = [];
-    if (after.phase !== drawn.to) wrong.push(`drawn to ${drawn.to}, went to ${after.phase}`);
-    if (String(effects) !== String(drawn.effects)) wrong.push(`drawn with ${drawn.effects}, emitted ${effects}`);
+    const problems: string[] = [];
+    if (after.phase !== drawn.to) problems.push(`drawn to ${drawn.to}, went to ${after.phase}`);
+    if (String(effects) !== String(drawn.effects)) problems.push(`drawn with ${drawn.effects}, emitted ${effects}`);
     if (changed && JSON.stringify(before) === JSON.stringify(after))
-      wrong.push("written although nothing is different");
-    if (!changed && JSON.stringify(before) !== JSON.stringify(after)) wrong.push("changed and not said so");
-    return wrong;
+      problems.push("written although nothing is different");
+    if (!changed && JSON.stringify(before) !== JSON.stringify(after)) problems.push("changed and not said so");
+    return problems;
   }
 
   /** Round-trips a snapshot through its stored status. */

@@ -28,10 +28,10 @@ type Crash = "agent" | "both";
 const once: Retry = { maxAttempts: 1, backoffMs: 1000, reasons: [] };
 
 /**
- * A minimal world for an attempt. It has a Run, an executor that keeps results until it is asked to forget them, and an agent
+ * A minimal environment for an attempt. It has a Run, an executor that keeps results until it is asked to forget them, and an agent
  * that can lose its memory before any effect or between an effect and its response.
  */
-class World {
+class SimulatedAgent {
   run: RunStatus = runStatus(
     step(runMachine, restoreRun(undefined), { type: "ASSIGN", pod: "p", podUID: "u", now: at(0) }).snapshot,
   );
@@ -56,9 +56,9 @@ class World {
   /** Performs one effect or external event. `crash` happens between the effect and its response. */
   tick(crash: Crash | undefined): void {
     const effect = this.#effects.shift();
-    const answer = effect === undefined ? this.#outside() : this.#execute(effect);
+    const nextEvent = effect === undefined ? this.#outside() : this.#execute(effect);
     if (crash !== undefined) this.#crash(crash);
-    else if (answer !== undefined) this.#send(answer);
+    else if (nextEvent !== undefined) this.#send(nextEvent);
   }
 
   #send(event: AttemptEvent): void {
@@ -138,7 +138,7 @@ class World {
     }
   }
 
-  /** Formats the world for test failure messages. */
+  /** Formats the state for test failure messages. */
   toString(): string {
     return `${this.#attempt.value} at ${timestamp(at(this.#now))}: ${JSON.stringify(this.run)}`;
   }
@@ -155,25 +155,25 @@ const plans: Record<string, Plan> = {
 const maxTicks = 60;
 
 /** Runs the plan, with a crash before the response at each of the given ticks. */
-function live(plan: Plan, crashes: ReadonlyMap<number, Crash>): { world: World; ticks: number } {
-  const world = new World(plan);
+function live(plan: Plan, crashes: ReadonlyMap<number, Crash>): { agent: SimulatedAgent; ticks: number } {
+  const agent = new SimulatedAgent(plan);
   for (let tick = 0; tick < maxTicks; tick++) {
-    if (world.isOver) return { world, ticks: tick };
-    world.tick(crashes.get(tick));
+    if (agent.isOver) return { agent, ticks: tick };
+    agent.tick(crashes.get(tick));
   }
-  throw new Error(`not over after ${maxTicks} ticks: ${world}`);
+  throw new Error(`not over after ${maxTicks} ticks: ${agent}`);
 }
 
-function check({ world }: { world: World }): void {
-  expect(new Set(world.started).size, `started twice: ${world}`).toBe(world.started.length);
-  expect(world.killedBeforeReport, `reported while running: ${world}`).toBe(true);
-  expect(["Succeeded", "Failed", "Cancelled"]).toContain(world.run.phase);
+function check({ agent }: { agent: SimulatedAgent }): void {
+  expect(new Set(agent.started).size, `started twice: ${agent}`).toBe(agent.started.length);
+  expect(agent.killedBeforeReport, `reported while running: ${agent}`).toBe(true);
+  expect(["Succeeded", "Failed", "Cancelled"]).toContain(agent.run.phase);
 }
 
 test.each(Object.entries(plans))("%s ends as it should without a crash", (_, plan) => {
-  const { world } = live(plan, new Map());
-  check({ world });
-  expect(world.run.phase).toBe(plan.cancelled ? "Cancelled" : plan.exitCode === 0 ? "Succeeded" : "Failed");
+  const { agent } = live(plan, new Map());
+  check({ agent });
+  expect(agent.run.phase).toBe(plan.cancelled ? "Cancelled" : plan.exitCode === 0 ? "Succeeded" : "Failed");
 });
 
 test.each(Object.entries(plans))("%s ends once, wherever agent and executor crash, once or twice", (_, plan) => {

@@ -47,19 +47,19 @@ function evaluator(rule: string): (before: Part | undefined, after: Part) => boo
 }
 
 const kinds = [
-  { kind: "Run", chart: "run", phases: runPhases },
-  { kind: "Function", chart: "function", phases: functionPhases },
-  { kind: "Batch", chart: "batch", phases: batchPhases },
-  { kind: "PersistentWorkspace", chart: "persistent-workspace", phases: workspacePhases },
-  { kind: "WorkflowRun", chart: "workflow-run", phases: workflowRunPhases },
-  { kind: "WorkflowAction", chart: "workflow-action", phases: workflowActionPhases },
+  { kind: "Run", statechart: "run", phases: runPhases },
+  { kind: "Function", statechart: "function", phases: functionPhases },
+  { kind: "Batch", statechart: "batch", phases: batchPhases },
+  { kind: "PersistentWorkspace", statechart: "persistent-workspace", phases: workspacePhases },
+  { kind: "WorkflowRun", statechart: "workflow-run", phases: workflowRunPhases },
+  { kind: "WorkflowAction", statechart: "workflow-action", phases: workflowActionPhases },
 ] as const;
 
 test.each(kinds)(
   "for every pair of phases of $kind, the rule matches the machine's behaviour",
-  ({ kind, chart, phases }) => {
-    const each = modelled.find(({ name }) => name === chart);
-    if (each === undefined) throw new RangeError(chart);
+  ({ kind, statechart, phases }) => {
+    const each = modelled.find(({ name }) => name === statechart);
+    if (each === undefined) throw new RangeError(statechart);
     // Collect every phase that events lead to from each phase, however it was reached, without consulting a model.
     const reached = new Set<string>();
     const starts = [each.initial(), ...(each.walk.starts ?? [])];
@@ -97,7 +97,7 @@ test.each(modelled)(
   "for every pair of phases and every writer of $name, the table matches the actual transitions",
   (each) => {
     // The machine's transitions, grouped by the writer that the oracle, not the statechart, assigns them to.
-    const made = new Map<string, Set<string>>();
+    const transitions = new Map<string, Set<string>>();
     const replay = new Replay(each);
     const note = (before: AnyMachineSnapshot, event: { readonly type: string }) => {
       const { snapshot: after, effects } = step(each.machine, before, event);
@@ -106,7 +106,7 @@ test.each(modelled)(
       if (from === undefined || to === undefined) throw new RangeError("unreachable");
       const types = effects.map((effect) => (effect as { type: string }).type);
       for (const writer of each.oracle.writersOf({ before: from, event, after: to, effects: types })) {
-        made.set(writer, (made.get(writer) ?? new Set()).add(`${from.phase} ${to.phase}`));
+        transitions.set(writer, (transitions.get(writer) ?? new Set()).add(`${from.phase} ${to.phase}`));
       }
       return after;
     };
@@ -115,11 +115,13 @@ test.each(modelled)(
       const end = prefix.reduce((snapshot, event) => note(snapshot, event), start);
       for (const tail of tails) note(end, tail);
     }
-    const tables = writerTables(replay.chart);
-    expect(Object.keys(tables).sort()).toEqual([...made.keys()].sort());
-    const states = replay.chart.states.map(({ name }) => name);
+    const tables = writerTables(replay.statechart);
+    expect(Object.keys(tables).sort()).toEqual([...transitions.keys()].sort());
+    const states = replay.statechart.states.map(({ name }) => name);
     for (const [writer, { moves }] of Object.entries(tables)) {
-      const pairs = closure(new Set([...(made.get(writer) ?? []), ...states.map((state) => `${state} ${state}`)]));
+      const pairs = closure(
+        new Set([...(transitions.get(writer) ?? []), ...states.map((state) => `${state} ${state}`)]),
+      );
       for (const from of states) {
         for (const to of states) {
           expect(moves[from]?.includes(to), `${writer}: ${from} -> ${to}`).toBe(pairs.has(`${from} ${to}`));
@@ -170,7 +172,7 @@ test("a reopening edge is admitted only with the next attempt", () => {
     changesState: true,
     writers: ["controller"],
   } as const;
-  const chart: StatechartModel = {
+  const statechart: StatechartModel = {
     guards: [],
     name: "sample",
     description: "",
@@ -181,7 +183,7 @@ test("a reopening edge is admitted only with the next attempt", () => {
       { ...edge, id: "2", from: "Failed", to: "Pending", reopens: true },
     ],
   };
-  const admits = evaluator(transitionRule(chart).rule);
+  const admits = evaluator(transitionRule(statechart).rule);
   const failed = { phase: "Failed", attempt: 1 };
   expect(admits(failed, { phase: "Pending", attempt: 2 })).toBe(true);
   expect(admits(failed, { phase: "Pending", attempt: 1 })).toBe(false);

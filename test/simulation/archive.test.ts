@@ -12,7 +12,7 @@ import { explainFailure } from "./failure.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { SimArchive } from "./sim-archive.ts";
 import { simulate } from "./simulate.ts";
-import { Person } from "./workloads/person.ts";
+import { SimulatedUser } from "./workloads/person.ts";
 import { claimName, createClaim, storeIn } from "./workloads/pools.ts";
 import { namespace, resourceOf } from "./world.ts";
 
@@ -46,21 +46,21 @@ const other = { jobs: { other: { "runs-on": "bash", steps: [{ name: "s", run: "s
 /** The job `test` has failed, and the run and its Workflows have left the cluster. */
 async function archivedFailure(
   workflow = "ci",
-  whileLive?: (calm: Awaited<ReturnType<typeof calmWorld>>) => Promise<void>,
+  whileLive?: (simulation: Awaited<ReturnType<typeof calmWorld>>) => Promise<void>,
 ) {
   const archive = new SimArchive();
-  const calm = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
-  const { world } = calm;
-  await createClaim(new Person(world, "test"));
+  const simulation = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
+  const { world: cluster } = simulation;
+  await createClaim(new SimulatedUser(cluster, "test"));
   for (const name of Object.keys(templates))
-    await world.user.of(workflows).create({ metadata: { name, namespace }, spec: templates[name] });
-  const original = await world.user.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: workflow } } });
-  await whileLive?.(calm);
-  await calm.elapse(30_000);
-  for (const name of Object.keys(templates)) await world.user.of(workflows).delete({ name, namespace });
-  expect(world.objects(workflowRuns)).toEqual([]);
+    await cluster.user.of(workflows).create({ metadata: { name, namespace }, spec: templates[name] });
+  const original = await cluster.user.of(workflowRuns).create({ metadata, spec: { workflowRef: { name: workflow } } });
+  await whileLive?.(simulation);
+  await simulation.elapse(30_000);
+  for (const name of Object.keys(templates)) await cluster.user.of(workflows).delete({ name, namespace });
+  expect(cluster.objects(workflowRuns)).toEqual([]);
   const started: (string | undefined)[] = [];
-  world.addRules({
+  cluster.addRules({
     change({ type, resource, object }) {
       if (type === "ADDED" && resource === resourceOf(runs)) started.push(object.metadata.labels?.[labels.job]);
     },
@@ -68,20 +68,20 @@ async function archivedFailure(
   const { uid } = original.metadata;
   let count = 0;
   return {
-    ...calm,
+    ...simulation,
     archive,
     uid,
     started,
-    scope: (await world.user.of(namespaces).get({ name: namespace })).metadata.uid,
-    live: () => world.object(workflowRuns, "nightly"),
+    scope: (await cluster.user.of(namespaces).get({ name: namespace })).metadata.uid,
+    live: () => cluster.object(workflowRuns, "nightly"),
     /** Creates a Retry, and returns a function that reads its status. */
     async retry(spec: Partial<WorkflowActionSpec> = {}) {
       const name = `retry-${++count}`;
-      await world.user.of(workflowActions).create({
+      await cluster.user.of(workflowActions).create({
         metadata: { name, namespace },
         spec: { action: "Retry", workflowRef: { name: "nightly", uid }, retry: fixed, ...spec },
       });
-      return () => world.object(workflowActions, name)?.status;
+      return () => cluster.object(workflowActions, name)?.status;
     },
   };
 }
@@ -105,10 +105,10 @@ test("two simultaneous Retries recreate one run, which keeps its successful jobs
 test("a restored run and its called runs keep the record of their exec commands", async () => {
   const exec = { time: "2026-01-01T00:00:00Z", job: "check", user: "ann", run: "exec-1", command: "vi plan" };
   const recorded = { [annotations.execs]: JSON.stringify([exec]) };
-  using t = await archivedFailure("ci", async ({ world, elapse }) => {
-    while (world.objects(workflowRuns).length < 2) await elapse(5);
-    for (const run of world.objects(workflowRuns))
-      await world.user.of(workflowRuns).patch(run.metadata, { metadata: { annotations: recorded } });
+  using t = await archivedFailure("ci", async ({ world: cluster, elapse }) => {
+    while (cluster.objects(workflowRuns).length < 2) await elapse(5);
+    for (const run of cluster.objects(workflowRuns))
+      await cluster.user.of(workflowRuns).patch(run.metadata, { metadata: { annotations: recorded } });
   });
   await t.retry();
   await t.elapse(3000);
@@ -238,7 +238,7 @@ test("a crash after every single write still creates one run", async () => {
     change({ resource }) {
       if (result()?.phase !== "Pending" || !/workflow|controllerrevisions/.test(resource)) return;
       crashes++;
-      for (const life of t.world.lives) if (life.kind === "controllers") life.end();
+      for (const proc of t.world.processes) if (proc.kind === "controllers") proc.end();
     },
   });
   await t.elapse(300_000);
@@ -255,5 +255,5 @@ test("with faults, restored runs satisfy all rules", async () => {
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
   expect([...result.seen.keys()]).toContain("WorkflowAction Pending ArchiveUnavailable");
-  expect(permissionMismatches(result.asked).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
+  expect(permissionMismatches(result.usedPermissions).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });

@@ -5,49 +5,49 @@ import { calmWorld } from "./calm-world.ts";
 import { explainFailure } from "./failure.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { simulate } from "./simulate.ts";
-import { namespace, resourceOf, type World } from "./world.ts";
+import { namespace, resourceOf, type SimulatedCluster } from "./world.ts";
 
-const submit = (world: World, durations: readonly number[], spec: Partial<BatchSpec> = {}) =>
-  world.user.of(batches).create({
+const submit = (cluster: SimulatedCluster, durations: readonly number[], spec: Partial<BatchSpec> = {}) =>
+  cluster.user.of(batches).create({
     metadata: { name: "work", namespace },
     spec: { runtime: "bash", args: ["sleep"], items: { inline: durations.join("\n") }, ...spec },
   });
-const statusIn = (world: World) => world.object(batches, "work")?.status;
+const statusIn = (cluster: SimulatedCluster) => cluster.object(batches, "work")?.status;
 
 test("a slow item does not hold up the other items of its chunk", async () => {
-  using calm = await calmWorld({ replicas: 1 }, 100);
-  await submit(calm.world, [10, 600_000, ...Array<number>(98).fill(10)]);
-  await calm.elapse(10_000);
-  expect(statusIn(calm.world)).toMatchObject({ phase: "Running", completedIndexes: "0,2-99", active: 1 });
-  expect(statusIn(calm.world)?.conditions).toContainEqual(
+  using simulation = await calmWorld({ replicas: 1 }, 100);
+  await submit(simulation.world, [10, 600_000, ...Array<number>(98).fill(10)]);
+  await simulation.elapse(10_000);
+  expect(statusIn(simulation.world)).toMatchObject({ phase: "Running", completedIndexes: "0,2-99", active: 1 });
+  expect(statusIn(simulation.world)?.conditions).toContainEqual(
     expect.objectContaining({ type: "ResultsKept", status: "False" }),
   );
 });
 
 test("there is less than one API write for each 100 items", async () => {
-  using calm = await calmWorld({ replicas: 1 }, 100);
+  using simulation = await calmWorld({ replicas: 1 }, 100);
   let writes = 0;
   const counted = [resourceOf(runs), resourceOf(batches)];
-  calm.world.addRules({
+  simulation.world.addRules({
     change({ resource }) {
       if (counted.includes(resource)) writes++;
     },
   });
-  await submit(calm.world, Array<number>(12_000).fill(2));
-  await calm.elapse(30_000);
-  expect(statusIn(calm.world)).toMatchObject({ phase: "Succeeded", succeeded: 12_000 });
+  await submit(simulation.world, Array<number>(12_000).fill(2));
+  await simulation.elapse(30_000);
+  expect(statusIn(simulation.world)).toMatchObject({ phase: "Succeeded", succeeded: 12_000 });
   expect(writes).toBeLessThan(120);
 });
 
 test("a Batch scales its Runtime up, and lets another Run in between its chunks", async () => {
-  using calm = await calmWorld({ replicas: 0, autoscaling: { maxReplicas: 3 } }, 2000);
-  await submit(calm.world, Array<number>(1000).fill(1000));
-  await calm.elapse(20_000);
-  expect(calm.pods()).toHaveLength(3);
-  const { metadata } = await calm.submit(10);
-  await calm.elapse(10_000);
-  expect(calm.world.object(runs, metadata.name)?.status?.phase).toBe("Succeeded");
-  expect(statusIn(calm.world)?.phase).toBe("Running");
+  using simulation = await calmWorld({ replicas: 0, autoscaling: { maxReplicas: 3 } }, 2000);
+  await submit(simulation.world, Array<number>(1000).fill(1000));
+  await simulation.elapse(20_000);
+  expect(simulation.pods()).toHaveLength(3);
+  const { metadata } = await simulation.submit(10);
+  await simulation.elapse(10_000);
+  expect(simulation.world.object(runs, metadata.name)?.status?.phase).toBe("Succeeded");
+  expect(statusIn(simulation.world)?.phase).toBe("Running");
 });
 
 test.each([1, 2])("with faults, each finished index has exactly one result: seed %i", async (seed) => {
@@ -55,5 +55,5 @@ test.each([1, 2])("with faults, each finished index has exactly one result: seed
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
   expect([...result.seen.keys()].filter((state) => /^Batch (Succeeded|Failed|Cancelled)/.test(state))).not.toEqual([]);
-  expect(permissionMismatches(result.asked).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
+  expect(permissionMismatches(result.usedPermissions).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });

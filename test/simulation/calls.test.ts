@@ -6,30 +6,30 @@ import { retryRules } from "./guarantees/retries.ts";
 import { namespace } from "./world.ts";
 
 test("a calling job does not appear to start before its dependency has ended", async () => {
-  using calm = await calmWorld({}, 10);
-  const { user } = calm.world;
+  using simulation = await calmWorld({}, 10);
+  const { user } = simulation.world;
   const lasting = (ms: number) => ({ "runs-on": "bash", steps: [{ run: `sim lasts ${ms}` }] });
   await user.of(workflows).create({ metadata: { name: "inner", namespace }, spec: { jobs: { work: lasting(5000) } } });
   const jobs = { first: lasting(1500), call: { uses: "inner", needs: ["first"] } };
   await user.of(workflowRuns).create({ metadata: { name: "outer", namespace }, spec: { jobs } });
-  await calm.elapse(30_000);
-  const { first, call } = calm.world.object(workflowRuns, "outer")?.status?.jobs ?? {};
+  await simulation.elapse(30_000);
+  const { first, call } = simulation.world.object(workflowRuns, "outer")?.status?.jobs ?? {};
   expect(call?.phase).toBe("Succeeded");
   expect(Date.parse(call?.startTime ?? "")).toBeGreaterThanOrEqual(Date.parse(first?.completionTime ?? ""));
 });
 
 test("the guarantees let a called run keep its steps after cleanup if the Retry sets ignoreCleanup", async () => {
-  using calm = await calmWorld({}, 10);
-  const { user } = calm.world;
-  calm.world.addRules(retryRules(calm.world));
+  using simulation = await calmWorld({}, 10);
+  const { user } = simulation.world;
+  simulation.world.addRules(retryRules(simulation.world));
   const work = { "runs-on": "bash", steps: [{ run: "sim lasts 10" }, { run: "sim exits 3" }] };
   const report = { "runs-on": "bash", needs: ["work"], if: "failure()", steps: [{ run: "sim lasts 10" }] };
   await user.of(workflows).create({ metadata: { name: "inner", namespace }, spec: { jobs: { work, report } } });
   const metadata = { name: "outer", namespace };
   await user.of(workflowRuns).create({ metadata, spec: { jobs: { call: { uses: "inner" } } } });
-  await calm.elapse(10_000);
+  await simulation.elapse(10_000);
   const retry = { fromFailedStep: true, ignoreCleanup: true };
   await user.of(workflowActions).create({ metadata, spec: { workflowRef: { name: "outer" }, action: "Retry", retry } });
-  await calm.elapse(10_000);
-  expect(calm.world.object(workflowActions, "outer")?.status?.message).toContain("continues from call/work/");
+  await simulation.elapse(10_000);
+  expect(simulation.world.object(workflowActions, "outer")?.status?.message).toContain("continues from call/work/");
 });

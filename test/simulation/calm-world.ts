@@ -7,7 +7,7 @@ import { autoscalingRules } from "./rules/autoscaling.ts";
 import type { SimArchive } from "./sim-archive.ts";
 import { SimNode } from "./sim-node.ts";
 import { runUntil } from "./simulate.ts";
-import { namespace, World } from "./world.ts";
+import { namespace, SimulatedCluster } from "./world.ts";
 
 /** All components in virtual time, without faults or random users, and with one Runtime named `bash`. */
 export async function calmWorld(
@@ -16,36 +16,36 @@ export async function calmWorld(
   archive?: SimArchive,
   workspaceTtlSeconds?: number,
 ) {
-  const world = new World(1, new Set(faultKinds), archive);
-  world.addRules(autoscalingRules(world, world.report));
-  await world.user.of(namespaces).create({ metadata: { name: namespace } });
-  const node = new SimNode(world, {}, podStartMs);
-  const components = new Components(world, node, "cluster", {}, workspaceTtlSeconds);
+  const cluster = new SimulatedCluster(1, new Set(faultKinds), archive);
+  cluster.addRules(autoscalingRules(cluster, cluster.report));
+  await cluster.user.of(namespaces).create({ metadata: { name: namespace } });
+  const node = new SimNode(cluster, {}, podStartMs);
+  const components = new Components(cluster, node, "cluster", {}, workspaceTtlSeconds);
   components.startAll();
-  await world.user.of(runtimes).create({
+  await cluster.user.of(runtimes).create({
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "bash:5" }] } }, ...spec },
   });
   let count = 0;
   return {
-    world,
+    world: cluster,
     node,
     components,
     /** @throws Error if a rule is violated */
     async elapse(ms: number): Promise<void> {
-      await runUntil(world, world.clock.monotonic() + ms);
-      if (world.violations.length > 0) throw new Error(JSON.stringify(world.violations));
+      await runUntil(cluster, cluster.clock.monotonic() + ms);
+      if (cluster.violations.length > 0) throw new Error(JSON.stringify(cluster.violations));
     },
     /** Creates a Run whose program takes the given time. */
     submit: (ms: number) =>
-      world.user.of(runs).create({
+      cluster.user.of(runs).create({
         metadata: { name: `run-${++count}`, namespace },
         spec: { runtime: "bash", source: { inline: `sim lasts ${ms}` } },
       }),
-    pods: (): Pod[] => world.objects(pods),
+    pods: (): Pod[] => cluster.objects(pods),
     [Symbol.dispose](): void {
-      for (const life of [...world.lives]) life.end();
-      world.api.close();
+      for (const proc of [...cluster.processes]) proc.end();
+      cluster.api.close();
     },
   };
 }

@@ -7,13 +7,13 @@ import { createNode } from "#local/node/node.ts";
 import { PodLogs } from "#local/node/pod-logs.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
 import type { Defect } from "./defects.ts";
-import type { Life } from "./life.ts";
+import type { SimulatedProcess } from "./life.ts";
 import type { Nodes } from "./nodes.ts";
 import { nodeMachine } from "./pod.ts";
 import { retentionSeconds } from "./rules/retention.ts";
 import { clusterRetentionSeconds } from "./sim-archive.ts";
 import { layout, type SimNode } from "./sim-node.ts";
-import type { World } from "./world.ts";
+import type { SimulatedCluster } from "./world.ts";
 
 export const componentNames = ["scheduler", "controllers", "replicaSets", "node"] as const;
 export type ComponentName = (typeof componentNames)[number];
@@ -24,14 +24,14 @@ const sweepIntervalMs = 60_000;
 export const actionTtlSeconds = 60;
 
 /** The maximum downtime of a crashed component, in milliseconds. */
-const longestAbsenceMs = 25_000;
+const maxDowntimeMs = 25_000;
 
 /**
  * The singleton processes: scheduler, controllers, ReplicaSet controller and node. Each can die at any call, and restarts later
  * with no state.
  */
 export class Components {
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   readonly #node: SimNode;
   readonly #clusterUid: string;
   readonly #defect: Defect;
@@ -39,11 +39,11 @@ export class Components {
   readonly #workspaceTtlSeconds: number;
   #nodes: Nodes | undefined;
   #controllers: Controllers | undefined;
-  readonly #living = new Map<ComponentName, Life>();
+  readonly #running = new Map<ComponentName, SimulatedProcess>();
 
-  constructor(world: World, node: SimNode, clusterUid: string, defect: Defect, workspaceTtlSeconds = 20) {
+  constructor(cluster: SimulatedCluster, node: SimNode, clusterUid: string, defect: Defect, workspaceTtlSeconds = 20) {
     this.#workspaceTtlSeconds = workspaceTtlSeconds;
-    this.#world = world;
+    this.#cluster = cluster;
     this.#node = node;
     this.#clusterUid = clusterUid;
     this.#defect = defect;
@@ -56,16 +56,16 @@ export class Components {
 
   /** Starts a component that is not running. */
   start(name: ComponentName): void {
-    if (this.#living.has(name)) return;
-    const life = this.#world.birth(name, name, name === "node" ? nodeMachine : name);
-    this.#living.set(name, life);
-    life.onEnd(() => {
-      this.#living.delete(name);
-      const absence = this.#world.faults.dice("absence").int(0, longestAbsenceMs);
-      this.#world.clock.after(absence, () => this.start(name));
+    if (this.#running.has(name)) return;
+    const proc = this.#cluster.startProcess(name, name, name === "node" ? nodeMachine : name);
+    this.#running.set(name, proc);
+    proc.onEnd(() => {
+      this.#running.delete(name);
+      const downtime = this.#cluster.faults.random("absence").int(0, maxDowntimeMs);
+      this.#cluster.clock.after(downtime, () => this.start(name));
     });
-    this.#begin(name, life).catch((error: unknown) => {
-      this.#world.report("a component starts", life.name, String(error));
+    this.#begin(name, proc).catch((error: unknown) => {
+      this.#cluster.report("a component starts", proc.name, String(error));
     });
   }
 
@@ -82,21 +82,21 @@ export class Components {
     void this.#controllers?.stop();
   }
 
-  #connect(name: ComponentName, life: Life): Client {
-    const transport = this.#world.network.connect(life);
+  #connect(name: ComponentName, proc: SimulatedProcess): Client {
+    const transport = this.#cluster.network.connect(proc);
     if (name === "node") return createClient(this.#nodes?.spreadPods(transport) ?? transport);
     if (name !== "controllers") return createClient(transport);
     const client = createClient(this.#defect.controllers?.(transport) ?? transport);
-    return this.#nodes?.serveTo(life, client) ?? client;
+    return this.#nodes?.serveTo(proc, client) ?? client;
   }
 
-  async #begin(name: ComponentName, life: Life): Promise<void> {
-    const world = this.#world;
+  async #begin(name: ComponentName, proc: SimulatedProcess): Promise<void> {
+    const cluster = this.#cluster;
     const deps = {
-      client: this.#connect(name, life),
-      clock: life.clock,
-      random: world.faults.dice(`random of ${life.name}`).random,
-      logger: world.logger(life),
+      client: this.#connect(name, proc),
+      clock: proc.clock,
+      random: cluster.faults.random(`random of ${proc.name}`).generator,
+      logger: cluster.logger(proc),
     };
     const { signal } = new AbortController();
     switch (name) {
@@ -117,9 +117,9 @@ export class Components {
           // A periodic resync would hide a missing timer.
           resyncMs: 0,
         };
-        const onPass = (controller: string) => world.notifyRules((rule) => rule.reconciled?.(controller));
+        const onPass = (controller: string) => cluster.notifyRules((rule) => rule.reconciled?.(controller));
         this.#controllers = createControllers(
-          { ...deps, onPass, ...(world.archive && { archive: world.archive.connect(life) }) },
+          { ...deps, onPass, ...(cluster.archive && { archive: cluster.archive.connect(proc) }) },
           settings,
         );
         return this.#controllers.start(signal);
@@ -130,8 +130,8 @@ export class Components {
         return createNode({
           ...deps,
           layout,
-          processes: this.#node.processesFor(life),
-          directories: life.guard("directories", {
+          processes: this.#node.processesFor(proc),
+          directories: proc.guard("directories", {
             make() {},
             publish() {},
             remove: (path: string) => this.#node.remove(path),

@@ -57,14 +57,14 @@ export const exitCodesIgnored: Defect = {
 export const workspacesRemovedAtStart: Defect = {
   faults: ["agentCrash"],
   files: (files) => {
-    let tidied: Promise<void> | undefined;
+    let removal: Promise<void> | undefined;
     return new Proxy(files, {
       get: (target, key) => {
         const member: unknown = Reflect.get(target, key, target);
         if (typeof member !== "function") return member;
         return async (...args: unknown[]) => {
-          tidied ??= target.remove(`${target.root}/persistent`);
-          await tidied;
+          removal ??= target.remove(`${target.root}/persistent`);
+          await removal;
           return Reflect.apply(member, target, args);
         };
       },

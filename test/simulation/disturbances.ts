@@ -3,85 +3,86 @@ import { pods } from "#kube/builtin.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { meanBetweenMs, type TimedFault } from "./faults.ts";
 import type { SimNode } from "./sim-node.ts";
-import { namespace, type World } from "./world.ts";
+import { namespace, type SimulatedCluster } from "./world.ts";
 
 /** Injects periodic faults, in addition to the faults of individual requests and events. */
 export class Disturbances {
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   readonly #node: SimNode;
 
-  constructor(world: World, node: SimNode) {
-    this.#world = world;
+  constructor(cluster: SimulatedCluster, node: SimNode) {
+    this.#cluster = cluster;
     this.#node = node;
   }
 
-  /** Starts injecting faults until the world's faults end. */
+  /** Starts injecting faults until the simulation's faults end. */
   start(): void {
     for (const kind of Object.keys(meanBetweenMs) as TimedFault[]) this.#schedule(kind);
   }
 
   /** Repairs everything that is broken. */
   repair(): void {
-    this.#world.network.restore();
+    this.#cluster.network.restore();
     this.#node.breakStore(0);
     for (const pod of this.#node.pods.values()) pod.setHealth(true);
-    for (const watch of ["compaction"] as const) if (this.#world.faults.intensity(watch) > 0) this.#world.api.compact();
+    for (const watch of ["compaction"] as const)
+      if (this.#cluster.faults.intensity(watch) > 0) this.#cluster.api.compact();
   }
 
   #schedule(kind: TimedFault): void {
-    const { faults, clock } = this.#world;
+    const { faults, clock } = this.#cluster;
     const intensity = faults.intensity(kind);
     if (intensity === 0) return;
-    clock.after(faults.dice(`time of ${kind}`).withMean(meanBetweenMs[kind] / intensity), () => {
+    clock.after(faults.random(`time of ${kind}`).withMean(meanBetweenMs[kind] / intensity), () => {
       if (!faults.active) return;
-      if (this.#strike(kind)) faults.count(kind);
+      if (this.#inject(kind)) faults.count(kind);
       this.#schedule(kind);
     });
   }
 
   /** Returns false if the fault had no target. */
-  #strike(kind: TimedFault): boolean {
-    const world = this.#world;
-    const { trace, network, faults } = world;
-    const dice = faults.dice(kind);
+  #inject(kind: TimedFault): boolean {
+    const cluster = this.#cluster;
+    const { trace, network, faults } = cluster;
+    const random = faults.random(kind);
     switch (kind) {
       case "compaction":
         trace.add("history is compacted");
-        world.api.compact();
+        cluster.api.compact();
         return true;
       case "outage": {
-        const ms = dice.int(500, 40_000);
+        const ms = random.int(500, 40_000);
         trace.add(`the API server is away for ${ms} ms`);
-        network.cut(ms, dice.chance(0.5));
+        network.cut(ms, random.chance(0.5));
         return true;
       }
       case "partition": {
-        const lives = [...world.lives];
-        if (lives.length === 0) return false;
-        const { name } = dice.pick(lives);
-        const ms = dice.int(500, 60_000);
+        const processes = [...cluster.processes];
+        if (processes.length === 0) return false;
+        const { name } = random.pick(processes);
+        const ms = random.int(500, 60_000);
         trace.add(`${name} is cut off for ${ms} ms`);
-        network.cut(ms, dice.chance(0.5), name);
+        network.cut(ms, random.chance(0.5), name);
         return true;
       }
       case "schedulerCrash":
-        return world.arm("scheduler", dice);
+        return cluster.scheduleCrash("scheduler", random);
       case "controllersCrash":
-        return world.arm("controllers", dice);
+        return cluster.scheduleCrash("controllers", random);
       case "replicaSetsCrash":
-        return world.arm("replicaSets", dice);
+        return cluster.scheduleCrash("replicaSets", random);
       case "nodeCrash":
-        return world.arm("node", dice);
+        return cluster.scheduleCrash("node", random);
       case "agentCrash":
-        return world.arm("agent", dice);
+        return cluster.scheduleCrash("agent", random);
       case "executorCrash":
-        return world.arm("executor", dice);
+        return cluster.scheduleCrash("executor", random);
       case "executorSick":
-        return this.#makeSick(dice.int(1000, 30_000));
+        return this.#makeUnhealthy(random.int(1000, 30_000));
       case "podLoss":
         return this.#losePod();
       case "storeOutage": {
-        const ms = dice.int(200, 15_000);
+        const ms = random.int(200, 15_000);
         trace.add(`the artifact store is down for ${ms} ms`);
         this.#node.breakStore(ms);
         return true;
@@ -91,11 +92,11 @@ export class Disturbances {
     }
   }
 
-  #makeSick(ms: number): boolean {
-    const { faults, clock, trace } = this.#world;
+  #makeUnhealthy(ms: number): boolean {
+    const { faults, clock, trace } = this.#cluster;
     const pods = [...this.#node.pods.values()];
     if (pods.length === 0) return false;
-    const pod = faults.dice("executorSick").pick(pods);
+    const pod = faults.random("executorSick").pick(pods);
     trace.add(`the executor of ${pod.name} is ill for ${ms} ms`);
     pod.setHealth(false);
     clock.after(ms, () => pod.setHealth(true));
@@ -104,16 +105,16 @@ export class Disturbances {
 
   /** Deletes a Pod, either gracefully or immediately, as when its node is lost. Prefers a Pod on which a job is running. */
   #losePod(): boolean {
-    const { faults, user, trace } = this.#world;
-    const dice = faults.dice("podLoss");
-    const all = this.#world.objects(pods);
+    const { faults, user, trace } = this.#cluster;
+    const random = faults.random("podLoss");
+    const all = this.#cluster.objects(pods);
     if (all.length === 0) return false;
-    const steps = this.#world
+    const steps = this.#cluster
       .objects(runs)
       .filter(({ metadata, status }) => metadata.ownerReferences && status?.phase === "Running");
     const busy = all.filter(({ metadata }) => steps.some(({ status }) => status?.assignedPodUID === metadata.uid));
-    const pod = dice.pick(busy.length > 0 && dice.chance(0.6) ? busy : all);
-    const atOnce = dice.chance(0.6);
+    const pod = random.pick(busy.length > 0 && random.chance(0.6) ? busy : all);
+    const atOnce = random.chance(0.6);
     trace.add(`${pod.metadata.name} is deleted${atOnce ? " at once" : ""}`);
     const ref = { name: pod.metadata.name, namespace };
     user

@@ -18,7 +18,9 @@ export async function explainFailure(failed: SimulationResult, options: Simulati
   const replay = [
     `npm run sim -- --seed ${result.seed}`,
     without.length === 0 ? "" : `--without ${without.join(",")}`,
-    short.deeds === undefined || short.deeds === Number.POSITIVE_INFINITY ? "" : `--deeds ${short.deeds}`,
+    short.maxOperations === undefined || short.maxOperations === Number.POSITIVE_INFINITY
+      ? ""
+      : `--max-operations ${short.maxOperations}`,
     short.seconds === undefined ? "" : `--seconds ${short.seconds}`,
     short.saving ? "--saving" : "",
     short.autoscaling ? "--autoscaling" : "",
@@ -53,8 +55,12 @@ async function shorten(failed: SimulationResult, options: SimulationOptions): Pr
     best = { result, options: next };
     return true;
   };
-  for (let deeds = Math.min(options.deeds ?? failed.deeds, failed.deeds) >> 1; deeds > 0; deeds >>= 1) {
-    if (!(await attempt({ ...best.options, deeds }))) break;
+  for (
+    let maxOperations = Math.min(options.maxOperations ?? failed.operationCount, failed.operationCount) >> 1;
+    maxOperations > 0;
+    maxOperations >>= 1
+  ) {
+    if (!(await attempt({ ...best.options, maxOperations }))) break;
   }
   for (const kind of faultKinds) {
     if (!failed.faults.has(kind)) continue;

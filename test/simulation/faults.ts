@@ -1,5 +1,5 @@
 import type { Fault, FaultRequest, WatchEventFault, WatchInfo } from "#apiserver/index.ts";
-import { Dice } from "./dice.ts";
+import { RandomStream } from "./dice.ts";
 
 /** All faults in a simulation. Each can be disabled. */
 export const faultKinds = [
@@ -34,7 +34,7 @@ export type FaultKind = (typeof faultKinds)[number];
 /** The faults that can delay a controller. The other faults affect only Pods, stores and clocks. */
 export const controlPlaneFaults = faultKinds.slice(0, faultKinds.indexOf("controllersCrash") + 1);
 
-/** Chance of each fault for one request or one watch event, in a world where it is common. */
+/** Chance of each fault for one request or one watch event, in a simulation where it is common. */
 const perRequest = {
   conflict: 0.03,
   tooManyRequests: 0.01,
@@ -72,7 +72,7 @@ export class Faults {
   /** How often each kind occurred. */
   readonly counts = new Map<FaultKind, number>();
   readonly #seed: number;
-  readonly #dice = new Map<string, Dice>();
+  readonly #random = new Map<string, RandomStream>();
   readonly #intensity = new Map<FaultKind, number>();
   readonly #silent = new Set<number>();
   #active = true;
@@ -80,9 +80,9 @@ export class Faults {
   /** @param without the kinds to disable */
   constructor(seed: number, without: ReadonlySet<FaultKind>) {
     this.#seed = seed;
-    const dice = new Dice(seed, "intensity");
+    const random = new RandomStream(seed, "intensity");
     for (const kind of faultKinds) {
-      const intensity = dice.pick([0, 0.2, 1, 1]);
+      const intensity = random.pick([0, 0.2, 1, 1]);
       this.#intensity.set(kind, without.has(kind) ? 0 : intensity);
     }
   }
@@ -110,13 +110,13 @@ export class Faults {
     return this.#intensity.get(kind) ?? 0;
   }
 
-  dice(purpose: string): Dice {
-    let dice = this.#dice.get(purpose);
-    if (dice === undefined) {
-      dice = new Dice(this.#seed, purpose);
-      this.#dice.set(purpose, dice);
+  random(purpose: string): RandomStream {
+    let random = this.#random.get(purpose);
+    if (random === undefined) {
+      random = new RandomStream(this.#seed, purpose);
+      this.#random.set(purpose, random);
     }
-    return dice;
+    return random;
   }
 
   count(kind: FaultKind): void {
@@ -124,9 +124,9 @@ export class Faults {
   }
 
   /** Decides whether a fault occurs now. */
-  strikes(kind: FaultKind, probability: number): boolean {
+  shouldInject(kind: FaultKind, probability: number): boolean {
     const rate = probability * this.intensity(kind);
-    if (!this.#active || rate === 0 || !this.dice(kind).chance(rate)) return false;
+    if (!this.#active || rate === 0 || !this.random(kind).chance(rate)) return false;
     this.count(kind);
     return true;
   }
@@ -136,18 +136,18 @@ export class Faults {
     if (request.user === undefined) return undefined;
     const { verb } = request;
     const write = writes.has(verb);
-    if ((verb === "update" || verb === "patch") && this.strikes("conflict", perRequest.conflict))
+    if ((verb === "update" || verb === "patch") && this.shouldInject("conflict", perRequest.conflict))
       return { kind: "conflict" };
-    if (this.strikes("tooManyRequests", perRequest.tooManyRequests)) {
-      return { kind: "tooManyRequests", retryAfterMs: 1000 * this.dice("tooManyRequests").int(1, 5) };
+    if (this.shouldInject("tooManyRequests", perRequest.tooManyRequests)) {
+      return { kind: "tooManyRequests", retryAfterMs: 1000 * this.random("tooManyRequests").int(1, 5) };
     }
-    if (this.strikes("internalError", perRequest.internalError)) return { kind: "internal" };
-    if (this.strikes("lostRequest", perRequest.lostRequest)) return { kind: "lost" };
-    if (write && this.strikes("timeoutAfterCommit", perRequest.timeoutAfterCommit))
+    if (this.shouldInject("internalError", perRequest.internalError)) return { kind: "internal" };
+    if (this.shouldInject("lostRequest", perRequest.lostRequest)) return { kind: "lost" };
+    if (write && this.shouldInject("timeoutAfterCommit", perRequest.timeoutAfterCommit))
       return { kind: "timeoutAfterCommit" };
     // The delay exceeds the caller's deadline, so the write commits after the caller has given up.
-    if (write && this.strikes("lateCommit", perRequest.lateCommit)) {
-      return { kind: "delay", ms: this.dice("lateCommit").int(30_500, 45_000) };
+    if (write && this.shouldInject("lateCommit", perRequest.lateCommit)) {
+      return { kind: "delay", ms: this.random("lateCommit").int(30_500, 45_000) };
     }
     return undefined;
   }
@@ -156,29 +156,29 @@ export class Faults {
   onWatchEvent(watch: WatchInfo, type: string): WatchEventFault | undefined {
     if (watch.user === undefined) return undefined;
     if (this.#silent.has(watch.id)) return { drop: true };
-    if (this.strikes("watchSilence", perEvent.watchSilence)) {
+    if (this.shouldInject("watchSilence", perEvent.watchSilence)) {
       this.#silent.add(watch.id);
       return { drop: true };
     }
-    if (this.strikes("watchDisconnect", perEvent.watchDisconnect)) return { disconnect: true };
+    if (this.shouldInject("watchDisconnect", perEvent.watchDisconnect)) return { disconnect: true };
     const delayMs = this.#watchDelay();
-    return type !== "BOOKMARK" && this.strikes("watchDuplicate", perEvent.watchDuplicate)
+    return type !== "BOOKMARK" && this.shouldInject("watchDuplicate", perEvent.watchDuplicate)
       ? { delayMs, duplicate: true }
       : { delayMs };
   }
 
   /** Returns the round-trip latency in milliseconds. It is never zero, because instant responses would hide every race. */
   requestLatency(): number {
-    const dice = this.dice("latency");
-    if (dice.chance(0.5)) return 0;
-    if (this.strikes("requestDelay", 0.03)) return this.dice("requestDelay").withMean(1500);
-    return dice.int(1, 12);
+    const random = this.random("latency");
+    if (random.chance(0.5)) return 0;
+    if (this.shouldInject("requestDelay", 0.03)) return this.random("requestDelay").withMean(1500);
+    return random.int(1, 12);
   }
 
   #watchDelay(): number {
-    const dice = this.dice("watch latency");
-    if (dice.chance(0.4)) return 0;
-    if (this.strikes("watchDelay", 0.03)) return this.dice("watchDelay").withMean(1500);
-    return dice.int(1, 30);
+    const random = this.random("watch latency");
+    if (random.chance(0.4)) return 0;
+    if (this.shouldInject("watchDelay", 0.03)) return this.random("watchDelay").withMean(1500);
+    return random.int(1, 30);
   }
 }

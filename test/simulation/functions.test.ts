@@ -22,22 +22,22 @@ const versionOf = ({ spec }: Run) => /^# (.*)/.exec(spec.source?.inline ?? "")?.
 
 /** Deploys version `one` on a Runtime with two Pods of two slots, and waits until it is ready. */
 async function deployed(spec: Partial<FunctionSpec> = { replicas: 2 }, runtime: Partial<RuntimeSpec> = {}) {
-  const calm = await calmWorld({ replicas: 2, ...runtime }, 2000);
-  const { world } = calm;
-  world.addRules(functionRules(world, world.report));
-  await calm.elapse(5000);
-  const owner = await world.user.of(functions).create({ metadata: ref, spec: { template: working("one"), ...spec } });
-  await calm.elapse(3000);
-  const ready = () => replicasOf(world, owner).filter(acceptsCalls);
+  const simulation = await calmWorld({ replicas: 2, ...runtime }, 2000);
+  const { world: cluster } = simulation;
+  cluster.addRules(functionRules(cluster, cluster.report));
+  await simulation.elapse(5000);
+  const owner = await cluster.user.of(functions).create({ metadata: ref, spec: { template: working("one"), ...spec } });
+  await simulation.elapse(3000);
+  const ready = () => replicasOf(cluster, owner).filter(acceptsCalls);
   const counts = [ready().length];
-  world.addRules({
+  cluster.addRules({
     change() {
       if (ready().length !== counts.at(-1)) counts.push(ready().length);
     },
   });
-  const status = () => world.object(functions, ref.name)?.status;
+  const status = () => cluster.object(functions, ref.name)?.status;
   return {
-    ...calm,
+    ...simulation,
     owner,
     ready,
     status,
@@ -46,8 +46,8 @@ async function deployed(spec: Partial<FunctionSpec> = { replicas: 2 }, runtime: 
     versions: () => ready().map(versionOf),
     podNames: () => new Set(ready().map((run) => run.status?.assignedPod)),
     condition: (type: string) => findCondition(status()?.conditions, type),
-    change: (patch: object) => world.user.of(functions).patch(ref, { spec: patch }),
-    calls: (count: number) => reportCalls(world, { [owner.metadata.uid]: count }),
+    change: (patch: object) => cluster.user.of(functions).patch(ref, { spec: patch }),
+    calls: (count: number) => reportCalls(cluster, { [owner.metadata.uid]: count }),
   };
 }
 
@@ -266,18 +266,18 @@ test("deleting a Function drains its replicas first, and leaves nothing behind",
   expect([fn.status(), fn.world.objects(runs), fn.world.objects(controllerRevisions)]).toEqual([undefined, [], []]);
 });
 
-test.each([1, 2])("world %i keeps all rules with Functions and faults", async (seed) => {
+test.each([1, 2])("seed %i satisfies all rules with Functions and faults", async (seed) => {
   const options = { seed, functions: true, seconds: 100 };
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
   expect([...result.seen.keys()]).toContain("Function Deployed");
-  expect(permissionMismatches(result.asked).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
+  expect(permissionMismatches(result.usedPermissions).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });
 
-test.each([12, 20])("in world %i, the executor restarts while a replica is loading", async (seed) => {
+test.each([12, 20])("with seed %i, the executor restarts while a replica is loading", async (seed) => {
   expect((await simulate({ seed, functions: true, seconds: 30 })).violations).toEqual([]);
 });
 
-test("in world 93, new replicas are not replaced while the watch of Runs is stalled", async () => {
+test("with seed 93, new replicas are not replaced while the watch of Runs is stalled", async () => {
   expect((await simulate({ seed: 93, functions: true, seconds: 30 })).violations).toEqual([]);
 });

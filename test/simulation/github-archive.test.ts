@@ -9,33 +9,33 @@ import { SimArchive } from "./sim-archive.ts";
 import { namespace, resourceOf } from "./world.ts";
 
 test("a Retry from the archive keeps the ID, the number and the commit of a GitHub run", async () => {
-  using calm = await calmWorld({ replicas: 1 }, 100, new SimArchive());
-  const { world } = calm;
+  using simulation = await calmWorld({ replicas: 1 }, 100, new SimArchive());
+  const { world: cluster } = simulation;
   const contexts: JsonObject[] = [];
-  world.addRules({
+  cluster.addRules({
     change({ type, resource, object }) {
       if (type === "ADDED" && resource === resourceOf(runs))
         contexts.push(requestIn((object as unknown as Run).spec.source?.inline ?? "").contexts.github);
     },
   });
   const { ci = { jobs: {} } } = importGithub("on: push\njobs: {a: {runs-on: bash, steps: [{run: x}]}}").specs;
-  await world.user.of(workflows).create({ metadata: { name: "ci", namespace }, spec: ci });
+  await cluster.user.of(workflows).create({ metadata: { name: "ci", namespace }, spec: ci });
   const spec = { workflowRef: { name: "ci" }, github: { context: { sha: "own" } } };
-  await world.user.of(workflowRuns).create({ metadata: { name: "first", namespace }, spec });
-  await calm.elapse(1000);
-  const { metadata } = await world.user.of(workflowRuns).create({ metadata: { name: "second", namespace }, spec });
-  await calm.elapse(30_000);
-  await world.user.of(workflows).delete({ name: "ci", namespace });
-  expect(world.objects(workflowRuns)).toEqual([]);
+  await cluster.user.of(workflowRuns).create({ metadata: { name: "first", namespace }, spec });
+  await simulation.elapse(1000);
+  const { metadata } = await cluster.user.of(workflowRuns).create({ metadata: { name: "second", namespace }, spec });
+  await simulation.elapse(30_000);
+  await cluster.user.of(workflows).delete({ name: "ci", namespace });
+  expect(cluster.objects(workflowRuns)).toEqual([]);
   const before = contexts.at(-1);
   expect(before).toMatchObject({ run_number: "2", sha: "own" });
   expect(before?.run_id).not.toBe(contexts[0]?.run_id);
 
   const retry = { restartSuccessful: true, nodeFieldSelector: "type=Job" };
-  await world.user.of(workflowActions).create({
+  await cluster.user.of(workflowActions).create({
     metadata: { name: "retry", namespace },
     spec: { action: "Retry", workflowRef: { name: "second", uid: metadata.uid }, retry },
   });
-  await calm.elapse(3000);
+  await simulation.elapse(3000);
   expect(contexts.at(-1)).toEqual({ ...before, run_attempt: "2" });
 });

@@ -6,7 +6,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
 import { calmWorld } from "./calm-world.ts";
 import { SimArchive } from "./sim-archive.ts";
-import { Person } from "./workloads/person.ts";
+import { SimulatedUser } from "./workloads/person.ts";
 import { claimName, createClaim, storeIn } from "./workloads/pools.ts";
 import { namespace, resourceOf } from "./world.ts";
 
@@ -14,32 +14,32 @@ const metadata = { name: "large", namespace };
 const jobs = oversizedJobs('sim output n "${{ matrix.n }}"\nsim artifact part-"${{ matrix.n }}"', "sim exits");
 
 async function largeRun(archive?: SimArchive) {
-  const calm = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
-  const { world } = calm;
-  await createClaim(new Person(world, "test"));
+  const simulation = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
+  const { world: cluster } = simulation;
+  await createClaim(new SimulatedUser(cluster, "test"));
   const started: (string | undefined)[] = [];
-  world.addRules({
+  cluster.addRules({
     change({ type, resource, object }) {
       if (type === "ADDED" && resource === resourceOf(runs)) started.push(object.metadata.labels?.[labels.job]);
     },
   });
-  const { uid } = (await world.user.of(workflowRuns).create({ metadata, spec: { jobs } })).metadata;
+  const { uid } = (await cluster.user.of(workflowRuns).create({ metadata, spec: { jobs } })).metadata;
   return {
-    ...calm,
+    ...simulation,
     started,
-    stored: () => world.object(workflowRuns, "large")?.status,
-    loaded: async () => (await world.user.of(workflowRuns).get(metadata)).status,
-    entries: async () => (await Array.fromAsync(calm.node.storeOf("cluster", claimName).list())).length,
+    stored: () => cluster.object(workflowRuns, "large")?.status,
+    loaded: async () => (await cluster.user.of(workflowRuns).get(metadata)).status,
+    entries: async () => (await Array.fromAsync(simulation.node.storeOf("cluster", claimName).list())).length,
     crash(): void {
-      for (const life of world.lives) if (life.kind === "controllers") life.end();
+      for (const proc of cluster.processes) if (proc.kind === "controllers") proc.end();
     },
     act: (action: WorkflowActionSpec["action"]) =>
-      world.user.of(workflowActions).create({
+      cluster.user.of(workflowActions).create({
         metadata: { name: action.toLowerCase(), namespace },
         spec: { action, workflowRef: { name: "large", ...(action === "Retry" && { uid }) } },
       }),
     async until(holds: () => boolean): Promise<void> {
-      for (let second = 0; second < 1000 && !holds(); second++) await calm.elapse(1000);
+      for (let second = 0; second < 1000 && !holds(); second++) await simulation.elapse(1000);
       expect(holds()).toBe(true);
     },
   };

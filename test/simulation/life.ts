@@ -1,19 +1,19 @@
 import type { Cancel, Clock } from "#system/ports.ts";
 
 /** Called before and after each external call of a process. It may kill the process there. */
-export type PointWatcher = (life: Life, point: string, when: "before" | "after") => void;
+export type PointWatcher = (proc: SimulatedProcess, point: string, when: "before" | "after") => void;
 
 /**
  * A promise that a dead process waits on forever. Each call creates a new one, because a shared promise would retain every
- * world.
+ * simulation.
  */
 const never = () => new Promise<never>(() => {});
 
 /**
- * The lifetime of one process. It reaches the world only through ports that are guarded here. Once it ends, its calls and their
+ * The lifetime of one process. It performs I/O only through ports that are guarded here. Once it ends, its calls and their
  * responses are dropped and its timers are cancelled, as after SIGKILL.
  */
-export class Life {
+export class SimulatedProcess {
   /** For example `scheduler#2`. */
   readonly name: string;
   /** For example `scheduler`, or `agent`. */
@@ -22,7 +22,7 @@ export class Life {
   readonly clock: Clock;
   readonly #watcher: PointWatcher;
   readonly #timers = new Set<Cancel>();
-  readonly #endings: (() => void)[] = [];
+  readonly #exitHandlers: (() => void)[] = [];
   #alive = true;
 
   constructor(options: { name: string; kind: string; clock: Clock; watcher: PointWatcher }) {
@@ -47,11 +47,11 @@ export class Life {
     this.#alive = false;
     for (const cancel of this.#timers) cancel();
     this.#timers.clear();
-    for (const ending of this.#endings.splice(0)) ending();
+    for (const handler of this.#exitHandlers.splice(0)) handler();
   }
 
-  onEnd(ending: () => void): void {
-    this.#endings.push(ending);
+  onEnd(handler: () => void): void {
+    this.#exitHandlers.push(handler);
   }
 
   /** Performs a call while the process is alive. A dead process waits forever for the response. */

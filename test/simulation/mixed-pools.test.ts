@@ -18,16 +18,16 @@ const metadata = { name: "work", namespace };
 
 /** Starts a Runtime, and the claims `a` and `b`. */
 async function pool(spec: Partial<RuntimeSpec>) {
-  const calm = await calmWorld(spec, podStartMs);
-  const { user } = calm.world;
+  const simulation = await calmWorld(spec, podStartMs);
+  const { user } = simulation.world;
   for (const name of ["a", "b"]) {
     const claim = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
     await user.of(persistentVolumeClaims).create({ metadata: { name, namespace }, spec: claim });
   }
-  await calm.elapse(2 * podStartMs);
-  const status = () => calm.world.object(batches, metadata.name)?.status;
+  await simulation.elapse(2 * podStartMs);
+  const status = () => simulation.world.object(batches, metadata.name)?.status;
   return {
-    ...calm,
+    ...simulation,
     status,
     kept: () => conditionOf(status()?.conditions, "ResultsKept"),
     change: (next: object, metadata = {}) =>
@@ -41,7 +41,9 @@ async function pool(spec: Partial<RuntimeSpec>) {
       const { uid } = (await user.of(batches).get(metadata)).metadata;
       const { attempt = 1, ledger } = status() ?? {};
       const request = { uid, attempt, ledger, completions, hasEnded: true, query: {} };
-      return linesOf((await readResults(calm.node.storeOf("cluster", claim), request, { monotonic: () => 0 })).results);
+      return linesOf(
+        (await readResults(simulation.node.storeOf("cluster", claim), request, { monotonic: () => 0 })).results,
+      );
     },
   };
 }

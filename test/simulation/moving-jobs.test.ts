@@ -8,7 +8,7 @@ import { pendingRestore, pendingSave } from "#api/workspaces/save.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { only } from "#stores/streams.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
-import { cluster, gate, minute, read, write } from "./saving-cluster.ts";
+import { createSavingSimulation, gate, minute, read, write } from "./saving-cluster.ts";
 import { storeIn } from "./workloads/pools.ts";
 import { namespace } from "./world.ts";
 
@@ -18,85 +18,90 @@ test.each([
   ["a rollout", newImage],
   ["a scale-down", { replicas: 0 }],
 ])("%s waits for a long step and the rest of its job, and the Runtime is ready meanwhile", async (_, change) => {
-  using calm = await cluster({ saveWorkspaces: false });
-  await calm.start([{ ...write, run: `${write.run}\nsim lasts ${12 * minute}` }, read]);
-  await calm.change(change);
-  await calm.elapse(10_000);
-  expect(calm.condition("Ready")?.status).toBe("True");
+  using simulation = await createSavingSimulation({ saveWorkspaces: false });
+  await simulation.start([{ ...write, run: `${write.run}\nsim lasts ${12 * minute}` }, read]);
+  await simulation.change(change);
+  await simulation.elapse(10_000);
+  expect(simulation.condition("Ready")?.status).toBe("True");
   const [, deadline = ""] =
-    /held by Run ci-build-write\S* until (\S+)/.exec(calm.condition("Progressing")?.message ?? "") ?? [];
-  expect(Math.round((Date.parse(deadline) - calm.world.clock.now()) / minute)).toBe(360);
-  await calm.expectToContinue();
-  await calm.until(() => calm.condition("Progressing")?.status === "False");
+    /held by Run ci-build-write\S* until (\S+)/.exec(simulation.condition("Progressing")?.message ?? "") ?? [];
+  expect(Math.round((Date.parse(deadline) - simulation.world.clock.now()) / minute)).toBe(360);
+  await simulation.expectToContinue();
+  await simulation.until(() => simulation.condition("Progressing")?.status === "False");
 });
 
 test("a job moves when the rollout has waited long enough, and reports the change of image", async () => {
-  using calm = await cluster({ drain: { timeout: "10s" }, rollout: { waitTimeout: "30s" } });
-  await calm.start([write, gate, read]);
-  await calm.change(newImage);
-  await calm.elapse(25_000);
-  expect(calm.job()?.moves).toBeUndefined();
-  await calm.elapse(10_000);
-  await calm.act("Resume");
-  await calm.expectToContinue();
-  expect(calm.job()?.moves).toMatchObject([{ reason: "PodDeletion", previousImage: "bash:5" }]);
+  using simulation = await createSavingSimulation({ drain: { timeout: "10s" }, rollout: { waitTimeout: "30s" } });
+  await simulation.start([write, gate, read]);
+  await simulation.change(newImage);
+  await simulation.elapse(25_000);
+  expect(simulation.job()?.moves).toBeUndefined();
+  await simulation.elapse(10_000);
+  await simulation.act("Resume");
+  await simulation.expectToContinue();
+  expect(simulation.job()?.moves).toMatchObject([{ reason: "PodDeletion", previousImage: "bash:5" }]);
 });
 
 test("a queued job does not hold an old Pod, and starts on a new Pod", async () => {
-  using calm = await cluster({ saveWorkspaces: false });
-  await calm.start([{ name: "write", run: "sim fails-until 9" }], { retry: { attempts: 2, backoff: "50s" } });
-  await calm.until(() => calm.job()?.phase === "Queued");
-  await calm.elapse(2000);
-  const old = calm.pods()[0]?.metadata.name;
-  await calm.change(newImage);
-  await calm.elapse(20_000);
-  const names = calm.pods().map(({ metadata }) => metadata.name);
-  expect([calm.job()?.phase, names.includes(old ?? "")]).toEqual(["Queued", false]);
-  await calm.ended();
-  expect(new Set(calm.world.objects(runs).map(({ status }) => status?.assignedPod))).toEqual(new Set([old, ...names]));
+  using simulation = await createSavingSimulation({ saveWorkspaces: false });
+  await simulation.start([{ name: "write", run: "sim fails-until 9" }], { retry: { attempts: 2, backoff: "50s" } });
+  await simulation.until(() => simulation.job()?.phase === "Queued");
+  await simulation.elapse(2000);
+  const old = simulation.pods()[0]?.metadata.name;
+  await simulation.change(newImage);
+  await simulation.elapse(20_000);
+  const names = simulation.pods().map(({ metadata }) => metadata.name);
+  expect([simulation.job()?.phase, names.includes(old ?? "")]).toEqual(["Queued", false]);
+  await simulation.ended();
+  expect(new Set(simulation.world.objects(runs).map(({ status }) => status?.assignedPod))).toEqual(
+    new Set([old, ...names]),
+  );
 });
 
 test("a job that is already at its gate releases its Pod when saving is turned on", async () => {
-  using calm = await cluster({ saveWorkspaces: false });
-  await calm.start([write, gate, read]);
-  await calm.elapse(minute);
-  await calm.change({ saveWorkspaces: true });
-  await calm.elapse(10 * minute);
-  expect(calm.job()?.moves).toMatchObject([{ reason: "Requested" }]);
+  using simulation = await createSavingSimulation({ saveWorkspaces: false });
+  await simulation.start([write, gate, read]);
+  await simulation.elapse(minute);
+  await simulation.change({ saveWorkspaces: true });
+  await simulation.elapse(10 * minute);
+  expect(simulation.job()?.moves).toMatchObject([{ reason: "Requested" }]);
 });
 
 test.each(["small", "large"])(
   "a job of a %s run moves, continues from its failed step, and moves again",
   async (size) => {
-    using calm = await cluster();
-    const { world } = calm;
+    using simulation = await createSavingSimulation();
+    const { world: cluster } = simulation;
     const metadata = { name: "ci", namespace };
     const check = { name: "verify", run: "sim lasts 2000\nsim exits ${{ run.attempt == 1 && 1 || 0 }}" };
     const build = { "runs-on": "bash", steps: [write, gate, check, { name: "read", run: read.run }] };
     const wide = oversizedJobs("sim output n 1", "sim lasts").build;
     const jobs = { build, ...(size === "large" && wide && { wide }) };
-    const status = () => world.object(workflowRuns, "ci")?.status;
-    await world.user.of(workflowRuns).create({ metadata, spec: { jobs } });
-    await calm.until(() => calm.job()?.phase === "Suspended" && status()?.jobs?.wide?.phase !== "Running", 1000);
-    await calm.deletePods();
-    await calm.until(
-      () => !world.objects(persistentWorkspaces).some((one) => one.metadata.labels?.[labels.job] === "build"),
+    const status = () => cluster.object(workflowRuns, "ci")?.status;
+    await cluster.user.of(workflowRuns).create({ metadata, spec: { jobs } });
+    await simulation.until(
+      () => simulation.job()?.phase === "Suspended" && status()?.jobs?.wide?.phase !== "Running",
+      1000,
     );
-    await calm.sweep();
-    await calm.act("Resume");
-    await calm.until(() => status()?.phase === "Failed");
-    await calm.act("Retry", { retry: { fromFailedStep: true } });
-    await calm.until(() => calm.started.at(-2) === "verify");
-    await calm.deletePods();
-    await calm.until(() => status()?.phase === "Succeeded");
+    await simulation.deletePods();
+    await simulation.until(
+      () => !cluster.objects(persistentWorkspaces).some((one) => one.metadata.labels?.[labels.job] === "build"),
+    );
+    await simulation.sweep();
+    await simulation.act("Resume");
+    await simulation.until(() => status()?.phase === "Failed");
+    await simulation.act("Retry", { retry: { fromFailedStep: true } });
+    await simulation.until(() => simulation.started.at(-2) === "verify");
+    await simulation.deletePods();
+    await simulation.until(() => status()?.phase === "Succeeded");
     expect(status()?.jobDetails !== undefined).toBe(size === "large");
-    expect(calm.started.filter((name) => build.steps.some((step) => step.name === name))).toEqual([
+    expect(simulation.started.filter((name) => build.steps.some((step) => step.name === name))).toEqual([
       "write",
       "verify",
       "verify",
       "read",
     ]);
-    expect((await world.user.of(workflowRuns).get(metadata)).status?.jobs?.build).toMatchObject({
+    expect((await cluster.user.of(workflowRuns).get(metadata)).status?.jobs?.build).toMatchObject({
       attempt: 2,
       moves: [{ reason: "PodDeletion" }, { reason: "PodDeletion" }],
       steps: [{}, {}, {}, { outputs: { color: "green" } }],
@@ -106,13 +111,13 @@ test.each(["small", "large"])(
 
 test("saveWorkspaces adds no API write to a job that does not move", async () => {
   async function writes(saveWorkspaces: boolean): Promise<string[]> {
-    using calm = await cluster({ saveWorkspaces });
-    await calm.elapse(2000);
+    using simulation = await createSavingSimulation({ saveWorkspaces });
+    await simulation.elapse(2000);
     const changes: string[] = [];
-    calm.world.addRules({ change: ({ type, resource }) => void changes.push(`${type} ${resource}`) });
-    await calm.start([write, read]);
-    await calm.expectToContinue();
-    expect(await calm.store.list()).toEqual([]);
+    simulation.world.addRules({ change: ({ type, resource }) => void changes.push(`${type} ${resource}`) });
+    await simulation.start([write, read]);
+    await simulation.expectToContinue();
+    expect(await simulation.store.list()).toEqual([]);
     return changes.sort();
   }
   expect(await writes(true)).toEqual(await writes(false));
@@ -122,51 +127,55 @@ test.each([
   ["Resume", "Succeeded"],
   ["Stop", "Cancelled"],
 ])("a job at a gate lets its Runtime scale to zero, and has its files after a %s", async (action, phase) => {
-  using calm = await cluster({ autoscaling: { minReplicas: 0, maxReplicas: 1, idleTimeout: "5s" } });
-  await calm.start([write, gate, read]);
-  await calm.elapse(9 * minute);
-  expect(calm.pods()).toHaveLength(1);
-  await calm.elapse(2 * minute);
-  expect([calm.pods(), calm.workspace(), calm.job()?.phase]).toEqual([[], undefined, "Suspended"]);
-  await calm.sweep();
-  await calm.act(action);
-  await calm.expectToContinue(phase);
-  await calm.sweep();
-  expect(await calm.store.list()).toEqual([]);
+  using simulation = await createSavingSimulation({
+    autoscaling: { minReplicas: 0, maxReplicas: 1, idleTimeout: "5s" },
+  });
+  await simulation.start([write, gate, read]);
+  await simulation.elapse(9 * minute);
+  expect(simulation.pods()).toHaveLength(1);
+  await simulation.elapse(2 * minute);
+  expect([simulation.pods(), simulation.workspace(), simulation.job()?.phase]).toEqual([[], undefined, "Suspended"]);
+  await simulation.sweep();
+  await simulation.act(action);
+  await simulation.expectToContinue(phase);
+  await simulation.sweep();
+  expect(await simulation.store.list()).toEqual([]);
 });
 
-test("a job that cannot be saved at its gate stays, says why, and continues on its Pod", async () => {
-  using calm = await cluster();
-  await calm.start([write, gate, read]);
-  calm.node.breakStore(60 * minute);
-  await calm.until(() => calm.job()?.cannotMove, 5000);
-  await calm.act("Resume");
-  await calm.expectToContinue();
-  expect([calm.job()?.moves, calm.workspace()?.spec.save]).toEqual([undefined, undefined]);
+test("a job that cannot be saved at its gate stays, reports why, and continues on its Pod", async () => {
+  using simulation = await createSavingSimulation();
+  await simulation.start([write, gate, read]);
+  simulation.node.breakStore(60 * minute);
+  await simulation.until(() => simulation.job()?.cannotMove, 5000);
+  await simulation.act("Resume");
+  await simulation.expectToContinue();
+  expect([simulation.job()?.moves, simulation.workspace()?.spec.save]).toEqual([undefined, undefined]);
 });
 
 test("a step moves between two of its attempts", async () => {
-  using calm = await cluster();
-  await calm.start([{ ...write, run: `${write.run}\nsim fails-until 2`, retry: { attempts: 2 } }, read]);
-  await calm.deletePods();
-  expect(await calm.ended()).toMatchObject({ phase: "Succeeded", moves: [{ reason: "PodDeletion" }] });
-  expect(calm.started).toEqual(["write", "write", "read"]);
+  using simulation = await createSavingSimulation();
+  await simulation.start([{ ...write, run: `${write.run}\nsim fails-until 2`, retry: { attempts: 2 } }, read]);
+  await simulation.deletePods();
+  expect(await simulation.ended()).toMatchObject({ phase: "Succeeded", moves: [{ reason: "PodDeletion" }] });
+  expect(simulation.started).toEqual(["write", "write", "read"]);
 });
 
 /** Leaves a job in a save or a restore that is waiting for the store. */
 async function during(transfer: string) {
-  const calm = await cluster();
-  await calm.start([write, gate, read]);
-  if (transfer === "save") calm.node.breakStore(2 * minute);
-  await calm.deletePods();
-  await calm.until(() => calm.job()?.phase === "Suspended" && (transfer === "save" || calm.job()?.savedFiles));
-  calm.node.breakStore(2 * minute);
-  await calm.act("Resume");
-  await calm.elapse(3000);
-  const workspace = calm.workspace() ?? expect.unreachable();
+  const simulation = await createSavingSimulation();
+  await simulation.start([write, gate, read]);
+  if (transfer === "save") simulation.node.breakStore(2 * minute);
+  await simulation.deletePods();
+  await simulation.until(
+    () => simulation.job()?.phase === "Suspended" && (transfer === "save" || simulation.job()?.savedFiles),
+  );
+  simulation.node.breakStore(2 * minute);
+  await simulation.act("Resume");
+  await simulation.elapse(3000);
+  const workspace = simulation.workspace() ?? expect.unreachable();
   expect(transfer === "save" ? pendingSave(workspace.status) : pendingRestore(workspace)).toBeDefined();
-  expect(calm.job()?.reason).toBe("WorkspaceInTransfer");
-  return calm;
+  expect(simulation.job()?.reason).toBe("WorkspaceInTransfer");
+  return simulation;
 }
 
 test.each([
@@ -174,161 +183,164 @@ test.each([
   ["controllers", "restore"],
   ["agent", "restore"],
 ])("a job continues after an outage of the store and a crash of the %s during its %s", async (kind, transfer) => {
-  using calm = await during(transfer);
-  const victims = [...calm.world.lives].filter((life) => life.kind === kind);
+  using simulation = await during(transfer);
+  const victims = [...simulation.world.processes].filter((proc) => proc.kind === kind);
   expect(victims).toHaveLength(1);
   victims[0]?.end();
-  await calm.expectToContinue();
+  await simulation.expectToContinue();
 });
 
 test("a job whose new Pod is lost during the restore uses another Pod", async () => {
-  using calm = await during("restore");
-  await calm.deletePods({ gracePeriodSeconds: 0 });
-  await calm.expectToContinue();
+  using simulation = await during("restore");
+  await simulation.deletePods({ gracePeriodSeconds: 0 });
+  await simulation.expectToContinue();
 });
 
 test("a job whose Pod is lost during the save fails with that reason", async () => {
-  using calm = await during("save");
-  await calm.deletePods({ gracePeriodSeconds: 0 });
-  expect(await calm.ended()).toMatchObject({
+  using simulation = await during("save");
+  await simulation.deletePods({ gracePeriodSeconds: 0 });
+  expect(await simulation.ended()).toMatchObject({
     reason: "WorkspaceLost",
     message: expect.stringContaining("before the save had finished"),
   });
-  expect(calm.started).toEqual(["write"]);
+  expect(simulation.started).toEqual(["write"]);
 });
 
 test.each(["missing", "empty"])("no step starts if the archive is %s", async (damage) => {
-  using calm = await during("restore");
-  const { name } = parseArchive(calm.workspace()?.spec.restoreFrom?.archive ?? "");
-  calm.node.breakStore(0);
+  using simulation = await during("restore");
+  const { name } = parseArchive(simulation.workspace()?.spec.restoreFrom?.archive ?? "");
+  simulation.node.breakStore(0);
   await (damage === "missing"
-    ? calm.store.delete([name])
-    : calm.store.put(name, only(Buffer.alloc(1024)), { maxBytes: 1024 }));
-  expect(await calm.ended()).toMatchObject({
+    ? simulation.store.delete([name])
+    : simulation.store.put(name, only(Buffer.alloc(1024)), { maxBytes: 1024 }));
+  expect(await simulation.ended()).toMatchObject({
     reason: "WorkspaceLost",
     message: expect.stringContaining("could not be restored"),
   });
-  expect(calm.started).toEqual(["write"]);
+  expect(simulation.started).toEqual(["write"]);
 });
 
 /** Leaves a job at its gate, with its files in the store. */
 async function savedAtGate(steps: NonNullable<JobSpec["steps"]>) {
-  const calm = await cluster();
-  await calm.start(steps);
-  await calm.deletePods();
-  await calm.until(() => calm.job()?.savedFiles && calm.workspace() === undefined);
-  return calm;
+  const simulation = await createSavingSimulation();
+  await simulation.start(steps);
+  await simulation.deletePods();
+  await simulation.until(() => simulation.job()?.savedFiles && simulation.workspace() === undefined);
+  return simulation;
 }
 
 test.each(["the store", "a Pod"])("a stopped job cleans up after it has waited six minutes for %s", async (cause) => {
-  using calm = await savedAtGate([write, gate, read]);
-  if (cause === "a Pod") await calm.change({ replicas: 0 });
-  else calm.node.breakStore(6 * minute);
-  await calm.elapse(1000);
-  await calm.act("Stop");
-  await calm.elapse(5.5 * minute);
-  expect(calm.started).toEqual(["write"]);
-  await calm.change({ replicas: 1 });
-  await calm.expectToContinue("Cancelled");
+  using simulation = await savedAtGate([write, gate, read]);
+  if (cause === "a Pod") await simulation.change({ replicas: 0 });
+  else simulation.node.breakStore(6 * minute);
+  await simulation.elapse(1000);
+  await simulation.act("Stop");
+  await simulation.elapse(5.5 * minute);
+  expect(simulation.started).toEqual(["write"]);
+  await simulation.change({ replicas: 1 });
+  await simulation.expectToContinue("Cancelled");
 });
 
 test("the time for cleanup continues after a restore", async () => {
-  using calm = await savedAtGate([write, gate, { ...read, run: `sim lasts ${20 * minute}` }]);
-  calm.node.breakStore(2 * minute);
-  await calm.act("Stop");
-  await calm.until(() => calm.started.includes("read"), 1000);
-  await calm.elapse(4.5 * minute);
-  expect(calm.job()?.phase).toBe("Stopping");
-  await calm.elapse(minute);
-  expect(calm.job()?.phase).toBe("Cancelled");
+  using simulation = await savedAtGate([write, gate, { ...read, run: `sim lasts ${20 * minute}` }]);
+  simulation.node.breakStore(2 * minute);
+  await simulation.act("Stop");
+  await simulation.until(() => simulation.started.includes("read"), 1000);
+  await simulation.elapse(4.5 * minute);
+  expect(simulation.job()?.phase).toBe("Stopping");
+  await simulation.elapse(minute);
+  expect(simulation.job()?.phase).toBe("Cancelled");
 });
 
 test("a stopped job ends if it never gets a Pod for its saved files", async () => {
-  using calm = await savedAtGate([write, gate, read]);
-  await calm.change({ replicas: 0 });
-  await calm.elapse(1000);
-  await calm.act("Stop");
-  await calm.elapse(66 * minute);
-  expect([calm.job()?.phase, calm.started]).toEqual(["Cancelled", ["write"]]);
+  using simulation = await savedAtGate([write, gate, read]);
+  await simulation.change({ replicas: 0 });
+  await simulation.elapse(1000);
+  await simulation.act("Stop");
+  await simulation.elapse(66 * minute);
+  expect([simulation.job()?.phase, simulation.started]).toEqual(["Cancelled", ["write"]]);
 });
 
 const lastStep = { name: "read", run: read.run };
 
-async function retryFromFailedStep(calm: Awaited<ReturnType<typeof cluster>>): Promise<void> {
-  await calm.sweep();
-  await calm.act("Retry", { retry: { fromFailedStep: true } });
-  await calm.until(() => calm.job()?.attempt === 2);
+async function retryFromFailedStep(simulation: Awaited<ReturnType<typeof createSavingSimulation>>): Promise<void> {
+  await simulation.sweep();
+  await simulation.act("Retry", { retry: { fromFailedStep: true } });
+  await simulation.until(() => simulation.job()?.attempt === 2);
 }
 
 const continued = { phase: "Succeeded", attempt: 2, steps: [{}, {}, { outputs: { color: "green" } }] };
 
 test("a job that ends while its files are in the store continues from its failed step", async () => {
-  using calm = await savedAtGate([write, gate, lastStep]);
-  await calm.act("Stop");
-  await calm.ended();
-  await calm.elapse(minute);
-  await retryFromFailedStep(calm);
-  await calm.until(() => calm.job()?.phase === "Suspended");
-  await calm.act("Resume");
-  expect([await calm.ended(), calm.started]).toMatchObject([continued, ["write", "read"]]);
-  await calm.sweep();
-  expect(await calm.store.list()).toEqual([]);
+  using simulation = await savedAtGate([write, gate, lastStep]);
+  await simulation.act("Stop");
+  await simulation.ended();
+  await simulation.elapse(minute);
+  await retryFromFailedStep(simulation);
+  await simulation.until(() => simulation.job()?.phase === "Suspended");
+  await simulation.act("Resume");
+  expect([await simulation.ended(), simulation.started]).toMatchObject([continued, ["write", "read"]]);
+  await simulation.sweep();
+  expect(await simulation.store.list()).toEqual([]);
 });
 
 test("a job whose restore has failed continues from its failed step when the archive is back", async () => {
-  using calm = await savedAtGate([write, gate, lastStep]);
-  await calm.world.user.of(persistentVolumeClaims).create({
+  using simulation = await savedAtGate([write, gate, lastStep]);
+  await simulation.world.user.of(persistentVolumeClaims).create({
     metadata: { name: "other", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
   });
-  await calm.change({ artifactStore: storeIn("other") });
-  await calm.elapse(5000);
-  await calm.act("Resume");
-  expect(await calm.ended()).toMatchObject({ message: expect.stringContaining("could not be restored") });
-  await calm.change({ artifactStore: storeIn("artifacts") });
-  await calm.elapse(5000);
-  await retryFromFailedStep(calm);
-  expect([await calm.ended(), calm.started]).toMatchObject([continued, ["write", "read"]]);
+  await simulation.change({ artifactStore: storeIn("other") });
+  await simulation.elapse(5000);
+  await simulation.act("Resume");
+  expect(await simulation.ended()).toMatchObject({ message: expect.stringContaining("could not be restored") });
+  await simulation.change({ artifactStore: storeIn("artifacts") });
+  await simulation.elapse(5000);
+  await retryFromFailedStep(simulation);
+  expect([await simulation.ended(), simulation.started]).toMatchObject([continued, ["write", "read"]]);
 });
 
 test.each([
   ["during", 10_000],
   ["after", 0],
 ])("a job that fails on a terminating Pod can be continued %s its save", async (_, outageMs) => {
-  using calm = await cluster();
+  using simulation = await createSavingSimulation();
   const verify = { name: "verify", run: "sim lasts 2000\nsim exits ${{ run.attempt == 1 && 1 || 0 }}" };
-  await calm.start([write, verify, lastStep]);
-  await calm.until(() => calm.started.includes("verify"));
-  calm.node.breakStore(outageMs);
-  await calm.deletePods();
-  await calm.ended();
-  await calm.elapse(2000);
-  expect(pendingSave(calm.workspace()?.status) !== undefined).toBe(outageMs > 0);
-  await calm.act("Retry", { retry: { fromFailedStep: true } });
-  await calm.until(() => calm.job()?.attempt === 2);
-  expect([await calm.ended(), calm.started]).toMatchObject([continued, ["write", "verify", "verify", "read"]]);
+  await simulation.start([write, verify, lastStep]);
+  await simulation.until(() => simulation.started.includes("verify"));
+  simulation.node.breakStore(outageMs);
+  await simulation.deletePods();
+  await simulation.ended();
+  await simulation.elapse(2000);
+  expect(pendingSave(simulation.workspace()?.status) !== undefined).toBe(outageMs > 0);
+  await simulation.act("Retry", { retry: { fromFailedStep: true } });
+  await simulation.until(() => simulation.job()?.attempt === 2);
+  expect([await simulation.ended(), simulation.started]).toMatchObject([
+    continued,
+    ["write", "verify", "verify", "read"],
+  ]);
 });
 
 test("a rollout saves a user's workspace, which is lost and can be restored as a new workspace", async () => {
-  using calm = await cluster();
-  const { world } = calm;
+  using simulation = await createSavingSimulation();
+  const { world: cluster } = simulation;
   async function use(name: string, spec: object): Promise<void> {
     const metadata = { name, namespace };
-    await world.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash", ...spec } });
-    await world.user.of(runs).create({
+    await cluster.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash", ...spec } });
+    await cluster.user.of(runs).create({
       metadata,
       spec: { runtime: "bash", workspace: { name }, source: { inline: `sim file ${name} text` } },
     });
-    await calm.until(() => world.object(runs, name)?.status?.phase === "Succeeded");
+    await simulation.until(() => cluster.object(runs, name)?.status?.phase === "Succeeded");
   }
   const history = (name: string) =>
-    world.object(persistentWorkspaces, name)?.status?.history?.map(({ event }) => event);
+    cluster.object(persistentWorkspaces, name)?.status?.history?.map(({ event }) => event);
   await use("old", { cleanupPolicy: "Retain" });
-  calm.node.breakStore(90_000);
-  await calm.change(newImage);
-  await calm.until(() => calm.workspace()?.status?.phase === "Lost", 1000);
-  await calm.sweep();
-  await use("new", { restoreFrom: { name: "old", archive: calm.workspace()?.status?.save?.archive } });
+  simulation.node.breakStore(90_000);
+  await simulation.change(newImage);
+  await simulation.until(() => simulation.workspace()?.status?.phase === "Lost", 1000);
+  await simulation.sweep();
+  await use("new", { restoreFrom: { name: "old", archive: simulation.workspace()?.status?.save?.archive } });
   expect(history("old")).toEqual(["BIND", "SAVE_NEEDED", "SAVE_FAILED", "SAVE_NEEDED", "SAVED", "LOSE"]);
   expect(history("new")).toEqual(["BIND", "RESTORED"]);
 });

@@ -4,7 +4,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type ApiRequest, type Transport, TransportError } from "#kube/transport.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import type { Faults } from "./faults.ts";
-import type { Life } from "./life.ts";
+import type { SimulatedProcess } from "./life.ts";
 
 /** How a process's connection is broken. Requests either fail immediately or get no response. */
 interface Cut {
@@ -28,7 +28,7 @@ export class Network {
   readonly #dead = new Set<string>();
   readonly #statusWrites = new Set<string>();
   /** The permissions that each kind of process has used, such as `controllers patch runs.kruntimes.io/status`. */
-  readonly asked = new Set<string>();
+  readonly usedPermissions = new Set<string>();
 
   constructor(api: ApiServer, clock: Clock, faults: Faults) {
     this.#api = api;
@@ -48,16 +48,16 @@ export class Network {
 
   #note({ user, verb, resource, subresource }: FaultRequest): void {
     const [kind = ""] = (user?.username ?? "").split(/[ #]/);
-    this.asked.add(`${kind} ${verb} ${resource}${subresource === undefined ? "" : `/${subresource}`}`);
+    this.usedPermissions.add(`${kind} ${verb} ${resource}${subresource === undefined ? "" : `/${subresource}`}`);
   }
 
   /** Cuts a process's connection for the given time, or all connections if no process is named. */
-  cut(ms: number, refuses: boolean, process = ""): void {
-    this.#cuts.set(process, { until: this.#clock.monotonic() + ms, refuses });
+  cut(ms: number, refuses: boolean, processName = ""): void {
+    this.#cuts.set(processName, { until: this.#clock.monotonic() + ms, refuses });
   }
 
   /** Reports whether the write that is being committed to the object was sent by a process that has since died. */
-  isPosthumous(name: string): boolean {
+  isFromDeadProcess(name: string): boolean {
     return this.#dead.has(this.#late.get(`${name} ${this.#clock.monotonic()}`) ?? "");
   }
 
@@ -77,45 +77,45 @@ export class Network {
   }
 
   /** Returns a process's transport. Requests that are in flight when the process ends are lost. */
-  connect(life: Life): Transport {
-    const transport = memoryTransport(this.#api.as({ username: life.name }), this.#clock);
-    life.onEnd(() => {
-      this.#dead.add(life.name);
+  connect(proc: SimulatedProcess): Transport {
+    const transport = memoryTransport(this.#api.as({ username: proc.name }), this.#clock);
+    proc.onEnd(() => {
+      this.#dead.add(proc.name);
       void transport.close();
     });
     return {
       request: <T>(request: ApiRequest) =>
-        life.call(`api.${request.method}`, async () => {
+        proc.call(`api.${request.method}`, async () => {
           if (request.method !== "GET" && request.path.endsWith("/status")) {
-            this.#statusWrites.add(writeKey(life.kind, (request.body as Partial<KubeObject>).metadata));
+            this.#statusWrites.add(writeKey(proc.kind, (request.body as Partial<KubeObject>).metadata));
           }
-          await this.#travel(life, request);
-          const answer = await transport.request<T>(request);
-          await this.#pause(life);
-          return answer;
+          await this.#deliver(proc, request);
+          const response = await transport.request<T>(request);
+          await this.#pause(proc);
+          return response;
         }),
       stream: <T>(request: ApiRequest) =>
-        life.call("api.WATCH", async () => {
-          await this.#travel(life, request);
-          return guarded(life, await transport.stream<T>(request));
+        proc.call("api.WATCH", async () => {
+          await this.#deliver(proc, request);
+          return guarded(proc, await transport.stream<T>(request));
         }),
       close: () => transport.close(),
     };
   }
 
-  async #travel(life: Life, request: ApiRequest): Promise<void> {
-    await this.#pause(life);
-    const cut = this.#cutOf(life.name);
+  async #deliver(proc: SimulatedProcess, request: ApiRequest): Promise<void> {
+    await this.#pause(proc);
+    const cut = this.#cutOf(proc.name);
     if (cut !== undefined) {
-      if (!cut.refuses) await sleep(life.clock, request.timeoutMs ?? defaultTimeoutMs, request.signal);
+      if (!cut.refuses) await sleep(proc.clock, request.timeoutMs ?? defaultTimeoutMs, request.signal);
       throw new TransportError(`${request.method} ${request.path}: no connection`);
     }
     if (request.signal?.aborted) throw new TransportError(`${request.method} ${request.path}: aborted`);
   }
 
-  async #pause(life: Life): Promise<void> {
+  async #pause(proc: SimulatedProcess): Promise<void> {
     const ms = this.#faults.requestLatency();
-    if (ms > 0) await sleep(life.clock, ms);
+    if (ms > 0) await sleep(proc.clock, ms);
   }
 
   /** Events that were sent over a cut connection arrive when it is restored. */
@@ -127,9 +127,9 @@ export class Network {
     return { ...fault, delayMs: (fault?.delayMs ?? 0) + cut.until - this.#clock.monotonic() };
   }
 
-  #cutOf(process: string): Cut | undefined {
+  #cutOf(processName: string): Cut | undefined {
     const now = this.#clock.monotonic();
-    return [this.#cuts.get(process), this.#cuts.get("")].find((cut) => cut !== undefined && cut.until > now);
+    return [this.#cuts.get(processName), this.#cuts.get("")].find((cut) => cut !== undefined && cut.until > now);
   }
 }
 
@@ -137,10 +137,10 @@ const writeKey = (kind: string, metadata: ObjectMeta | undefined): string =>
   `${kind} ${metadata?.uid} ${metadata?.resourceVersion}`;
 
 /** Delivers events only while the process is alive. */
-function guarded<T>(life: Life, source: AsyncIterable<T>): AsyncIterableIterator<T> {
+function guarded<T>(proc: SimulatedProcess, source: AsyncIterable<T>): AsyncIterableIterator<T> {
   const iterator = source[Symbol.asyncIterator]();
   return {
-    next: () => life.call("api.event", () => iterator.next()),
+    next: () => proc.call("api.event", () => iterator.next()),
     return: async () => iterator.return?.() ?? { done: true, value: undefined },
     [Symbol.asyncIterator]() {
       return this;

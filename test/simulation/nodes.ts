@@ -6,28 +6,28 @@ import type { Client, ResourceType } from "#kube/resource.ts";
 import { TinyApi } from "#kube/testing/tiny-api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { nodeName } from "#local/node/node.ts";
-import type { Life } from "./life.ts";
-import type { World } from "./world.ts";
+import type { SimulatedProcess } from "./life.ts";
+import type { SimulatedCluster } from "./world.ts";
 
 const podsPerNode = 2;
 
-/** The Node objects of a world, which the embedded API server does not serve. A cordoned node gets no more Pods. */
+/** The Node objects of a simulation, which the embedded API server does not serve. A cordoned node gets no more Pods. */
 export class Nodes {
   readonly #api = new TinyApi();
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   readonly #client: Client;
   readonly #cordoned = new Set<string>();
   #bindings = 0;
 
-  constructor(world: World) {
-    this.#world = world;
-    this.#client = createClient(memoryTransport(this.#api, world.clock));
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster;
+    this.#client = createClient(memoryTransport(this.#api, cluster.clock));
   }
 
   /** Lets a process read the Nodes. */
-  serveTo(life: Life, client: Client): Client {
-    const transport = memoryTransport(this.#api, life.clock);
-    life.onEnd(() => void transport.close());
+  serveTo(proc: SimulatedProcess, client: Client): Client {
+    const transport = memoryTransport(this.#api, proc.clock);
+    proc.onEnd(() => void transport.close());
     const nodeClient = createClient(transport);
     const of = <T extends KubeObject>(type: ResourceType<T>) =>
       (type.kind === nodes.kind ? nodeClient : client).of(type);
@@ -53,13 +53,13 @@ export class Nodes {
   async cordon(name: string): Promise<boolean> {
     if (this.#cordoned.has(name)) return false;
     this.#cordoned.add(name);
-    this.#world.trace.add(`${name} is cordoned`);
+    this.#cluster.trace.add(`${name} is cordoned`);
     await this.#client.of(nodes).create({ metadata: { name }, spec: { unschedulable: true } });
     return true;
   }
 
   async uncordon(name: string): Promise<void> {
-    this.#world.trace.add(`${name} is uncordoned`);
+    this.#cluster.trace.add(`${name} is uncordoned`);
     await this.#client.of(nodes).delete({ name });
     this.#cordoned.delete(name);
   }

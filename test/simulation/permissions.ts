@@ -42,17 +42,18 @@ const components: Record<string, Component> = {
       "list clusterroles.rbac.authorization.k8s.io": "the role of agents holds their identities (identity-keeper.ts)",
       "watch clusterroles.rbac.authorization.k8s.io": "the same",
       "bind clusterroles.rbac.authorization.k8s.io": "to bind agents to their role",
-      "get replicasets.apps": "whose it is when its name is taken, which few worlds see (runtime-pool/effects.ts)",
+      "get replicasets.apps":
+        "whose it is when its name is taken, which few simulations reach (runtime-pool/effects.ts)",
       "list nodes": "to find cordoned nodes on a cluster (runtime-pool/cordon.ts)",
       "watch nodes": "the same",
-      "patch functions.kruntimes.io": "Functions, which have separate worlds (functions.test.ts)",
+      "patch functions.kruntimes.io": "Functions, which have separate simulations (functions.test.ts)",
       "update functions.kruntimes.io/status": "the same",
       "list controllerrevisions.apps": "the same",
       "delete controllerrevisions.apps": "the same",
       ...Object.fromEntries(
         ["get", "create", "delete"].map((verb) => [`${verb} batches.kruntimes.io`, "jobs with `batch`, and the TTL"]),
       ),
-      "update batches.kruntimes.io/status": "Batches, which have separate worlds (batches.test.ts)",
+      "update batches.kruntimes.io/status": "Batches, which have separate simulations (batches.test.ts)",
       "get sessionsnapshots.kruntimes.io": "to delete expired snapshots, which nobody in the simulation takes",
       "delete sessionsnapshots.kruntimes.io": "the same",
       ...Object.fromEntries(
@@ -88,17 +89,19 @@ const components: Record<string, Component> = {
 };
 
 /** Lists the missing and unused permissions of the chart's components, based on all their API requests. */
-export function permissionMismatches(asked: ReadonlySet<string>): string[] {
+export function permissionMismatches(usedPermissions: ReadonlySet<string>): string[] {
   return Object.entries(components).flatMap(([name, { kind, files, elsewhere }]) => {
-    const used = [...asked].filter((one) => one.startsWith(`${kind} `)).map((one) => one.slice(kind.length + 1));
+    const used = [...usedPermissions]
+      .filter((one) => one.startsWith(`${kind} `))
+      .map((one) => one.slice(kind.length + 1));
     const permissions = files.flatMap(chartPermissions);
     const lacks = used.filter((permission) => !permissions.includes(permission));
     const unused = permissions.filter((permission) => !used.includes(permission) && !(permission in elsewhere));
-    const gone = Object.keys(elsewhere).filter((permission) => !permissions.includes(permission));
+    const obsolete = Object.keys(elsewhere).filter((permission) => !permissions.includes(permission));
     return [
       ...lacks.map((permission) => `the ${name} may not ${permission}, and does`),
       ...unused.map((permission) => `the ${name} may ${permission}, and never does`),
-      ...gone.map((permission) => `the ${name} may not ${permission}, and needs it`),
+      ...obsolete.map((permission) => `the ${name} may not ${permission}, and needs it`),
     ];
   });
 }

@@ -14,15 +14,15 @@ import { isInstallCommand, simulatedInstaller } from "#runtime/testing/simulated
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
 import { itemWorker } from "./item-worker.ts";
-import type { Life } from "./life.ts";
+import type { SimulatedProcess } from "./life.ts";
 import type { PodFacts, Rule } from "./rules/rule.ts";
 import { readScript } from "./script.ts";
-import type { World } from "./world.ts";
+import type { SimulatedCluster } from "./world.ts";
 
 /** Name of the machine that all Pods run on. */
 export const nodeMachine = "node";
 
-/** The probability that the executor does not respond, in a world where that fault is common. */
+/** The probability that the executor does not respond, in a simulation where that fault is common. */
 const lossPerCall = 0.03;
 
 /** A Pod on its node, with a volume and an executor that outlive the agent. */
@@ -32,25 +32,25 @@ export class SimPod implements PodFacts {
   readonly executor: ExecutorClient;
   name = "";
   capacity: Amounts = {};
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   readonly #programs: SimulatedExecutor;
   readonly #volume: MemoryFiles;
   /** The scripts of the workers of chunks, by path. */
   readonly #workerScripts = new Map<unknown, string>();
   /** The executor process, while there is one. */
-  #executorLife: Life | undefined;
+  #executorProcess: SimulatedProcess | undefined;
 
   /** @param root the directory that represents /workspace */
-  constructor(uid: string, root: string, world: World) {
+  constructor(uid: string, root: string, cluster: SimulatedCluster) {
     this.uid = uid;
-    this.#world = world;
-    this.#volume = new MemoryFiles({ root, now: () => world.clock.now() });
+    this.#cluster = cluster;
+    this.#volume = new MemoryFiles({ root, now: () => cluster.clock.now() });
     this.files = new Proxy<MemoryFiles>(this.#volume, {
       get: (target, key) => {
         const member: unknown = Reflect.get(target, key, target);
         if (typeof member !== "function") return member;
         return (...args: unknown[]) => {
-          if (key === "remove") world.notifyRules((rule) => rule.remove?.(this, String(args[0])));
+          if (key === "remove") cluster.notifyRules((rule) => rule.remove?.(this, String(args[0])));
           if (key === "writeFile" && /\/items-.*\.sh$/.test(String(args[0])))
             this.#workerScripts.set(args[0], String(args[1]));
           return Reflect.apply(member, target, args);
@@ -58,12 +58,12 @@ export class SimPod implements PodFacts {
       },
     });
     this.#programs = new SimulatedExecutor({
-      clock: world.clockOf(nodeMachine),
-      random: world.faults.dice("boot ids").random,
+      clock: cluster.clockOf(nodeMachine),
+      random: cluster.faults.random("boot ids").generator,
       program: (request) => this.#program(request),
       writeFile: async (path, content) => {
         await this.#volume.writeFile(path, content);
-        world.notifyRules((rule) => rule.wrote?.(this, path, content));
+        cluster.notifyRules((rule) => rule.wrote?.(this, path, content));
       },
       before: (method, id) => this.#lose("request", method, id),
       after: (method, id) => this.#lose("answer", method, id),
@@ -77,11 +77,11 @@ export class SimPod implements PodFacts {
   }
 
   /** Makes this executor process handle requests from now on. */
-  bootExecutor(life: Life): void {
-    this.#executorLife = life;
+  bootExecutor(proc: SimulatedProcess): void {
+    this.#executorProcess = proc;
     this.#programs.boot();
-    life.onEnd(() => {
-      this.#executorLife = undefined;
+    proc.onEnd(() => {
+      this.#executorProcess = undefined;
       this.#programs.crash();
     });
   }
@@ -92,11 +92,13 @@ export class SimPod implements PodFacts {
 
   #program(request: ExecuteRequest): SimulatedProgram {
     if (isInstallCommand(request)) return simulatedInstaller(request, 1);
-    const run = this.#world.runOf(request.runUid);
+    const run = this.#cluster.runOf(request.runUid);
     const worker = this.#workerScripts.get(request.args[1]);
     const script = readScript(run?.spec.source?.inline ?? "", request.env, request);
-    this.#world.trace.add(`${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`);
-    this.#world.notifyRules((rule) => rule.start?.({ pod: this, request, script }));
+    this.#cluster.trace.add(
+      `${this.name} starts ${executionKey(request)} of ${request.platformEnv?.KRUNTIME_RUN_NAME}`,
+    );
+    this.#cluster.notifyRules((rule) => rule.start?.({ pod: this, request, script }));
     return worker === undefined
       ? script.program
       : itemWorker(request, worker, run?.spec.mode?.task?.chunk?.timeSliceMs ?? 1);
@@ -104,14 +106,15 @@ export class SimPod implements PodFacts {
 
   /** Drops requests and responses. The executor may also die at this point. */
   async #lose(what: "request" | "answer", method: ExecutorMethod, id: ExecutionId | undefined): Promise<void> {
-    const { faults, clock } = this.#world;
-    const life = this.#executorLife;
-    if (life !== undefined) this.#world.atPoint(life, `${what} of ${method}`, what === "request" ? "before" : "after");
-    if (faults.strikes("executorLoss", lossPerCall)) {
-      const dice = faults.dice("executorLoss");
-      if (dice.chance(0.5)) await sleep(clock, dice.withMean(300));
-      if (dice.chance(0.7)) {
-        this.#world.trace.add(
+    const { faults, clock } = this.#cluster;
+    const proc = this.#executorProcess;
+    if (proc !== undefined)
+      this.#cluster.atPoint(proc, `${what} of ${method}`, what === "request" ? "before" : "after");
+    if (faults.shouldInject("executorLoss", lossPerCall)) {
+      const random = faults.random("executorLoss");
+      if (random.chance(0.5)) await sleep(clock, random.withMean(300));
+      if (random.chance(0.7)) {
+        this.#cluster.trace.add(
           `${this.name} loses the ${what} of ${method} ${id === undefined ? "" : executionKey(id)}`,
         );
         throw new ExecutorUnavailableError(`the ${what} was lost`);
@@ -122,7 +125,7 @@ export class SimPod implements PodFacts {
   /** Notifies the rules of each exit that an agent observes. */
   #watchExits(executor: SimulatedExecutor): ExecutorClient {
     const notify = (id: ExecutionId, exit: ExecutionExit) => {
-      if (!isInstallCommand(id)) this.#world.notifyRules((rule: Rule) => rule.exit?.(this, id, exit));
+      if (!isInstallCommand(id)) this.#cluster.notifyRules((rule: Rule) => rule.exit?.(this, id, exit));
     };
     return {
       health: (signal) => executor.health(signal),

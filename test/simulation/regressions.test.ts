@@ -5,46 +5,46 @@ import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { calmWorld } from "./calm-world.ts";
 import { actionRules } from "./rules/actions.ts";
 import { simulate } from "./simulate.ts";
-import { namespace, World } from "./world.ts";
+import { namespace, SimulatedCluster } from "./world.ts";
 
 test("a run that is superseded in the same pass in which it times out needs no Stop action", async () => {
-  using calm = await calmWorld({ replicas: 1 }, 10);
-  const { world } = calm;
-  world.addRules(actionRules(world, world.report));
+  using simulation = await calmWorld({ replicas: 1 }, 10);
+  const { world: cluster } = simulation;
+  cluster.addRules(actionRules(cluster, cluster.report));
   const workflow = {
     concurrency: { group: "deploy", "cancel-in-progress": true },
     jobs: { a: { "runs-on": "bash", steps: [{ name: "approve", suspend: {} }] } },
   };
-  await world.user.of(workflows).create({ metadata: { name: "deploy", namespace }, spec: workflow });
+  await cluster.user.of(workflows).create({ metadata: { name: "deploy", namespace }, spec: workflow });
   const spec = { workflowRef: { name: "deploy" }, timeout: "10s" };
-  await world.user.of(workflowRuns).create({ metadata: { name: "old", namespace }, spec });
-  await calm.elapse(9000);
+  await cluster.user.of(workflowRuns).create({ metadata: { name: "old", namespace }, spec });
+  await simulation.elapse(9000);
   // The timer has not fired yet when the new run wakes the old one.
-  world.clock.jump(3000);
-  await world.user.of(workflowRuns).create({ metadata: { name: "new", namespace }, spec });
-  await calm.elapse(3000);
-  expect(world.object(workflowRuns, "old")?.status).toMatchObject({ phase: "Failed", shutdown: "Stop" });
+  cluster.clock.jump(3000);
+  await cluster.user.of(workflowRuns).create({ metadata: { name: "new", namespace }, spec });
+  await simulation.elapse(3000);
+  expect(cluster.object(workflowRuns, "old")?.status).toMatchObject({ phase: "Failed", shutdown: "Stop" });
 });
 
 test("a run reports that its Batch has no Pod, until the Runtime is scaled up", async () => {
-  using calm = await calmWorld({ replicas: 0 }, 10);
-  const { world } = calm;
+  using simulation = await calmWorld({ replicas: 0 }, 10);
+  const { world: cluster } = simulation;
   const jobs = { a: { "runs-on": "bash", batch: { completions: 1, run: "true" } } };
-  await world.user.of(workflowRuns).create({ metadata: { name: "w", namespace }, spec: { jobs } });
-  await calm.elapse(20_000);
-  expect(world.object(workflowRuns, "w")?.status?.waiting).toEqual({
+  await cluster.user.of(workflowRuns).create({ metadata: { name: "w", namespace }, spec: { jobs } });
+  await simulation.elapse(20_000);
+  expect(cluster.object(workflowRuns, "w")?.status?.waiting).toEqual({
     reason: "NoReadyPods",
     message: expect.stringMatching(/^job a: Batch w-a-\w+ is waiting for Runtime bash/),
   });
-  await world.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { replicas: 1 } });
-  await calm.elapse(20_000);
-  expect(world.object(workflowRuns, "w")?.status?.waiting).toBeUndefined();
+  await cluster.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { replicas: 1 } });
+  await simulation.elapse(20_000);
+  expect(cluster.object(workflowRuns, "w")?.status?.waiting).toBeUndefined();
 });
 
-test("a finished world is garbage-collected, so that a thread can run thousands", async () => {
-  const count = () => queryObjects(World, { format: "count" });
+test("a finished simulation is garbage-collected, so that a thread can run thousands", async () => {
+  const count = () => queryObjects(SimulatedCluster, { format: "count" });
   const before = count();
   for (const seed of [294, 639, 1349, 2101]) await simulate({ seed, seconds: 50 });
-  // V8 may retain the world that it ran last.
+  // V8 may retain the simulation that it ran last.
   await expect.poll(count, { interval: 1000 }).toBeLessThanOrEqual(before + 1);
 });

@@ -19,37 +19,37 @@ export const read = { name: "read", if: "always()", run: 'sim output color "${CO
 export const gate = { name: "gate", suspend: {} };
 
 /** A cluster whose Runtime saves workspaces, with helpers for the job `build` of the run `ci`. */
-export async function cluster(
+export async function createSavingSimulation(
   spec: Partial<RuntimeSpec> = {},
   podStartMs = 10,
   archive?: SimArchive,
   workspaceTtlSeconds?: number,
 ) {
   const saving = { artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec };
-  const calm = await calmWorld(saving, podStartMs, archive, workspaceTtlSeconds);
-  const { world } = calm;
-  const { user } = world;
+  const simulation = await calmWorld(saving, podStartMs, archive, workspaceTtlSeconds);
+  const { world: cluster } = simulation;
+  const { user } = cluster;
   const started: string[] = [];
-  world.addRules(historyRules(world, world.report), restoreRules(world, world.report), {
-    start: ({ request }) => void started.push(world.runOf(request.runUid)?.metadata.labels?.[labels.step] ?? "task"),
+  cluster.addRules(historyRules(cluster, cluster.report), restoreRules(cluster, cluster.report), {
+    start: ({ request }) => void started.push(cluster.runOf(request.runUid)?.metadata.labels?.[labels.step] ?? "task"),
   });
   await user.of(persistentVolumeClaims).create({
     metadata: { name: "artifacts", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
   });
-  const job = () => world.object(workflowRuns, "ci")?.status?.jobs?.build;
-  const store = calm.node.storeOf("cluster", "artifacts").workspaces;
+  const job = () => cluster.object(workflowRuns, "ci")?.status?.jobs?.build;
+  const store = simulation.node.storeOf("cluster", "artifacts").workspaces;
   async function until(holds: () => unknown, stepMs = 100): Promise<void> {
-    for (let round = 0; round < 2000 && !holds(); round++) await calm.elapse(stepMs);
-    expect(holds(), JSON.stringify([job(), world.objects(persistentWorkspaces)])).toBeTruthy();
+    for (let round = 0; round < 2000 && !holds(); round++) await simulation.elapse(stepMs);
+    expect(holds(), JSON.stringify([job(), cluster.objects(persistentWorkspaces)])).toBeTruthy();
   }
   return {
-    ...calm,
+    ...simulation,
     started,
     job,
     until,
     store,
-    workspace: () => world.objects(persistentWorkspaces)[0],
+    workspace: () => cluster.objects(persistentWorkspaces)[0],
     async start(steps: NonNullable<JobSpec["steps"]>, more: Partial<JobSpec> = {}) {
       await user.of(workflowRuns).create({
         metadata: { name: "ci", namespace },
@@ -64,10 +64,10 @@ export async function cluster(
       }),
     change: (change: object) => user.of(runtimes).patch({ name: "bash", namespace }, { spec: change }),
     deletePods: (options = {}) =>
-      Promise.all(calm.pods().map(({ metadata }) => user.of(pods).delete(metadata, options))),
-    condition: (type: string) => findCondition(world.object(runtimes, "bash")?.status?.conditions, type),
+      Promise.all(simulation.pods().map(({ metadata }) => user.of(pods).delete(metadata, options))),
+    condition: (type: string) => findCondition(cluster.object(runtimes, "bash")?.status?.conditions, type),
     sweep: () =>
-      sweepSavedWorkspaces({ client: user, clock: world.clock, namespace }, store, 0, new AbortController().signal),
+      sweepSavedWorkspaces({ client: user, clock: cluster.clock, namespace }, store, 0, new AbortController().signal),
     async ended() {
       await until(() => job()?.completionTime, 2000);
       return job();

@@ -4,7 +4,7 @@ import { labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { calmWorld } from "./calm-world.ts";
 import { alertingWorkflows } from "./guarantees/alerts.ts";
-import { namespace, type World } from "./world.ts";
+import { namespace, type SimulatedCluster } from "./world.ts";
 
 const minute = 60_000;
 const periodMs = 15 * minute;
@@ -45,12 +45,12 @@ const cases = [
 ];
 
 /** Starts a manual run, a trial, a backfill or a webhook's run of each Workflow, in turn. */
-async function startOtherRuns(world: World, round: number): Promise<void> {
+async function startOtherRuns(cluster: SimulatedCluster, round: number): Promise<void> {
   for (const [index, { name }] of cases.entries()) {
-    const id = world.object(workflows, name)?.status?.schedules?.[0]?.id ?? "";
+    const id = cluster.object(workflows, name)?.status?.schedules?.[0]?.id ?? "";
     const kinds = [{}, { trial: {} }, { own: { [labels.backfill]: id } }, { own: { [labels.trigger]: "webhook" } }];
     const { own = {}, trial } = kinds[(index + round) % kinds.length] ?? {};
-    await world.user.of(workflowRuns).create({
+    await cluster.user.of(workflowRuns).create({
       metadata: { name: `${name}-${round}`, namespace, labels: { ...own, [labels.workflow]: name } },
       spec: { workflowRef: { name }, ...(trial && { trial }) },
     });
@@ -58,17 +58,17 @@ async function startOtherRuns(world: World, round: number): Promise<void> {
 }
 
 test("an entry without successes raises a lasting alert, whatever else its Workflow runs", async () => {
-  using cluster = await calmWorld({ replicas: 0 }, 0);
-  const { world, elapse } = cluster;
-  await elapse(periodMs - (world.clock.now() % periodMs) - 1000);
-  for (const { name, spec } of cases) await world.user.of(workflows).create({ metadata: { name, namespace }, spec });
+  using simulation = await calmWorld({ replicas: 0 }, 0);
+  const { world: cluster, elapse } = simulation;
+  await elapse(periodMs - (cluster.clock.now() % periodMs) - 1000);
+  for (const { name, spec } of cases) await cluster.user.of(workflows).create({ metadata: { name, namespace }, spec });
   const broken = new Set(cases.filter(({ isBroken }) => isBroken).map(({ name }) => name));
   // The alert is due 10 minutes after the second scheduled time.
   await elapse(periodMs + 11 * minute);
   for (let round = 0; round < 4; round++) {
-    expect(alertingWorkflows(world)).toEqual(broken);
-    await startOtherRuns(world, round);
+    expect(alertingWorkflows(cluster)).toEqual(broken);
+    await startOtherRuns(cluster, round);
     await elapse(3 * minute);
   }
-  expect(alertingWorkflows(world)).toEqual(broken);
+  expect(alertingWorkflows(cluster)).toEqual(broken);
 });

@@ -3,7 +3,7 @@ import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
-import type { Life } from "./life.ts";
+import type { SimulatedProcess } from "./life.ts";
 
 /** How long an archived run stays in the cluster. */
 export const clusterRetentionSeconds = 5;
@@ -15,10 +15,10 @@ export class SimArchive {
   readonly records = new Map<string, ArchiveRecord>();
   isDown = false;
 
-  connect(life: Life): Archive {
+  connect(proc: SimulatedProcess): Archive {
     const { database, records } = this;
     const call = <T>(work: () => Promise<T>) =>
-      life.call("archive", () => (this.isDown ? Promise.reject(new Error("connection refused")) : work()));
+      proc.call("archive", () => (this.isDown ? Promise.reject(new Error("connection refused")) : work()));
     return {
       ...database,
       put: (scope, record, expected) =>
@@ -37,12 +37,12 @@ export class SimArchive {
   }
 
   /** Adds the aggregated API's route to an agent's connection. */
-  serve(life: Life, namespace: string, transport: Transport): Transport {
+  serve(proc: SimulatedProcess, namespace: string, transport: Transport): Transport {
     return {
       ...transport,
       request: <T>(request: ApiRequest) =>
         request.path === referenceReviewsPath(namespace)
-          ? (reviewReferences(this.connect(life), namespace, request.body) as Promise<T>)
+          ? (reviewReferences(this.connect(proc), namespace, request.body) as Promise<T>)
           : transport.request<T>(request),
     };
   }

@@ -16,13 +16,13 @@ import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { Store } from "#stores/port.ts";
 import type { Defect } from "./defects.ts";
 import { changingRepository } from "./git.ts";
-import type { Life } from "./life.ts";
+import type { SimulatedProcess } from "./life.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
 import { simulatedReferences } from "./references.ts";
-import { namespace, type World } from "./world.ts";
+import { namespace, type SimulatedCluster } from "./world.ts";
 
 interface Running extends Process {
-  readonly life: Life;
+  readonly proc: SimulatedProcess;
 }
 
 /** Milliseconds between the start of a process and its first action. */
@@ -43,7 +43,7 @@ export class SimNode {
   readonly pods = new Map<string, SimPod>();
   /** The size that agents measure for a directory, because the simulated files are tiny. */
   bytesOf: (path: string) => number = () => 0;
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   readonly #defect: Defect;
   readonly #podStartMs: number | undefined;
   readonly #processes = new Map<string, Map<number, Running>>();
@@ -54,14 +54,14 @@ export class SimNode {
   #pids = 0;
 
   /** @param podStartMs the time that each agent needs to start. By default, it is short and random. */
-  constructor(world: World, defect: Defect, podStartMs?: number) {
+  constructor(cluster: SimulatedCluster, defect: Defect, podStartMs?: number) {
     this.#podStartMs = podStartMs;
-    this.#world = world;
+    this.#cluster = cluster;
     this.#defect = defect;
   }
 
   /** Returns the port for a node process. The processes that it started end with it, because their channel breaks. */
-  processesFor(node: Life): Processes {
+  processesFor(node: SimulatedProcess): Processes {
     node.onEnd(() => {
       for (const uid of this.#processes.keys()) this.#endPod(uid);
     });
@@ -77,7 +77,7 @@ export class SimNode {
   async remove(path: string): Promise<void> {
     for (const pod of this.pods.values()) {
       if (layout.podDirectory(pod.uid) !== path) continue;
-      this.#world.notifyRules((rule) => rule.podRemoved?.(pod));
+      this.#cluster.notifyRules((rule) => rule.podRemoved?.(pod));
       this.pods.delete(pod.uid);
     }
   }
@@ -85,7 +85,7 @@ export class SimNode {
   /** Returns the store in a claim. */
   storeOf(clusterUid: string, claim: string): Store {
     const root = layout.claim(namespace, claim);
-    const { random } = this.#world.faults.dice("reader of the store");
+    const random = this.#cluster.faults.random("reader of the store").generator;
     const owner = { clusterUid, namespace };
     return createFilesystemStore({ files: this.#claim(root), owner, random, volumeClaimName: claim });
   }
@@ -93,50 +93,50 @@ export class SimNode {
   /** Makes all claims unreadable and unwritable for the given time. */
   breakStore(ms: number, error?: Error): void {
     this.#storeError = error;
-    this.#storeDownUntil = this.#world.clock.monotonic() + ms;
+    this.#storeDownUntil = this.#cluster.clock.monotonic() + ms;
   }
 
-  #start(node: Life, request: StartRequest): Process {
+  #start(node: SimulatedProcess, request: StartRequest): Process {
     const pod = this.#podOf(request);
     const [component = ""] = request.args;
     const kind = component === "agent" ? "agent" : "executor";
     const name = request.env.POD_NAME ?? pod.name;
     if (kind === "agent") pod.name = name;
-    const life = this.#world.birth(kind, `${kind} of ${pod.name}`, nodeMachine);
+    const proc = this.#cluster.startProcess(kind, `${kind} of ${pod.name}`, nodeMachine);
     const { promise: ended, resolve } = Promise.withResolvers<string>();
     const pid = ++this.#pids;
     const processes = this.#processes.get(pod.uid) ?? new Map<number, Running>();
     this.#processes.set(pod.uid, processes);
-    life.onEnd(() => {
+    proc.onEnd(() => {
       processes.delete(pid);
       // A dead node receives no notification.
       if (node.alive) resolve("signal SIGKILL");
     });
-    let drain = () => life.end();
-    const process: Running = { pid, life, ended, signal: (name) => (name === "SIGKILL" ? life.end() : drain()) };
-    processes.set(pid, process);
+    let drain = () => proc.end();
+    const running: Running = { pid, proc, ended, signal: (name) => (name === "SIGKILL" ? proc.end() : drain()) };
+    processes.set(pid, running);
     const [low, high] = startup[kind];
     const fixedMs = kind === "agent" ? this.#podStartMs : undefined;
-    life.clock.after(fixedMs ?? this.#world.faults.dice("startup").int(low, high), () => {
-      if (kind === "executor") pod.bootExecutor(life);
-      else drain = this.#startAgent(life, pod, request);
+    proc.clock.after(fixedMs ?? this.#cluster.faults.random("startup").int(low, high), () => {
+      if (kind === "executor") pod.bootExecutor(proc);
+      else drain = this.#startAgent(proc, pod, request);
     });
-    return process;
+    return running;
   }
 
   /** @returns the SIGTERM handler */
-  #startAgent(life: Life, pod: SimPod, request: StartRequest): () => void {
-    const world = this.#world;
+  #startAgent(proc: SimulatedProcess, pod: SimPod, request: StartRequest): () => void {
+    const cluster = this.#cluster;
     const flags = parseFlags(request.args.slice(1), request.env);
     const { "artifact-root": artifactRoot, "artifact-claim": volumeClaimName } = flags.store;
     pod.capacity = flags.self.capacity;
-    const random = world.faults.dice(`random of ${life.name}`).random;
-    const line = world.network.connect(life);
+    const random = cluster.faults.random(`random of ${proc.name}`).generator;
+    const line = cluster.network.connect(proc);
     const store =
       artifactRoot === undefined
         ? undefined
         : createFilesystemStore({
-            files: life.guard("store", this.#claim(artifactRoot)),
+            files: proc.guard("store", this.#claim(artifactRoot)),
             owner: { clusterUid: flags.clusterUid, namespace: flags.self.namespace },
             random,
             ...(volumeClaimName === undefined ? {} : { volumeClaimName }),
@@ -144,19 +144,19 @@ export class SimNode {
     const agent = createAgent(
       {
         client: createClient(
-          this.#defect.agents?.(line) ?? world.archive?.serve(life, flags.self.namespace, line) ?? line,
+          this.#defect.agents?.(line) ?? cluster.archive?.serve(proc, flags.self.namespace, line) ?? line,
         ),
-        clock: life.clock,
+        clock: proc.clock,
         random,
-        logger: world.logger(life),
-        executor: life.guard("executor", this.#defect.executor?.(pod.executor) ?? pod.executor),
-        files: life.guard("files", this.#defect.files?.(pod.files) ?? pod.files),
-        trees: memoryTrees(life.guard("files", pod.files)),
+        logger: cluster.logger(proc),
+        executor: proc.guard("executor", this.#defect.executor?.(pod.executor) ?? pod.executor),
+        files: proc.guard("files", this.#defect.files?.(pod.files) ?? pod.files),
+        trees: memoryTrees(proc.guard("files", pod.files)),
         store,
         savedWorkspaces: store?.workspaces,
         directorySize: async (path) => ({ bytes: this.bytesOf(path), entries: 0 }),
-        git: changingRepository(life.guard("files", pod.files), () =>
-          Math.max(...world.objects(workflowRuns).map(({ status }) => status?.attempt ?? 1)),
+        git: changingRepository(proc.guard("files", pod.files), () =>
+          Math.max(...cluster.objects(workflowRuns).map(({ status }) => status?.attempt ?? 1)),
         ),
         references: simulatedReferences,
         // Only Bash functions are simulated, and their workers do not connect to this port.
@@ -164,7 +164,7 @@ export class SimNode {
         serviceEndpoint: Promise.resolve({ protocol: "HTTPS", url: `https://${pod.name}` }),
         sink: {
           write: (records) =>
-            life.call("sink.write", async () => {
+            proc.call("sink.write", async () => {
               for (const record of records.flatMap(recordsIn)) request.onOutput(Buffer.from(encodeRecord(record)));
             }),
         },
@@ -177,18 +177,18 @@ export class SimNode {
         hasArchive: flags.hasArchive,
       },
       (ready) => {
-        if (life.alive) request.onMessage({ ready });
+        if (proc.alive) request.onMessage({ ready });
       },
     );
     agent.start().catch((error: unknown) => {
-      world.report("an agent starts", life.name, String(error));
-      life.end();
+      cluster.report("an agent starts", proc.name, String(error));
+      proc.end();
     });
     return () => {
-      world.trace.add(`${life.name} drains`);
+      cluster.trace.add(`${proc.name} drains`);
       void agent.drain(flags.drainMs).then(() => {
-        if (life.alive) world.trace.add(`${life.name} has drained`);
-        life.end();
+        if (proc.alive) cluster.trace.add(`${proc.name} has drained`);
+        proc.end();
       });
     };
   }
@@ -196,30 +196,31 @@ export class SimNode {
   #podOf({ podUid }: StartRequest): SimPod {
     let pod = this.pods.get(podUid);
     if (pod === undefined) {
-      pod = new SimPod(podUid, layout.podVolume(podUid, podVolumes.workspace), this.#world);
+      pod = new SimPod(podUid, layout.podVolume(podUid, podVolumes.workspace), this.#cluster);
       this.pods.set(podUid, pod);
     }
     return pod;
   }
 
   #endPod(uid: string, except: ReadonlySet<number> = new Set()): void {
-    for (const { pid, life } of [...(this.#processes.get(uid)?.values() ?? [])]) if (!except.has(pid)) life.end();
+    for (const { pid, proc } of [...(this.#processes.get(uid)?.values() ?? [])]) if (!except.has(pid)) proc.end();
   }
 
   /** Returns a claim's volume as an agent that mounts it sees it. */
   #claim(root: string): Files {
-    const volume = this.#claims.get(root) ?? new MemoryFiles({ root, now: () => this.#world.clock.now() });
+    const volume = this.#claims.get(root) ?? new MemoryFiles({ root, now: () => this.#cluster.clock.now() });
     this.#claims.set(root, volume);
     return new Proxy<MemoryFiles>(volume, {
       get: (target, key) => {
         const member: unknown = Reflect.get(target, key, target);
         if (typeof member !== "function") return member;
         return async (...args: unknown[]) => {
-          if (this.#world.clock.monotonic() < this.#storeDownUntil) {
+          if (this.#cluster.clock.monotonic() < this.#storeDownUntil) {
             throw this.#storeError ?? new FilesError("Failed", String(args[0]), "input/output error");
           }
           const [, runUid] = storedArtifacts.exec(String(args[0])) ?? [];
-          if (key === "remove" && runUid !== undefined) this.#world.notifyRules((rule) => rule.removeStored?.(runUid));
+          if (key === "remove" && runUid !== undefined)
+            this.#cluster.notifyRules((rule) => rule.removeStored?.(runUid));
           return Reflect.apply(member, target, args);
         };
       },

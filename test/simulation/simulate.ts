@@ -42,20 +42,20 @@ import type { Trace } from "./trace.ts";
 import { useArchive } from "./workloads/archive.ts";
 import { BatchWorkload } from "./workloads/batches.ts";
 import { FunctionWorkload } from "./workloads/functions.ts";
-import { neglectGates, useSaving } from "./workloads/maintenance.ts";
+import { leaveGatesWaiting, useSaving } from "./workloads/maintenance.ts";
 import { Operations } from "./workloads/operations.ts";
 import { useRunbooks } from "./workloads/runbooks.ts";
 import { useSchedules } from "./workloads/schedules.ts";
 import { Workload } from "./workloads/workload.ts";
-import { namespace, type Violation, World } from "./world.ts";
+import { namespace, SimulatedCluster, type Violation } from "./world.ts";
 
 export interface SimulationOptions {
   readonly seed: number;
   /** The faults to disable. */
   readonly without?: ReadonlySet<FaultKind>;
   /** The number of user actions after which the users stop. Unlimited by default. */
-  readonly deeds?: number;
-  /** The virtual duration of user activity and faults. A shorter world is a prefix of a longer one. */
+  readonly maxOperations?: number;
+  /** The virtual duration of user activity and faults. A shorter simulation is a prefix of a longer one. */
   readonly seconds?: number;
   /** A deliberate bug to inject. */
   readonly defect?: Defect;
@@ -77,154 +77,154 @@ export interface SimulationResult {
   readonly trace: Trace;
   readonly faults: ReadonlyMap<FaultKind, number>;
   /** The number of user actions. */
-  readonly deeds: number;
+  readonly operationCount: number;
   /** Virtual milliseconds. */
-  readonly lasted: number;
+  readonly durationMs: number;
   /** How often kruntimes objects were written with each phase and reason, such as `Run Failed ExitNonZero`. */
   readonly seen: ReadonlyMap<string, number>;
   /** How often each check of a guarantee applied. */
   readonly applied: ReadonlyMap<string, number>;
   /** The API permissions that the processes used. */
-  readonly asked: ReadonlySet<string>;
+  readonly usedPermissions: ReadonlySet<string>;
 }
 
 export const defaultSeconds = 150;
 
 /** The virtual time after the last fault in which everything must settle. It allows for drains, back-offs and dead watches. */
-const calmMs = 20 * 60_000;
-const lookEveryMs = 5000;
+const maxSettleMs = 20 * 60_000;
+const pollIntervalMs = 5000;
 
 /** If this many timers fire at one instant, time is considered stuck. */
 const maxTimersAtOnce = 20_000;
 
-/** Simulates one world. Faults are injected at first and then stop, after which everything must settle. */
+/** Runs one simulation. Faults are injected at first and then stop, after which everything must settle. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
-  const { seed, without = new Set(), deeds = Number.POSITIVE_INFINITY, defect = {} } = options;
+  const { seed, without = new Set(), maxOperations = Number.POSITIVE_INFINITY, defect = {} } = options;
   const archive = options.archive ? new SimArchive() : undefined;
   const hasPlainRuns = !options.functions && !options.batches;
-  // In every third world, nothing delays the controllers, so their timeouts have to be punctual.
-  const spared = hasPlainRuns && seed % 3 === 0 ? controlPlaneFaults : [];
-  const world = new World(seed, new Set([...without, ...spared]), archive);
-  if (defect.faults !== undefined) world.faults.focusOn(defect.faults);
-  const node = new SimNode(world, defect);
+  // In every third simulation, nothing delays the controllers, so their timeouts have to be punctual.
+  const disabledFaults = hasPlainRuns && seed % 3 === 0 ? controlPlaneFaults : [];
+  const cluster = new SimulatedCluster(seed, new Set([...without, ...disabledFaults]), archive);
+  if (defect.faults !== undefined) cluster.faults.focusOn(defect.faults);
+  const node = new SimNode(cluster, defect);
   const seen = new Map<string, number>();
   const count = (key: string) => void seen.set(key, (seen.get(key) ?? 0) + 1);
-  const elapse = (ms: number) => runUntil(world, world.clock.monotonic() + ms);
-  const schedules = new ScheduleRules(world, world.report, options.saving ? retentionSeconds : undefined);
-  const alerts = new AlertRule(world);
-  const idleness = idlenessRule(world, () => components.stopControllers());
+  const elapse = (ms: number) => runUntil(cluster, cluster.clock.monotonic() + ms);
+  const schedules = new ScheduleRules(cluster, cluster.report, options.saving ? retentionSeconds : undefined);
+  const alerts = new AlertRule(cluster);
+  const idleness = idlenessRule(cluster, () => components.stopControllers());
   const rules = [
-    phaseRules(world, world.report),
-    historyRules(world, world.report),
-    autoscalingRules(world, world.report),
+    phaseRules(cluster, cluster.report),
+    historyRules(cluster, cluster.report),
+    autoscalingRules(cluster, cluster.report),
     // The rules for attempts and capacity assume that a Run is one program that ends.
     ...(hasPlainRuns
-      ? [attemptRules(world, world.report, () => node.pods.values()), capacityRules(world, world.report)]
+      ? [attemptRules(cluster, cluster.report, () => node.pods.values()), capacityRules(cluster, cluster.report)]
       : []),
-    options.functions ? functionRules(world, world.report) : batchRules(world.report),
-    workspaceRules(world, world.report),
-    restoreRules(world, world.report),
-    artifactRules(world, world.report),
-    workflowRules(world, world.report),
-    actionRules(world, world.report),
-    shutdownRules(world.report),
+    options.functions ? functionRules(cluster, cluster.report) : batchRules(cluster.report),
+    workspaceRules(cluster, cluster.report),
+    restoreRules(cluster, cluster.report),
+    artifactRules(cluster, cluster.report),
+    workflowRules(cluster, cluster.report),
+    actionRules(cluster, cluster.report),
+    shutdownRules(cluster.report),
     schedules,
     alerts,
     idleness,
-    resultRules(world),
-    timeoutRules(world),
-    placementRules(world),
-    scheduledTimeRule(world),
-    cleanupRules(world),
-    retryRules(world),
-    discardedAttemptRules(world),
-    decisionRules(world),
-    concurrencyRules(world, () => node.pods.values()),
-    ...(options.saving && !archive ? [retentionRule(world, () => count("deleted by the retention"))] : []),
+    resultRules(cluster),
+    timeoutRules(cluster),
+    placementRules(cluster),
+    scheduledTimeRule(cluster),
+    cleanupRules(cluster),
+    retryRules(cluster),
+    discardedAttemptRules(cluster),
+    decisionRules(cluster),
+    concurrencyRules(cluster, () => node.pods.values()),
+    ...(options.saving && !archive ? [retentionRule(cluster, () => count("deleted by the retention"))] : []),
     counter(count),
   ];
-  world.addRules(...(archive ? withArchiveRules(archive, world.report, rules, () => world.clock.now()) : rules));
-  const system = await world.user.of(namespaces).get({ name: "kube-system" });
-  await world.user.of(namespaces).create({ metadata: { name: namespace } });
-  const components = new Components(world, node, system.metadata.uid, defect);
-  const disturbances = new Disturbances(world, node);
-  const workload = createWorkload(world, options, deeds);
-  const operations = new Operations(world, hasPlainRuns ? deeds : 0);
+  cluster.addRules(...(archive ? withArchiveRules(archive, cluster.report, rules, () => cluster.clock.now()) : rules));
+  const system = await cluster.user.of(namespaces).get({ name: "kube-system" });
+  await cluster.user.of(namespaces).create({ metadata: { name: namespace } });
+  const components = new Components(cluster, node, system.metadata.uid, defect);
+  const disturbances = new Disturbances(cluster, node);
+  const workload = createWorkload(cluster, options, maxOperations);
+  const operations = new Operations(cluster, hasPlainRuns ? maxOperations : 0);
 
-  const nodes = options.saving ? new Nodes(world) : undefined;
+  const nodes = options.saving ? new Nodes(cluster) : undefined;
   if (nodes) components.enableMaintenance(nodes);
   components.startAll();
   disturbances.start();
   await workload.begin(options.autoscaling ?? false);
   operations.begin();
-  // No deliberate bug concerns schedules, which make a world several minutes longer.
+  // No deliberate bug concerns schedules, which make a simulation several minutes longer.
   if (hasPlainRuns && options.defect === undefined) {
-    await useSchedules(world, "large");
-    useRunbooks(world, "large");
+    await useSchedules(cluster, "large");
+    useRunbooks(cluster, "large");
   }
-  if (nodes) await useSaving(world, nodes);
-  if (archive) useArchive(world, archive);
-  await runUntil(world, (options.seconds ?? defaultSeconds) * 1000);
-  if (world.violations.length === 0) {
-    world.trace.add("from here on nothing goes wrong any more");
-    world.faults.end();
+  if (nodes) await useSaving(cluster, nodes);
+  if (archive) useArchive(cluster, archive);
+  await runUntil(cluster, (options.seconds ?? defaultSeconds) * 1000);
+  if (cluster.violations.length === 0) {
+    cluster.trace.add("fault injection ends");
+    cluster.faults.end();
     disturbances.repair();
     components.startAll();
     await workload.end();
-    if (options.saving && hasPlainRuns) await neglectGates(world, "large", elapse);
+    if (options.saving && hasPlainRuns) await leaveGatesWaiting(cluster, "large", elapse);
     // Users resume such a run only after its time for cleanup would have expired.
-    if (hasPausedCleanup(world)) await elapse(cleanupMs);
+    if (hasPausedCleanup(cluster)) await elapse(cleanupMs);
     await operations.end();
-    await settle(world, async () =>
+    await settle(cluster, async () =>
       options.batches
-        ? unsettledBatches(world, (claim) => node.storeOf(system.metadata.uid, claim))
+        ? unsettledBatches(cluster, (claim) => node.storeOf(system.metadata.uid, claim))
         : options.functions
-          ? unsettledFunctions(world)
+          ? unsettledFunctions(cluster)
           : [
               ...schedules.unsettled(),
               ...alerts.unsettled(),
-              ...unreportedResults(world),
-              ...(options.saving ? unexpiredWork(world) : []),
-              ...(await unsettled(world, [...node.pods.values()])),
+              ...unreportedResults(cluster),
+              ...(options.saving ? unexpiredWork(cluster) : []),
+              ...(await unsettled(cluster, [...node.pods.values()])),
             ],
     );
   }
-  if (world.violations.length === 0) {
+  if (cluster.violations.length === 0) {
     await idleness.checkSettled(elapse, () => components.resync());
   }
   // End all processes, so that the trace is final.
-  for (const life of [...world.lives]) life.end();
-  world.api.close();
+  for (const proc of [...cluster.processes]) proc.end();
+  cluster.api.close();
   return {
     seed,
-    violations: world.violations,
-    trace: world.trace,
-    faults: world.faults.counts,
-    deeds: Math.max(workload.done, operations.done),
-    lasted: world.clock.monotonic(),
+    violations: cluster.violations,
+    trace: cluster.trace,
+    faults: cluster.faults.counts,
+    operationCount: Math.max(workload.done, operations.done),
+    durationMs: cluster.clock.monotonic(),
     seen,
-    applied: world.applied,
-    asked: world.network.asked,
+    applied: cluster.applied,
+    usedPermissions: cluster.network.usedPermissions,
   };
 }
 
 function createWorkload(
-  world: World,
+  cluster: SimulatedCluster,
   options: SimulationOptions,
-  deeds: number,
+  maxOperations: number,
 ): FunctionWorkload | BatchWorkload | Workload {
-  if (options.functions) return new FunctionWorkload(world, deeds);
-  if (options.batches) return new BatchWorkload(world, deeds);
-  return new Workload(world, deeds);
+  if (options.functions) return new FunctionWorkload(cluster, maxOperations);
+  if (options.batches) return new BatchWorkload(cluster, maxOperations);
+  return new Workload(cluster, maxOperations);
 }
 
 /** Advances time to `until` (milliseconds since the start), or to the first violation. */
-export async function runUntil(world: World, until: number): Promise<void> {
-  const { clock } = world;
+export async function runUntil(cluster: SimulatedCluster, until: number): Promise<void> {
+  const { clock } = cluster;
   let moment = -1;
   let timers = 0;
   await clock.settle();
-  while (world.violations.length === 0) {
+  while (cluster.violations.length === 0) {
     const due = clock.nextDue();
     if (due === undefined || due - (clock.now() - clock.monotonic()) > until) {
       clock.advance(Math.max(0, until - clock.monotonic()));
@@ -234,34 +234,34 @@ export async function runUntil(world: World, until: number): Promise<void> {
     await clock.settle();
     timers = clock.monotonic() === moment ? timers + 1 : 0;
     moment = clock.monotonic();
-    if (timers > maxTimersAtOnce) world.report("time goes on", "the world", `${timers} timers at ${moment}`);
+    if (timers > maxTimersAtOnce) cluster.report("time advances", "the simulation", `${timers} timers at ${moment}`);
   }
 }
 
 /** Runs until everything has settled. Anything that does not settle in time is a violation. */
-async function settle(world: World, findProblems: () => Promise<string[]>): Promise<void> {
-  const latest = world.clock.monotonic() + 10 * calmMs;
-  let limit = world.clock.monotonic() + calmMs;
+async function settle(cluster: SimulatedCluster, findProblems: () => Promise<string[]>): Promise<void> {
+  const latest = cluster.clock.monotonic() + 10 * maxSettleMs;
+  let limit = cluster.clock.monotonic() + maxSettleMs;
   // Long steps with retries can take more time than that.
-  world.addRules({
+  cluster.addRules({
     start() {
-      limit = Math.min(latest, world.clock.monotonic() + calmMs);
+      limit = Math.min(latest, cluster.clock.monotonic() + maxSettleMs);
     },
   });
-  while (world.violations.length === 0) {
+  while (cluster.violations.length === 0) {
     const problems = await findProblems();
-    const ofRuns = world.objects(workflowRuns).map((flow) => progressProblem(world, flow));
-    if ((problems.length === 0 && !ofRuns.some(Boolean)) || world.clock.monotonic() >= limit) {
+    const ofRuns = cluster.objects(workflowRuns).map((workflowRun) => progressProblem(cluster, workflowRun));
+    if ((problems.length === 0 && !ofRuns.some(Boolean)) || cluster.clock.monotonic() >= limit) {
       for (const problem of ofRuns)
-        world.check("a run ends, or names something that can still happen", !problem, problem ?? "", "");
-      for (const problem of problems) world.report("everything settles once nothing goes wrong", problem, "");
+        cluster.check("a run ends, or names something that can still happen", !problem, problem ?? "", "");
+      for (const problem of problems) cluster.report("everything settles after the faults end", problem, "");
       return;
     }
-    await runUntil(world, world.clock.monotonic() + lookEveryMs);
+    await runUntil(cluster, cluster.clock.monotonic() + pollIntervalMs);
   }
 }
 
-/** Counts observed states, so that a test can check that the worlds are eventful enough. */
+/** Counts observed states, so that a test can check that the simulations are eventful enough. */
 function counter(count: (key: string) => void): Rule {
   const saveOf = (status: unknown) => (status as PersistentWorkspaceStatus | undefined)?.save;
   const isRestored = (status: unknown) => Object.hasOwn(status ?? {}, "restoreTime");

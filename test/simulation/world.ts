@@ -18,10 +18,10 @@ import { localAdmission } from "#local/admission.ts";
 import { controllerUser, systemUser } from "#local/identities.ts";
 import type { Clock, Logger } from "#system/ports.ts";
 import { SimulationClock } from "./clock.ts";
-import { Dice } from "./dice.ts";
+import { RandomStream } from "./dice.ts";
 import { type FaultKind, Faults } from "./faults.ts";
 import type { GuaranteeCheck } from "./guarantees/checks.ts";
-import { Life } from "./life.ts";
+import { SimulatedProcess } from "./life.ts";
 import { Network } from "./network.ts";
 import { observedStorage } from "./observed-storage.ts";
 import type { Report, Rule } from "./rules/rule.ts";
@@ -32,7 +32,7 @@ import { Trace } from "./trace.ts";
 /** The namespace in which everything happens. */
 export const namespace = "sim";
 
-/** Shared by all worlds, because the definitions never change. */
+/** Shared by all simulations, because the definitions never change. */
 const crds = platformCrds();
 
 /** Small enough that watches occasionally fall behind. */
@@ -44,7 +44,7 @@ export const maxSkewMs = 1500;
 const runsResource = resourceOf(runs);
 
 /** If the clock is read this many times at one instant, time is considered stuck. */
-const maxQuestions = 200_000;
+const maxClockReads = 200_000;
 
 /** A violated invariant. */
 export interface Violation {
@@ -54,7 +54,7 @@ export interface Violation {
 }
 
 /** A scheduled kill of a process at one of its next calls. */
-interface Arm {
+interface ScheduledCrash {
   left: number;
   readonly when: "before" | "after";
 }
@@ -64,7 +64,7 @@ const identify = (user: UserInfo = systemUser): UserInfo =>
   user.username.startsWith("controllers#") ? controllerUser : user;
 
 /** The clock, random source, API server, network and processes of a simulation. */
-export class World {
+export class SimulatedCluster {
   readonly seed: number;
   readonly clock = new SimulationClock();
   readonly trace = new Trace(this.clock);
@@ -82,11 +82,11 @@ export class World {
   readonly cancelledByUser = new Set<string>();
   /** The names of the objects that a user has deleted. */
   readonly deletedByUser = new Set<string>();
-  readonly lives = new Set<Life>();
+  readonly processes = new Set<SimulatedProcess>();
   readonly #rules: Rule[] = [];
-  readonly #births = new Map<string, number>();
-  readonly #arms = new Map<Life, Arm>();
-  #questions = { moment: 0, count: 0 };
+  readonly #startCounts = new Map<string, number>();
+  readonly #scheduledCrashes = new Map<SimulatedProcess, ScheduledCrash>();
+  #clockReads = { moment: 0, count: 0 };
   readonly #skews = new Map<string, number>();
   readonly #lastVersions = new Map<string, unknown>();
   readonly #runs = new Map<string, Run>();
@@ -100,7 +100,7 @@ export class World {
       crds,
       admission: [this.#admission()],
       clock: this.clock,
-      random: new Dice(seed, "api").random,
+      random: new RandomStream(seed, "api").generator,
       watchHistory,
       storage: this.storage,
     });
@@ -111,8 +111,8 @@ export class World {
   /** The workflow webhook may be unavailable and is then skipped, because its failurePolicy is Ignore. */
   #admission(): AdmissionRule {
     const rule = localAdmission(() => this.user, this.clock, identify);
-    const dice = new Dice(this.seed, "webhook");
-    return (request) => (request.kind === workflowRuns.kind && dice.chance(0.5) ? undefined : rule(request));
+    const random = new RandomStream(this.seed, "webhook");
+    return (request) => (request.kind === workflowRuns.kind && random.chance(0.5) ? undefined : rule(request));
   }
 
   readonly report: Report = (rule, subject, details) => {
@@ -155,36 +155,36 @@ export class World {
   }
 
   /** Starts a process on a machine. Processes on one machine share its clock, including any skew. */
-  birth(kind: string, label = kind, machine = label): Life {
-    const number = (this.#births.get(label) ?? 0) + 1;
-    this.#births.set(label, number);
-    const life = new Life({
+  startProcess(kind: string, label = kind, machine = label): SimulatedProcess {
+    const number = (this.#startCounts.get(label) ?? 0) + 1;
+    this.#startCounts.set(label, number);
+    const proc = new SimulatedProcess({
       name: `${label}#${number}`,
       kind,
       clock: this.clockOf(machine),
-      watcher: (one, point, when) => this.atPoint(one, point, when),
+      watcher: (caller, point, when) => this.atPoint(caller, point, when),
     });
-    this.lives.add(life);
-    life.onEnd(() => {
-      this.lives.delete(life);
-      this.#arms.delete(life);
+    this.processes.add(proc);
+    proc.onEnd(() => {
+      this.processes.delete(proc);
+      this.#scheduledCrashes.delete(proc);
     });
-    this.trace.add(`${life.name} starts`);
-    return life;
+    this.trace.add(`${proc.name} starts`);
+    return proc;
   }
 
   /** The clock of a machine, which may be wrong by a second or so. */
   clockOf(machine: string): Clock {
     let skewMs = this.#skews.get(machine);
     if (skewMs === undefined) {
-      skewMs = this.faults.strikes("clockSkew", 1) ? this.faults.dice("skew").int(-maxSkewMs, maxSkewMs) : 0;
+      skewMs = this.faults.shouldInject("clockSkew", 1) ? this.faults.random("skew").int(-maxSkewMs, maxSkewMs) : 0;
       this.#skews.set(machine, skewMs);
     }
     const { clock } = this;
     const skew = skewMs;
     return {
       now: () => {
-        this.#noteQuestion(machine);
+        this.#countClockRead(machine);
         return clock.now() + skew;
       },
       monotonic: () => clock.monotonic(),
@@ -193,24 +193,27 @@ export class World {
   }
 
   /** Detects a loop that keeps reading the clock without letting time pass. */
-  #noteQuestion(machine: string): void {
+  #countClockRead(machine: string): void {
     const moment = this.clock.monotonic();
-    if (moment !== this.#questions.moment) this.#questions = { moment, count: 0 };
-    if (++this.#questions.count < maxQuestions) return;
-    this.report("time goes on", machine, `the time was asked for ${maxQuestions} times at ${moment}`);
-    throw new Error("time stands still");
+    if (moment !== this.#clockReads.moment) this.#clockReads = { moment, count: 0 };
+    if (++this.#clockReads.count < maxClockReads) return;
+    this.report("time advances", machine, `the time was asked for ${maxClockReads} times at ${moment}`);
+    throw new Error("the clock is stuck");
   }
 
   /** Arranges to kill a live process of this kind before or after one of its next calls. Returns false if there is none. */
-  arm(kind: string, dice: Dice): boolean {
-    const candidates = [...this.lives].filter((life) => life.kind === kind && !this.#arms.has(life));
+  scheduleCrash(kind: string, random: RandomStream): boolean {
+    const candidates = [...this.processes].filter((proc) => proc.kind === kind && !this.#scheduledCrashes.has(proc));
     if (candidates.length === 0) return false;
-    this.#arms.set(dice.pick(candidates), { left: dice.int(0, 30), when: dice.pick(["before", "after"]) });
+    this.#scheduledCrashes.set(random.pick(candidates), {
+      left: random.int(0, 30),
+      when: random.pick(["before", "after"]),
+    });
     return true;
   }
 
   /** Returns a process's logger. Unexpected conditions are logged as errors, so there must be no errors. */
-  logger(life: Life): Logger {
+  logger(proc: SimulatedProcess): Logger {
     const line = (message: string, fields: Readonly<Record<string, unknown>> = {}) => {
       const { error, ...rest } = fields;
       const text = error instanceof Error ? (error.stack ?? error.message) : error;
@@ -221,24 +224,24 @@ export class World {
       info: () => {},
       warn: (message, fields) => {
         const { error } = fields ?? {};
-        const why = error instanceof Error ? `: ${error.message}` : "";
-        if (life.alive) this.trace.add(`${life.name} warns: ${message}${why}`);
+        const cause = error instanceof Error ? `: ${error.message}` : "";
+        if (proc.alive) this.trace.add(`${proc.name} warns: ${message}${cause}`);
       },
       error: (message, fields) => {
         // The archive must report a child that a user has deleted. Any other loss is a bug.
         const [, count, child = ""] = /archived: (\d+) of its child objects, such as (\S+)$/.exec(message) ?? [];
         if (count === "1" && this.deletedByUser.has(child)) return;
-        if (life.alive) this.report("no process logs an error", life.name, line(message, fields));
+        if (proc.alive) this.report("no process logs an error", proc.name, line(message, fields));
       },
     };
   }
 
   /** Called before and after each action of a process. The process may be killed here. */
-  atPoint(life: Life, point: string, when: "before" | "after"): void {
-    const arm = this.#arms.get(life);
-    if (arm === undefined || !this.faults.active || arm.when !== when || arm.left-- > 0) return;
-    this.trace.add(`${life.name} crashes ${when} ${point}`);
-    life.end();
+  atPoint(proc: SimulatedProcess, point: string, when: "before" | "after"): void {
+    const crash = this.#scheduledCrashes.get(proc);
+    if (crash === undefined || !this.faults.active || crash.when !== when || crash.left-- > 0) return;
+    this.trace.add(`${proc.name} crashes ${when} ${point}`);
+    proc.end();
   }
 
   /** Returns a Run by UID, even after it was deleted. */

@@ -1,11 +1,13 @@
 import { expect, test } from "vitest";
 import { explainFailure } from "./failure.ts";
 import { simulate } from "./simulate.ts";
-import { testWorlds } from "./worlds.ts";
+import { testSeeds } from "./worlds.ts";
 
-testWorlds(1, 4, { isWhole: false });
+testSeeds(1, 4, { isWhole: false });
 
-test("worlds with saves, drains, long gates and the retention satisfy all rules", { timeout: 600_000 }, async () => {
+test("simulations with saves, drains, long gates and the retention satisfy all rules", {
+  timeout: 600_000,
+}, async () => {
   const missing = new Set([
     "PersistentWorkspace saved PodDeletion",
     "PersistentWorkspace saved NodeDrain",
@@ -13,7 +15,7 @@ test("worlds with saves, drains, long gates and the retention satisfy all rules"
     "PersistentWorkspace restored",
     "deleted by the retention",
   ]);
-  // Any change to the code alters what a seed generates, so more worlds run until each event has occurred.
+  // Any change to the code alters what a seed generates, so more simulations run until each event has occurred.
   for (let seed = 3; missing.size > 0 && seed <= 14; seed++) {
     const options = { seed, saving: true, seconds: 90 };
     const result = await simulate(options);
@@ -23,7 +25,7 @@ test("worlds with saves, drains, long gates and the retention satisfy all rules"
   expect([...missing]).toEqual([]);
 });
 
-test("a seed gives the same world each time", async () => {
+test("a seed gives the same simulation each time", async () => {
   const first = await simulate({ seed: 5 });
   const second = await simulate({ seed: 5 });
   expect(first.trace.lines.length).toBeGreaterThan(500);

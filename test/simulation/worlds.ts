@@ -9,7 +9,7 @@ import { guaranteeChecks } from "./guarantees/checks.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { simulate } from "./simulate.ts";
 
-/** Events that must occur across enough worlds. If they do not, the simulation has become too tame. */
+/** Events that must occur across enough simulations. If they do not, the simulation has become too tame. */
 const events = [
   "PersistentWorkspace Lost BoundPodDeleted",
   "PersistentWorkspace Lost BoundPodDeleting",
@@ -56,50 +56,50 @@ const events = [
   "WorkflowRun Suspended",
 ];
 
-/** Any change to the code alters what happens in a world, so a rare event may need this many further worlds. */
-const maxExtraWorlds = 80;
+/** Any change to the code alters what happens in a simulation, so a rare event may need this many further simulations. */
+const maxExtraSeeds = 80;
 
 /**
  * @param from the first seed
- * @param isWhole whether there are enough worlds that every possible event must occur
+ * @param isWhole whether there are enough simulations that every possible event must occur
  */
-export function testWorlds(from: number, count: number, { isWhole }: { readonly isWhole: boolean }): void {
+export function testSeeds(from: number, count: number, { isWhole }: { readonly isWhole: boolean }): void {
   const seen = new Set<string>();
   const faults = new Set<string>();
   const applied = new Set<string>();
-  const asked = new Set<string>();
+  const usedPermissions = new Set<string>();
 
-  async function checkWorld(seed: number): Promise<void> {
+  async function checkSeed(seed: number): Promise<void> {
     const result = await simulate({ seed });
     for (const what of result.seen.keys()) seen.add(what);
     for (const kind of result.faults.keys()) faults.add(kind);
     for (const check of result.applied.keys()) applied.add(check);
-    for (const permission of result.asked) asked.add(permission);
+    for (const permission of result.usedPermissions) usedPermissions.add(permission);
     if (result.violations.length > 0) expect.fail(await explainFailure(result, { seed }));
   }
 
-  test.each(Array.from({ length: count }, (_, index) => from + index))("world %i satisfies all rules", checkWorld);
+  test.each(Array.from({ length: count }, (_, index) => from + index))("world %i satisfies all rules", checkSeed);
 
   if (!isWhole) return;
   let next = from + count;
 
   function testCoverage(title: string, findMissing: () => string[]): void {
     test(title, { timeout: 1_200_000 }, async () => {
-      while (findMissing().length > 0 && next < from + count + maxExtraWorlds) await checkWorld(next++);
+      while (findMissing().length > 0 && next < from + count + maxExtraSeeds) await checkSeed(next++);
       expect(findMissing()).toEqual([]);
     });
   }
 
-  testCoverage("every possible fault occurs in these worlds", () => [
+  testCoverage("every possible fault occurs in these simulations", () => [
     ...faultKinds.filter((kind) => !faults.has(kind)),
     ...events.filter((event) => !seen.has(event)),
   ]);
 
-  testCoverage("every check of a guarantee applies in these worlds", () =>
+  testCoverage("every check of a guarantee applies in these simulations", () =>
     Object.keys(guaranteeChecks).filter((check) => !applied.has(check)),
   );
 
   testCoverage("in these worlds, each component uses all of its permissions and needs no others", () =>
-    permissionMismatches(asked),
+    permissionMismatches(usedPermissions),
   );
 }

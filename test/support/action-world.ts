@@ -69,9 +69,9 @@ export class ActionWorld {
   }
 
   async run(name: string, jobs: Record<string, JobSpec>, more: Partial<WorkflowRunSpec> = {}): Promise<WorkflowRun> {
-    const made = await this.plane.create(workflowRuns, { metadata: { name, namespace }, spec: { jobs, ...more } });
+    const created = await this.plane.create(workflowRuns, { metadata: { name, namespace }, spec: { jobs, ...more } });
     await this.plane.settle();
-    return made;
+    return created;
   }
 
   /** Creates an action and lets the controllers process it. */
@@ -81,9 +81,9 @@ export class ActionWorld {
     more: Omit<Partial<WorkflowActionSpec>, "action"> = {},
     metadata: Partial<ObjectMeta> = {},
   ): Promise<WorkflowActionStatus> {
-    const made = await this.create(target, action, more, metadata);
+    const created = await this.create(target, action, more, metadata);
     await this.plane.settle();
-    return (await this.action(made.metadata.name)).status ?? { phase: "Pending" };
+    return (await this.action(created.metadata.name)).status ?? { phase: "Pending" };
   }
 
   create(

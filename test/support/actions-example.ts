@@ -10,7 +10,7 @@ import type { Client } from "#kube/resource.ts";
 
 export const actionsExample = join(import.meta.dirname, "../../examples/actions");
 
-export interface ExampleStage {
+export interface ExampleFixture {
   readonly client: Client;
   readonly namespace: string;
   /** Waits until the run satisfies the condition, and returns it. */
@@ -30,13 +30,13 @@ export async function patientExample(): Promise<string> {
  * Applies the actions to the newly created run `rollout`.
  * @throws AssertionError
  */
-export async function playWishes({ client, namespace, run, action }: ExampleStage): Promise<void> {
+export async function applyExampleActions({ client, namespace, run, action }: ExampleFixture): Promise<void> {
   const left = new Set(await readdir(join(actionsExample, "requests")));
-  async function wish(name: string): Promise<void> {
+  async function applyAction(name: string): Promise<void> {
     left.delete(`${name}.yaml`);
     const object = parse(await readFile(join(actionsExample, "requests", `${name}.yaml`), "utf8")) as WorkflowAction;
-    const asked = { ...object, metadata: { ...object.metadata, namespace } };
-    const { metadata } = await client.of(workflowActions).create(asked);
+    const request = { ...object, metadata: { ...object.metadata, namespace } };
+    const { metadata } = await client.of(workflowActions).create(request);
     const { status } = await action(metadata.name, (each) => each.status?.completionTime !== undefined);
     expect(status, name).toMatchObject({ phase: "Succeeded", reason: "ActionApplied" });
   }
@@ -47,32 +47,32 @@ export async function playWishes({ client, namespace, run, action }: ExampleStag
     Object.entries(status?.jobs ?? {}).map(([id, { phase }]) => `${id} ${phase}`);
 
   await run(({ jobs: all }) => all?.build?.phase === "Running");
-  await wish("suspend");
+  await applyAction("suspend");
   await run(({ phase, jobs: all }) => phase === "Suspended" && all?.build?.phase === "Succeeded");
-  await wish("resume");
+  await applyAction("resume");
   await gateWaits(1);
-  await wish("approve");
+  await applyAction("approve");
   const approved = await ended();
   expect(approved?.phase).toBe("Succeeded");
   expect(approved?.jobs?.deploy?.steps?.[0]?.outputs).toEqual({ environment: "production" });
 
-  await wish("retry");
+  await applyAction("retry");
   await gateWaits(2);
-  await wish("stop");
+  await applyAction("stop");
   const stopped = await ended();
   expect(stopped).toMatchObject({ phase: "Failed", reason: "Stopped", attempt: 2 });
   expect(jobs(stopped)).toEqual(["build Succeeded", "deploy Cancelled", "tidy Succeeded"]);
 
-  await wish("retry");
+  await applyAction("retry");
   await gateWaits(3);
-  await wish("decline");
+  await applyAction("decline");
   const declined = await ended();
   expect(declined).toMatchObject({ phase: "Failed", reason: "JobFailed" });
   expect(declined?.jobs?.deploy?.steps?.[0]).toMatchObject({ phase: "Failed", message: "not on a Friday" });
 
-  await wish("retry");
+  await applyAction("retry");
   await gateWaits(4);
-  await wish("terminate");
+  await applyAction("terminate");
   const terminated = await ended();
   expect(terminated).toMatchObject({ phase: "Failed", reason: "Terminated" });
   expect(jobs(terminated)).toEqual(["build Succeeded", "deploy Cancelled", "tidy Skipped"]);

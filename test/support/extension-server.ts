@@ -19,25 +19,25 @@ export const requestHeaders: RequestHeaders = {
   group: ["x-remote-group"],
 };
 
-export interface Answer {
+export interface TestResponse {
   readonly code: number;
   readonly headers: NodeJS.Dict<string | string[]>;
   readonly body: string;
   readonly status: () => ApiStatus;
 }
 
-/** A world's service, as the API server sees it. */
+/** A fixture's service, as the API server sees it. */
 export class ExtensionServer {
   readonly ending = new AbortController();
   readonly #serving = makeCertificate("localhost");
   #server: ApiServer | undefined;
 
   async start(
-    world: Pick<LogWorld, "service">,
+    fixture: Pick<LogWorld, "service">,
     config = requestHeaders,
     moreRoutes?: (api: Api) => void,
   ): Promise<void> {
-    const { service } = world;
+    const { service } = fixture;
     this.#server = await serveApi({
       port: 0,
       pair: this.#serving,
@@ -74,14 +74,14 @@ export class ExtensionServer {
   ask(
     path: string,
     options: { client?: Certificate | undefined; headers?: Record<string, string>; method?: string } = {},
-  ): Promise<Answer> {
+  ): Promise<TestResponse> {
     const {
       client = frontProxy,
       headers = { "x-remote-user": "ada" },
       method = "GET",
     } = "client" in options ? { ...options, client: options.client ?? null } : options;
     return new Promise((resolve, reject) => {
-      const asked = request(
+      const outgoing = request(
         `${this.url}${path}`,
         { method, headers, ca: this.ca, agent: false, ...(client && { cert: client.cert, key: client.key }) },
         async (incoming) => {
@@ -90,8 +90,8 @@ export class ExtensionServer {
           resolve({ code: incoming.statusCode ?? 0, headers: incoming.headers, body, status: () => JSON.parse(body) });
         },
       );
-      asked.on("error", reject);
-      asked.end();
+      outgoing.on("error", reject);
+      outgoing.end();
     });
   }
 

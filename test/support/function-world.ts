@@ -51,9 +51,9 @@ export class FunctionWorld {
   readonly #agents = new Map<string, Server>();
 
   static async start(): Promise<FunctionWorld> {
-    const world = new FunctionWorld();
-    for (const metadata of [demandRef(), metricsRef()]) await world.client.of(configMaps).create({ metadata });
-    return world;
+    const fixture = new FunctionWorld();
+    for (const metadata of [demandRef(), metricsRef()]) await fixture.client.of(configMaps).create({ metadata });
+    return fixture;
   }
 
   async router(change: Partial<RouterDeps> = {}): Promise<FunctionRouter> {

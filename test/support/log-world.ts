@@ -34,12 +34,12 @@ export const namespace = "default";
 
 /** Where agent logs come from: a local cluster's files, or a real cluster's API server. */
 export const worldKinds = ["file", "pods/log"] as const;
-export type WorldKind = (typeof worldKinds)[number];
+export type LogFixtureKind = (typeof worldKinds)[number];
 
 /** Returns a clock that runs 100 times faster, so that short waits do not slow down tests. */
-function hurried(): Clock {
-  const begun = performance.now();
-  const elapsed = () => (performance.now() - begun) * 100;
+function acceleratedClock(): Clock {
+  const startedAt = performance.now();
+  const elapsed = () => (performance.now() - startedAt) * 100;
   return {
     now: () => 1_767_225_600_000 + elapsed(),
     monotonic: elapsed,
@@ -111,8 +111,8 @@ export class LogWorld {
   readonly #runs = new Map<string, Run>();
   readonly #observers = new Map<string, Set<(run: Run | undefined) => void>>();
 
-  constructor(kind: WorldKind = "file", limits: LogServiceLimits = defaultLimits, kept?: KeptLogs) {
-    this.clock = kind === "file" ? new VirtualClock() : hurried();
+  constructor(kind: LogFixtureKind = "file", limits: LogServiceLimits = defaultLimits, kept?: KeptLogs) {
+    this.clock = kind === "file" ? new VirtualClock() : acceleratedClock();
     const runs: Runs = {
       get: async (_, name) => {
         const run = this.#runs.get(name);
@@ -196,23 +196,26 @@ export class LogWorld {
   }
 
   async follow(name: string, query: Record<string, string> = {}, accept?: string): Promise<Followed> {
-    const leaving = new AbortController();
-    const asked = parseLogQuery({ follow: "true", ...query }, accept);
-    return new Followed(await this.service.follow({ namespace, name, query: asked, signal: leaving.signal }), leaving);
+    const abortController = new AbortController();
+    const parsedQuery = parseLogQuery({ follow: "true", ...query }, accept);
+    return new Followed(
+      await this.service.follow({ namespace, name, query: parsedQuery, signal: abortController.signal }),
+      abortController,
+    );
   }
 }
 
 /** A log stream that a client is reading. */
 export class Followed {
   readonly #batches: AsyncIterator<readonly string[]>;
-  readonly #leaving: AbortController;
+  readonly #abortController: AbortController;
   #items: readonly LogItem[] = [];
   /** The number of lines received. A group counts as one. */
   lines = 0;
 
-  constructor(batches: AsyncIterable<readonly string[]>, leaving: AbortController) {
+  constructor(batches: AsyncIterable<readonly string[]>, abortController: AbortController) {
     this.#batches = batches[Symbol.asyncIterator]();
-    this.#leaving = leaving;
+    this.#abortController = abortController;
   }
 
   /** The next item; undefined at the end. */
@@ -238,7 +241,7 @@ export class Followed {
 
   /** Disconnects, like a caller whose connection closes. */
   async leave(): Promise<void> {
-    this.#leaving.abort();
+    this.#abortController.abort();
     await this.#batches.return?.();
   }
 }

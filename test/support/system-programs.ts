@@ -21,7 +21,7 @@ function find(name: string): string | undefined {
   return findProgram(name, [...postgres, process.env.PATH, "/usr/sbin"].join(":"));
 }
 
-/** Returns the path of a program. @throws Error that says how to install a missing program */
+/** Returns the path of a program. @throws Error that explains how to install a missing program */
 export function requireProgram(name: string): string {
   const path = find(name);
   if (path === undefined) throw new Error(missing(name));

@@ -13,7 +13,7 @@ export interface Case {
     readonly spec: object;
   }[];
   readonly run: WorkflowRunSpec;
-  /** A subset of the final result of {@link shownOf}. A job or step that is given as a string specifies its phase. */
+  /** A subset of the final result of {@link summaryOf}. A job or step that is given as a string specifies its phase. */
   readonly expect: Record<string, unknown>;
   /** Part of the error message, if admission rejects the run. */
   readonly refused?: string;
@@ -55,7 +55,7 @@ export async function start(
 }
 
 /** The status of a run with its steps by name. */
-export function shownOf({ status }: WorkflowRun): Record<string, unknown> {
+export function summaryOf({ status }: WorkflowRun): Record<string, unknown> {
   const byName = (steps: readonly Pick<StepStatus, "name" | "steps">[]): Record<string, unknown> =>
     Object.fromEntries(steps.map((step) => [step.name, step.steps ? { ...step, steps: byName(step.steps) } : step]));
   const job = (each: JobStatus) => (each.steps === undefined ? each : { ...each, steps: byName(each.steps) });

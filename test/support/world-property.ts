@@ -8,14 +8,14 @@ import { ActionWorld } from "./action-world.ts";
 export function forAllInWorld<T>(
   values: fc.Arbitrary<T>,
   numRuns: number,
-  check: (value: T, world: ActionWorld) => Promise<void>,
+  check: (value: T, fixture: ActionWorld) => Promise<void>,
 ): Promise<void> {
   const property = fc.asyncProperty(values, async (value) => {
-    const world = new ActionWorld();
+    const fixture = new ActionWorld();
     try {
-      await check(value, world);
+      await check(value, fixture);
     } finally {
-      world.stop();
+      fixture.stop();
     }
   });
   return fc.assert(property, { numRuns, unbiased: true });

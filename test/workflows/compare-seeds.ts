@@ -1,7 +1,7 @@
 /** Compares generated workflows with the interpreter, for `npm run sim -- --workflows N`. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { parse, stringify } from "yaml";
-import { Dice } from "#test/simulation/dice.ts";
+import { RandomStream } from "#test/simulation/dice.ts";
 import { type Comparison, compare, type Difference, describeDifference } from "./compare.ts";
 import { generateScenario } from "./generator/scenario.ts";
 import { interpret } from "./interpreter/interpret.ts";
@@ -63,7 +63,8 @@ async function writeMinimal(seed: number, scenario: Scenario, original: Differen
 /** Removing a part can leave a dangling reference, or a Suspend without its Resume. */
 async function differencesIfValid(scenario: Scenario): Promise<readonly Difference[]> {
   try {
-    if (interpret(scenario, new Dice(0, "timing"), simulatedLatencyMs).outcomes.at(-1)?.phase === "Stuck") return [];
+    if (interpret(scenario, new RandomStream(0, "timing"), simulatedLatencyMs).outcomes.at(-1)?.phase === "Stuck")
+      return [];
     const outcomes = await playSimulated(scenario);
     return outcomes[0]?.reason === "InvalidWorkflow"
       ? []

@@ -1,4 +1,4 @@
-import { Dice } from "#test/simulation/dice.ts";
+import { RandomStream } from "#test/simulation/dice.ts";
 import { type AttemptOutcome, type Facts, factsOf } from "./facts.ts";
 import { interpret } from "./interpreter/interpret.ts";
 import type { Scenario } from "./scenario.ts";
@@ -38,9 +38,9 @@ export function compare(
   maxTimings = 4000,
 ): Comparison {
   const actual = factsOf(outcomes);
-  const dice = new Dice(0, "timing");
+  const random = new RandomStream(0, "timing");
   function predict(latencyFactor: number, kept: readonly (number | undefined)[] = []): Candidate {
-    const timing = new RecordingDice(dice, kept);
+    const timing = new RecordingStream(random, kept);
     const prediction = interpret(scenario, timing, latencyFactor * latencyMs);
     const differences = differencesBetween(factsOf(prediction.outcomes), actual);
     return { differences, applied: prediction.applied, latencyFactor, draws: timing.draws };
@@ -48,34 +48,34 @@ export function compare(
   let closest = predict(1);
   for (let count = 1; count < maxTimings && closest.differences.length > 0; count++) {
     const candidate =
-      count < independentTimings || dice.chance(0.3)
-        ? predict(dice.pick(latencyFactors))
-        : predict(closest.latencyFactor, dropSome(dice, closest.draws));
+      count < independentTimings || random.chance(0.3)
+        ? predict(random.pick(latencyFactors))
+        : predict(closest.latencyFactor, dropSome(random, closest.draws));
     if (candidate.differences.length <= closest.differences.length) closest = candidate;
   }
   return { differences: closest.differences, applied: closest.applied };
 }
 
 /** Repeats the numbers in `kept`, and draws the missing numbers from `source`. */
-class RecordingDice extends Dice {
+class RecordingStream extends RandomStream {
   readonly draws: number[] = [];
-  override readonly random: Dice["random"];
+  override readonly generator: RandomStream["generator"];
 
-  constructor(source: Dice, kept: readonly (number | undefined)[]) {
+  constructor(source: RandomStream, kept: readonly (number | undefined)[]) {
     super(0, "unused");
     const next = () => {
-      const value = kept[this.draws.length] ?? source.random.next();
+      const value = kept[this.draws.length] ?? source.generator.next();
       this.draws.push(value);
       return value;
     };
-    this.random = { ...source.random, next };
+    this.generator = { ...source.generator, next };
   }
 }
 
 /** Drops either the end of a timing, or scattered numbers. */
-function dropSome(dice: Dice, draws: readonly number[]): (number | undefined)[] {
-  if (dice.chance(0.5)) return draws.slice(0, dice.int(0, draws.length));
-  return draws.map((value) => (dice.chance(0.1) ? undefined : value));
+function dropSome(random: RandomStream, draws: readonly number[]): (number | undefined)[] {
+  if (random.chance(0.5)) return draws.slice(0, random.int(0, draws.length));
+  return draws.map((value) => (random.chance(0.1) ? undefined : value));
 }
 
 function differencesBetween(expected: Facts, actual: Facts): Difference[] {

@@ -41,17 +41,17 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     drain: { timeout: "1h" },
   };
   // No workspace expires before a Retry from the failed step.
-  using calm = await calmWorld(runtime, 10, undefined, 86_400);
-  const { world } = calm;
-  await world.user.of(persistentVolumeClaims).create({
+  using simulation = await calmWorld(runtime, 10, undefined, 86_400);
+  const { world: cluster } = simulation;
+  await cluster.user.of(persistentVolumeClaims).create({
     metadata: { name: "artifacts", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
   });
-  await calm.elapse(1000);
+  await simulation.elapse(1000);
   const log = new ExecutionLog();
-  world.addRules(restoreRules(world, world.report), {
+  cluster.addRules(restoreRules(cluster, cluster.report), {
     start({ pod, request, script }) {
-      const run = world.runOf(request.runUid);
+      const run = cluster.runOf(request.runUid);
       if (run === undefined || run.spec.mode?.task?.chunk) return;
       const add = (code?: string) => log.addScript(run, script.outputs.saw ?? "", code);
       pod.files.readFile(`${request.workingDir}/${sourceFile}`, 1024).then(
@@ -63,27 +63,27 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
       if (type === "ADDED" && resource === resourceOf(batches)) log.addBatch(object as unknown as Batch);
     },
   });
-  const cluster: TestCluster = {
-    client: world.user,
+  const testCluster: TestCluster = {
+    client: cluster.user,
     namespace,
     // Longer than all attempts of the longest step.
     stuckAfterMs: 21 * 60_000,
-    now: () => world.clock.now(),
-    tick: () => calm.elapse(50),
-    workflowRuns: () => world.objects(workflowRuns),
+    now: () => cluster.clock.now(),
+    tick: () => simulation.elapse(50),
+    workflowRuns: () => cluster.objects(workflowRuns),
     async replacePods() {
-      for (const pod of calm.pods()) if (!isIsolated(pod)) await world.user.of(pods).delete(pod.metadata);
+      for (const pod of simulation.pods()) if (!isIsolated(pod)) await cluster.user.of(pods).delete(pod.metadata);
     },
     takeExecutions: async () => log.take(),
   };
-  const uploaded = await uploadSources(scenario, calm.node.storeOf("cluster", "artifacts"));
+  const uploaded = await uploadSources(scenario, simulation.node.storeOf("cluster", "artifacts"));
   try {
-    return await play(cluster, simulatedOptions.name, uploaded);
+    return await play(testCluster, simulatedOptions.name, uploaded);
   } catch (error) {
-    const [violation] = world.violations;
+    const [violation] = cluster.violations;
     if (violation === undefined) throw error;
     return [{ phase: `violates the rule "${violation.rule}"` }];
   } finally {
-    if (printTrace) console.log(world.trace.lines.join("\n"));
+    if (printTrace) console.log(cluster.trace.lines.join("\n"));
   }
 }

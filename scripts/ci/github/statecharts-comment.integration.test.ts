@@ -11,7 +11,7 @@ const [step] = parse(
 ).jobs.comment.steps;
 const marker: string = step.env.MARKER;
 
-/** Replaces the GitHub CLI. It answers reads from files, and records writes. */
+/** Replaces the GitHub CLI. It serves reads from files, and records writes. */
 const fakeGh = `gh() {
   case "$*" in
     *" POST "* | *" PATCH "*) echo "$4 $5" | cat - body.md > written ;;

@@ -6,7 +6,7 @@ import type { Lifecycle } from "#machines/index.ts";
 import type { Diagram } from "#machines/lib/diagram.ts";
 import { type NestedStatechart, nest } from "#machines/lib/hierarchy.ts";
 import { testsOf } from "../../statecharts.ts";
-import type { Change, ChartDiff } from "../../statecharts-diff/compare.ts";
+import type { Change, StatechartDiff } from "../../statecharts-diff/compare.ts";
 import { eventSources } from "../../statecharts-diff/event-sources.ts";
 import { diffLines } from "../../statecharts-diff/markdown.ts";
 import { loadLifecycles, type Revision } from "../../statecharts-diff/revision.ts";
@@ -14,11 +14,11 @@ import { graphOf } from "../graph.ts";
 import { layOut } from "../layout.ts";
 import { statelyDefinition } from "../stately.ts";
 import {
-  type ChartData,
   collapsibleStates,
   layoutKey,
   type RevisionData,
   type Side,
+  type StatechartData,
   type TransitionData,
 } from "./data.ts";
 
@@ -29,7 +29,7 @@ export interface Source {
   readonly revision: Revision;
 }
 
-export async function collect(source: Source, side: Side, diffs: readonly ChartDiff[]): Promise<RevisionData> {
+export async function collect(source: Source, side: Side, diffs: readonly StatechartDiff[]): Promise<RevisionData> {
   const { revision, ref } = source;
   const files = new Map<string, string | undefined>();
   const embed = (file: string): boolean => {
@@ -37,7 +37,7 @@ export async function collect(source: Source, side: Side, diffs: readonly ChartD
     return files.get(file) !== undefined;
   };
   const lifecycles = revision.statecharts.length === 0 ? [] : lifecyclesWithParents(revision.directory);
-  const charts: ChartData[] = [];
+  const statecharts: StatechartData[] = [];
   for (const lifecycle of lifecycles) {
     const statechart = revision.statecharts.find(({ name }) => name === lifecycle.name);
     if (statechart === undefined) continue;
@@ -58,7 +58,7 @@ export async function collect(source: Source, side: Side, diffs: readonly ChartD
     const events = chart.transitions.map(({ event }) => event);
     const origins = eventSources(revision.tree, lifecycle.name, events);
     for (const { file } of Object.values(origins).flat()) embed(file);
-    charts.push({
+    statecharts.push({
       chart,
       layouts: await layoutsOf(chart),
       transitions,
@@ -72,7 +72,7 @@ export async function collect(source: Source, side: Side, diffs: readonly ChartD
     });
   }
   const texts = [...files].flatMap(([file, text]) => (text === undefined ? [] : [[file, text]]));
-  return { label: ref ?? "working tree", charts, files: Object.fromEntries(texts) };
+  return { label: ref ?? "working tree", charts: statecharts, files: Object.fromEntries(texts) };
 }
 
 /** In older commits, `flatten` did not record parent states. The machines of such a commit are loaded with today's version. */

@@ -28,7 +28,7 @@ export interface TransitionData {
     | undefined;
 }
 
-export interface ChartData {
+export interface StatechartData {
   readonly chart: NestedStatechart;
   /** One layout for each combination of collapsed parents, by {@link layoutKey}. */
   readonly layouts: Readonly<Record<string, Diagram>>;
@@ -46,7 +46,7 @@ export interface ChartData {
 export interface RevisionData {
   /** The Git ref, or "working tree". */
   readonly label: string;
-  readonly charts: readonly ChartData[];
+  readonly charts: readonly StatechartData[];
   /** The text of the source files and tests, by their path from the repository root. */
   readonly files: Readonly<Record<string, string>>;
 }

@@ -109,8 +109,8 @@ export const scenarios: Scenarios = {
     });
     const upload = (path: string) => client.uploadArtifact(`${directory}/${path}`, { runtime });
     await expect(upload("empty")).rejects.toMatchObject({ name: "SourceFolderError" });
-    const given = { data: await upload("data"), tool: await upload("tool") };
-    const { name } = await client.runWorkflow(outer, { inputs: given, check: true });
+    const uploads = { data: await upload("data"), tool: await upload("tool") };
+    const { name } = await client.runWorkflow(outer, { inputs: uploads, check: true });
     await client.downloadWorkflowRunArtifact(name, "result", `${directory}/result`);
     expect(await shell("cat result")).toBe(".gitignore\na.csv\n");
   },

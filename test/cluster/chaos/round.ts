@@ -14,7 +14,7 @@ import { claimOf, volumeFor } from "../volumes.ts";
 import { faultsOf } from "./faults.ts";
 
 /** The kubelet waits up to five minutes before it starts a container that crashed often. */
-const patiently = { timeout: 420_000, interval: 1000 };
+const polling = { timeout: 420_000, interval: 1000 };
 
 export interface Size {
   readonly runCount: number;
@@ -79,9 +79,9 @@ async function disturbedWork(
         .catch((error) => {
           if (!(error instanceof StatusError && error.code === 409)) throw error;
         });
-    }, patiently);
+    }, polling);
   const faults = Object.entries(faultsOf(client, { namespace, store, isLong })).sort(() => Math.random() - 0.5);
-  for (const [turn, [, strike]] of faults.entries()) {
+  for (const [turn, [, injectFault]] of faults.entries()) {
     const part = (length: number) =>
       Array.from({ length }, (_, n) => `n${n}`).filter((_, n) => n % faults.length === turn);
     const names = part(runCount);
@@ -91,8 +91,8 @@ async function disturbedWork(
       ...names.map((name) => create(runs, bashRun(namespace, name, work, { retryPolicy }))),
     ]);
     const some = { namespace, name: names[randomInt(names.length >> 1)] ?? "" };
-    await vi.waitFor(() => until(client, runs, some, ({ status }) => status?.startTime !== undefined), patiently);
-    await Promise.all([created, vi.waitFor(strike, patiently)]);
+    await vi.waitFor(() => until(client, runs, some, ({ status }) => status?.startTime !== undefined), polling);
+    await Promise.all([created, vi.waitFor(injectFault, polling)]);
   }
   return faults.map(([name]) => name);
 }
@@ -115,23 +115,23 @@ export async function round(size: Size): Promise<void> {
   const faults = await disturbedWork(namespace, artifacts.path ?? "", size);
   const open = async () =>
     [...(await all(workflowRuns)), ...(await all(runs))].filter(({ status }) => !status?.completionTime);
-  await expect.poll(open, patiently).toEqual([]);
+  await expect.poll(open, polling).toEqual([]);
 
   const ended = await all(runs);
   const workflows = await all(workflowRuns);
-  const pool = await vi.waitFor(() => readyPods(client, namespace, "bash", 2), patiently);
-  const places = pool.map(({ metadata: { name } }) => ({ namespace, name }));
-  const [one = { namespace, name: "" }] = places;
-  const starts = (await vi.waitFor(() => inPod(one, "cat /witness/starts"), patiently)).trim().split("\n");
+  const pool = await vi.waitFor(() => readyPods(client, namespace, "bash", 2), polling);
+  const podRefs = pool.map(({ metadata: { name } }) => ({ namespace, name }));
+  const [one = { namespace, name: "" }] = podRefs;
+  const starts = (await vi.waitFor(() => inPod(one, "cat /witness/starts"), polling)).trim().split("\n");
   const { plain = [], steps = [] } = Object.groupBy(ended, (run) => (run.metadata.ownerReferences ? "steps" : "plain"));
   // A job that loses its Pod before any step ran moves to another Pod and withdraws the waiting Run.
-  const begun = steps.filter(({ status }) => status?.phase !== "Cancelled" || status.startTime !== undefined);
+  const startedAt = steps.filter(({ status }) => status?.phase !== "Cancelled" || status.startTime !== undefined);
   const report = {
     faults,
     runs: counts(plain.map(({ status }) => status?.phase)),
     retriedFor: counts(plain.flatMap(({ status }) => status?.attempts ?? []).map(({ reason }) => reason)),
     workflows: counts(workflows.map(({ status }) => status?.reason ?? status?.phase)),
-    stepsFailedFor: counts(begun.flatMap(({ status }) => (status?.phase === "Succeeded" ? [] : [status?.reason]))),
+    stepsFailedFor: counts(startedAt.flatMap(({ status }) => (status?.phase === "Succeeded" ? [] : [status?.reason]))),
     starts: starts.length,
     startedTwice: starts.length - new Set(starts).size,
   };
@@ -150,13 +150,13 @@ export async function round(size: Size): Promise<void> {
     pods: (await podsOf(client, namespace, "bash")).length,
     objects: [...(await all(runs)), ...(await all(persistentWorkspaces))].map(({ metadata }) => metadata.name),
     directories: (
-      await Promise.all(places.map((pod) => inPod(pod, "find /workspace -path '*/runs/*' -o -path '*/persistent/*'")))
+      await Promise.all(podRefs.map((pod) => inPod(pod, "find /workspace -path '*/runs/*' -o -path '*/persistent/*'")))
     )
       .join("")
       .trim(),
     artifacts: (await besideAgent(one, 'console.log(fs.readdirSync("/artifacts/runs").length)')).stdout.trim(),
   });
   await expect
-    .poll(left, { ...patiently, timeout: 120_000 })
+    .poll(left, { ...polling, timeout: 120_000 })
     .toEqual({ pods: 2, objects: [], directories: "", artifacts: "0" });
 }

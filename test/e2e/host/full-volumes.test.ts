@@ -8,16 +8,16 @@ import { persistentWorkspaces } from "#api/resources.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-world.ts";
 import { canMount, mountTmpfs, unmount } from "#test/support/mounts.ts";
 
 const kib = 1024;
 const namespace = "default";
-let world: AgentWorld;
+let fixture: AgentFixture;
 const cleanups: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
-  world.crash();
-  world.api.close();
+  fixture.crash();
+  fixture.api.close();
   for (const cleanup of cleanups.splice(0)) await cleanup();
 });
 
@@ -60,21 +60,21 @@ async function* bytes(content: string) {
   yield Buffer.from(content);
 }
 
-async function ended(name: string, spec: Parameters<AgentWorld["createRun"]>[1] = {}) {
-  await world.createRun(name, spec);
-  await world.assign(name);
-  return world.untilOver(name);
+async function ended(name: string, spec: Parameters<AgentFixture["createRun"]>[1] = {}) {
+  await fixture.createRun(name, spec);
+  await fixture.assign(name);
+  return fixture.untilOver(name);
 }
 
 test.runIf(canMount)(
   "on a full workspace volume, Runs fail before starting, files are kept, and deleting a workspace frees space",
   async () => {
     const files = await volumeOf(256 * kib);
-    world = new AgentWorld({ files });
-    for (const name of ["ws", "other"]) await world.createWorkspace(name);
+    fixture = new AgentFixture({ files });
+    for (const name of ["ws", "other"]) await fixture.createWorkspace(name);
     const writes = { durationMs: 5, writesFiles: [{ path: "kept", content: "data" }] };
-    for (const name of ["first", "second"]) world.programs.set(name, () => writes);
-    world.start();
+    for (const name of ["first", "second"]) fixture.programs.set(name, () => writes);
+    fixture.start();
     const workspace = { name: "ws" };
     expect(await ended("first", { workspace })).toMatchObject({ phase: "Succeeded" });
     expect(await ended("second", { workspace: { name: "other" } })).toMatchObject({ phase: "Succeeded" });
@@ -91,9 +91,9 @@ test.runIf(canMount)(
     expect(Buffer.from(await files.readFile(`${files.root}/persistent/ws/kept`, 10)).toString()).toBe("data");
     expect(await filesBelow(files, `${files.root}/runs`)).toEqual([]);
     // Removing files needs no free space.
-    const api = world.client.of(persistentWorkspaces);
+    const api = fixture.client.of(persistentWorkspaces);
     await api.delete({ name: "other", namespace });
-    await world.until(async () => (await orNothing(api.get({ name: "other", namespace }))) === undefined);
+    await fixture.until(async () => (await orNothing(api.get({ name: "other", namespace }))) === undefined);
     expect(await files.stat(`${files.root}/persistent/other`)).toBeUndefined();
 
     await freeSpace();
@@ -106,12 +106,12 @@ test.runIf(canMount)(
   "an input that does not fit in the workspace fails the Run and leaves no partial file",
   async () => {
     const files = await volumeOf(128 * kib);
-    world = new AgentWorld({ files });
-    await world.createWorkspace("ws");
+    fixture = new AgentFixture({ files });
+    await fixture.createWorkspace("ws");
     const put = { runUid: "producer", name: "big" };
-    const stored = await world.store.put(put, bytes("x".repeat(100 * kib)), { maxBytes: 1000 * kib });
+    const stored = await fixture.store.put(put, bytes("x".repeat(100 * kib)), { maxBytes: 1000 * kib });
     const ref: ArtifactRef = { name: "big", driver: "Filesystem", type: "File", ...stored };
-    world.start();
+    fixture.start();
     const workspace = { name: "ws" };
     expect(await ended("first", { workspace })).toMatchObject({ phase: "Succeeded" });
     const taken = await files.createFile(`${files.root}/taken`, 0o600);
@@ -139,23 +139,23 @@ test.runIf(canMount)(
   "a Run waits for a full store without damaging it or leaving partial files, and succeeds once there is space",
   async () => {
     const volume = await volumeOf(128 * kib);
-    world = new AgentWorld({ volume });
-    world.programs.set("first", leaves("1".repeat(20 * kib)));
-    world.programs.set("second", leaves("2".repeat(100 * kib)));
-    world.start();
+    fixture = new AgentFixture({ volume });
+    fixture.programs.set("first", leaves("1".repeat(20 * kib)));
+    fixture.programs.set("second", leaves("2".repeat(100 * kib)));
+    fixture.start();
     const first = await ended("first");
     const freeSpace = await fill(volume);
-    await world.createRun("second");
-    await world.assign("second");
-    const begun = world.clock.now();
-    await world.until(() => world.clock.now() > begun + 120_000);
-    expect((await world.status("second")).phase).toBe("Running");
+    await fixture.createRun("second");
+    await fixture.assign("second");
+    const startedAt = fixture.clock.now();
+    await fixture.until(() => fixture.clock.now() > startedAt + 120_000);
+    expect((await fixture.status("second")).phase).toBe("Running");
     expect((await filesBelow(volume, `${volume.root}/runs`)).filter((name) => name.includes("incoming"))).toEqual([]);
     await freeSpace();
-    expect(await world.untilOver("second")).toMatchObject({ phase: "Succeeded", attempt: 1 });
-    for (const { artifactRefs = [] } of [first, await world.status("second")]) {
+    expect(await fixture.untilOver("second")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+    for (const { artifactRefs = [] } of [first, await fixture.status("second")]) {
       const [ref] = artifactRefs;
-      expect(await world.store.stat(ref as ArtifactRef)).toEqual({ sizeBytes: ref?.sizeBytes });
+      expect(await fixture.store.stat(ref as ArtifactRef)).toEqual({ sizeBytes: ref?.sizeBytes });
     }
     const left = await filesBelow(volume, `${volume.root}/runs`);
     expect(left.filter((name) => name.includes("incoming"))).toEqual([]);
@@ -166,10 +166,10 @@ test.runIf(canMount)(
   "a store that stays full ends the Run at its timeout, and the message says what is wrong",
   async () => {
     const volume = await volumeOf(64 * kib);
-    world = new AgentWorld({ volume });
-    world.programs.set("big", leaves("2".repeat(100 * kib)));
-    world.programs.set("small", leaves("3".repeat(8 * kib)));
-    world.start();
+    fixture = new AgentFixture({ volume });
+    fixture.programs.set("big", leaves("2".repeat(100 * kib)));
+    fixture.programs.set("small", leaves("3".repeat(8 * kib)));
+    fixture.start();
     const { phase, reason, message } = await ended("big", { timeout: "5m" });
     expect([phase, reason]).toEqual(["Failed", "ArtifactStoreUnavailable"]);
     expect(message).toContain("no space left on the volume");

@@ -13,7 +13,7 @@ import { runUidOf } from "#stores/location.ts";
 import { pythonDependencies, thisMachine } from "#test/clients/machine.ts";
 import { Relay } from "#test/clients/relay.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
 import { checkOutRelease } from "#test/support/releases.ts";
 
@@ -22,7 +22,7 @@ let cluster: TestCluster;
 let progress = "";
 
 async function krt(...args: string[]): Promise<string> {
-  const { out, err } = await krtHere(cluster.cluster.kubeconfig, args);
+  const { out, err } = await krtInProcess(cluster.cluster.kubeconfig, args);
   return out + err;
 }
 
@@ -95,7 +95,7 @@ describe("after a page was deleted", () => {
 
   test("krt warns about the summary, and does not report empty logs as a success", async () => {
     const warning = expect.stringMatching(/^Warning: WorkflowRun large .* summary/);
-    const run = (...args: string[]) => krtHere(cluster.cluster.kubeconfig, args);
+    const run = (...args: string[]) => krtInProcess(cluster.cluster.kubeconfig, args);
     expect(await run("workflow", "get", "large")).toMatchObject({ code: 0, err: warning });
     expect(await run("artifact", "list", "large")).toMatchObject({ code: 0, err: warning });
     expect(await run("logs", "workflowrun/large", "--job", "build.5")).toMatchObject({ code: 1, err: warning });

@@ -37,7 +37,7 @@ describe.each(releases)("compatibility with $commit", (release) => {
     await using cleanup = new AsyncDisposableStack();
     let server = await ServerProcess.start(directory.path, checkout);
     cleanup.defer(() => server.end("stop"));
-    const ran = async (...run: Parameters<typeof bashRun>) => {
+    const runToEnd = async (...run: Parameters<typeof bashRun>) => {
       const { metadata } = await server.client.of(runs).create(bashRun(...run));
       return until(
         server.client,
@@ -50,7 +50,7 @@ describe.each(releases)("compatibility with $commit", (release) => {
     await server.client.of(persistentVolumeClaims).create(claim);
     await server.client.of(runtimes).create(bashRuntime());
     if (hasSchedule) await startSchedule(server.client, namespace);
-    const made = await ran(
+    const producer = await runToEnd(
       "made",
       "echo said; cd $KRUNTIME_ARTIFACTS_DIR; echo 1 >file; mkdir tree; echo 2 >tree/leaf",
     );
@@ -66,9 +66,11 @@ describe.each(releases)("compatibility with $commit", (release) => {
     await server.end("stop");
 
     server = await ServerProcess.start(directory.path);
-    expect(await server.client.of(runs).get(made.metadata)).toEqual(made);
-    const artifactInputs = (made.status?.artifactRefs ?? []).map((ref) => ({ ref, path: ref.name }));
-    const taken = await ran("taken", 'echo "got=$(cat file)$(cat tree/leaf)" >>$KRUNTIME_OUTPUTS', { artifactInputs });
+    expect(await server.client.of(runs).get(producer.metadata)).toEqual(producer);
+    const artifactInputs = (producer.status?.artifactRefs ?? []).map((ref) => ({ ref, path: ref.name }));
+    const taken = await runToEnd("taken", 'echo "got=$(cat file)$(cat tree/leaf)" >>$KRUNTIME_OUTPUTS', {
+      artifactInputs,
+    });
     expect(taken.status).toMatchObject({ phase: "Succeeded", outputs: { got: "12" } });
     const log = await createLogs({ transport: server.transport, clock, random }).getLogs(namespace, "made").stream();
     expect(await Array.fromAsync(log)).toMatchObject([{ message: "said" }]);

@@ -3,10 +3,10 @@
 import { expect, test } from "vitest";
 import { installPlatform, platformNamespace, release } from "#test/cluster/platform.ts";
 import { kubectl } from "#test/cluster/support.ts";
-import { removeRemains } from "./remains.ts";
+import { removeLeftovers } from "./remains.ts";
 
 test("Helm installs the chart, and every component works", { timeout: 400_000 }, async () => {
-  await removeRemains();
+  await removeLeftovers();
   await installPlatform();
   for (const component of ["scheduler", "controller", "webhook"]) {
     const deployment = `deployment/${release}-${component}`;

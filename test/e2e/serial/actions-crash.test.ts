@@ -21,7 +21,7 @@ interface Point {
   /** A CEL expression for the status writes to runs and actions that the controller may make. */
   readonly passes: string;
   /** Describes the actions and the run once the controller has reached the point. */
-  readonly stands: (run: WorkflowRun, actions: readonly WorkflowAction[]) => boolean;
+  readonly isReached: (run: WorkflowRun, actions: readonly WorkflowAction[]) => boolean;
 }
 
 const records = (object: string) =>
@@ -33,22 +33,22 @@ const points: Record<string, Point> = {
   "after the drain, before the status is written": {
     purpose: "drained",
     passes: "request.resource.resource == 'workflowactions'",
-    stands: (run, actions) => actions.every(isPending) && recorded(run) === 0,
+    isReached: (run, actions) => actions.every(isPending) && recorded(run) === 0,
   },
   "after the status was written, before the actions are answered": {
     purpose: "stored",
     passes: "request.resource.resource == 'workflowruns'",
-    stands: (run, actions) => actions.every(isPending) && recorded(run) === 2,
+    isReached: (run, actions) => actions.every(isPending) && recorded(run) === 2,
   },
   "after the actions were answered, before their records go": {
     purpose: "answered",
     passes: `request.resource.resource == 'workflowactions' || ${records("object")} >= ${records("oldObject")}`,
-    stands: (run, actions) => !actions.some(isPending) && recorded(run) > 0,
+    isReached: (run, actions) => !actions.some(isPending) && recorded(run) > 0,
   },
 };
 
 /** The policy's rejection message, which appears in the controller's log. */
-const refusalIn = (namespace: string) => `held at the point of ${namespace}`;
+const denialIn = (namespace: string) => `held at the point of ${namespace}`;
 
 /** Every policy rejects a status with this message, which shows whether the policies are in effect. */
 const probe = "probe";
@@ -68,7 +68,7 @@ function policy(namespace: string, { passes }: Point): object[] {
       spec: {
         matchConstraints: { resourceRules: [rule] },
         matchConditions: [{ name: "the-controller", expression: isController }],
-        validations: [{ expression: `!${isProbe} && (${passes})`, message: refusalIn(namespace) }],
+        validations: [{ expression: `!${isProbe} && (${passes})`, message: denialIn(namespace) }],
       },
     },
     {
@@ -81,19 +81,23 @@ function policy(namespace: string, { passes }: Point): object[] {
 }
 
 /** Returns a policy's response to a no-op write by the controller. */
-async function tried(namespace: string): Promise<string> {
+async function probePolicy(namespace: string): Promise<string> {
   const run = await adminClient().of(workflowRuns).get({ name: "ci", namespace });
   const body = { ...run, ...typeMeta, status: { ...run.status, message: probe } };
   const path = pathOf(workflowRuns, { namespace, name: "ci", subresource: "status" });
   const { transport } = clientAs({ user: usernameOf("controller") });
-  const answer = transport.request({ method: "PUT", path, query: { dryRun: "All" }, body });
-  return answer.then(() => "passes").catch((error: unknown) => String(error));
+  const response = transport.request({ method: "PUT", path, query: { dryRun: "All" }, body });
+  return response.then(() => "passes").catch((error: unknown) => String(error));
 }
 
 const typeMeta = { apiVersion: apiVersionOf(workflowRuns), kind: workflowRuns.kind };
 
 /** Records every distinct observed state of a kind's objects in a namespace. */
-function storyOf<T extends KubeObject>(resource: ResourceType<T>, namespace: string, summarize: (object: T) => string) {
+function historyOf<T extends KubeObject>(
+  resource: ResourceType<T>,
+  namespace: string,
+  summarize: (object: T) => string,
+) {
   const ending = new AbortController();
   const lines: string[] = [];
   const listen = async () => {
@@ -139,32 +143,33 @@ test("after a kill at any of three points, another controller gives each action 
       return status?.conditions?.some(({ type }) => type === "WorkspaceReady") ?? false;
     });
   }
-  const ask = (namespace: string, name: string, action: string) =>
+  const createAction = (namespace: string, name: string, action: string) =>
     admin.of(workflowActions).create({ metadata: { name, namespace }, spec: { workflowRef: { name: "ci" }, action } });
-  const asked = async (namespace: string) => (await admin.of(workflowActions).list({ namespace })).items;
+  const listActions = async (namespace: string) => (await admin.of(workflowActions).list({ namespace })).items;
 
-  const stories = cases.map(({ namespace }) => ({
-    run: storyOf(workflowRuns, namespace, ({ status }) => `${status?.suspended ?? false}`),
-    actions: storyOf(workflowActions, namespace, ({ metadata, status }) => {
+  const histories = cases.map(({ namespace }) => ({
+    run: historyOf(workflowRuns, namespace, ({ status }) => `${status?.suspended ?? false}`),
+    actions: historyOf(workflowActions, namespace, ({ metadata, status }) => {
       return `${metadata.name} ${status?.phase ?? "Pending"} ${status?.reason ?? ""}`.trim();
     }),
   }));
   for (const { point, namespace } of cases) {
     await apply(policy(namespace, point) as KubeObject[]);
-    await expect.poll(() => tried(namespace), { timeout: 60_000 }).toContain(refusalIn(namespace));
+    await expect.poll(() => probePolicy(namespace), { timeout: 60_000 }).toContain(denialIn(namespace));
   }
 
   const leader = await leaderOf("controller");
   for (const { namespace } of cases) {
-    await ask(namespace, "a-suspend", "Suspend");
-    await ask(namespace, "b-resume", "Resume");
+    await createAction(namespace, "a-suspend", "Suspend");
+    await createAction(namespace, "b-resume", "Resume");
   }
   for (const { point, what, namespace } of cases) {
     await expect
       .poll(() => kubectl(["logs", leader, "-n", platformNamespace, "--since=2m"]), { timeout: 60_000 })
-      .toContain(refusalIn(namespace));
-    const stands = async () => point.stands(await admin.of(workflowRuns).get(ref(namespace)), await asked(namespace));
-    await expect.poll(stands, { timeout: 60_000, message: what }).toBe(true);
+      .toContain(denialIn(namespace));
+    const isReached = async () =>
+      point.isReached(await admin.of(workflowRuns).get(ref(namespace)), await listActions(namespace));
+    await expect.poll(isReached, { timeout: 60_000, message: what }).toBe(true);
   }
   await crash(leader);
   for (const { namespace } of cases) {
@@ -181,7 +186,7 @@ test("after a kill at any of three points, another controller gives each action 
     expect(metadata.labels, what).toMatchObject({ "workflows.kruntimes.io/action": "Resume" });
   }
   for (const [index, { what }] of cases.entries()) {
-    const { run, actions } = stories[index] ?? {};
+    const { run, actions } = histories[index] ?? {};
     await Promise.all([run?.end(), actions?.end()]);
     expect(run?.lines.filter((line) => line === "true").length, what).toBeLessThanOrEqual(1);
     expect(run?.lines.at(-1), what).toBe("false");

@@ -31,12 +31,12 @@ test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and dele
   /** Waits for a complete sweep to start and finish, by waiting until the turn after the next is taken. */
   const sweeps = async () => {
     for (let n = 0; n < 2; n++) {
-      const begun = Date.now();
+      const startedAt = Date.now();
       const renewed = await until(
         client,
         leases,
         ref(sweepLease("bash")),
-        ({ spec }) => (parseTime(spec?.renewTime ?? undefined) ?? 0) > begun,
+        ({ spec }) => (parseTime(spec?.renewTime ?? undefined) ?? 0) > startedAt,
       );
       expect(renewed.spec?.leaseDurationSeconds).toBe(4);
     }
@@ -67,8 +67,8 @@ test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and dele
     (one) => one.status?.completionTime !== undefined,
   );
   expect(status?.phase, JSON.stringify(status?.jobs)).toBe("Succeeded");
-  const made = status?.jobs?.make?.artifacts?.file;
-  if (made === undefined) throw new Error("the job has made nothing");
+  const artifact = status?.jobs?.make?.artifacts?.file;
+  if (artifact === undefined) throw new Error("the job has made nothing");
   const uidOf = async (job: string) =>
     (await client.of(runs).get(ref(status?.jobs?.[job]?.steps?.[0]?.runName ?? ""))).metadata.uid;
   const makeUid = await uidOf("make");
@@ -76,7 +76,7 @@ test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and dele
   // This Run never finds capacity, so it stays unfinished and may still read its input.
   await client.of(runs).create(
     bashRun(namespace.name, "waits", "cat in", {
-      artifactInputs: [{ ref: made, path: "in" }],
+      artifactInputs: [{ ref: artifact, path: "in" }],
       resources: { requests: { runs: 99 } },
     }),
   );

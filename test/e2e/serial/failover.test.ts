@@ -3,7 +3,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { leases, pods } from "#kube/builtin.ts";
-import { held, letGo } from "#test/cluster/inside.ts";
+import { held, releaseHeld } from "#test/cluster/inside.ts";
 import { crash, leaderOf } from "#test/cluster/leader.ts";
 import {
   bashRun,
@@ -81,7 +81,7 @@ test("a workflow continues after the active controller is killed, and no step ru
   const stepPhase = (index: number) => (run: typeof created) => run.status?.jobs?.build?.steps?.[index]?.phase;
   await until(client, workflowRuns, created.metadata, (run) => stepPhase(1)(run) === "Running");
   await crash(await leaderOf("controller"));
-  await letGo({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
+  await releaseHeld({ namespace: namespace.name, name: pod?.metadata.name ?? "" });
   const { status } = await until(
     client,
     workflowRuns,
@@ -98,8 +98,10 @@ test("a terminating replica releases its Lease, and the other takes over", async
   await using namespace = await testNamespace("handover");
   await readyRuntime(client, bashRuntime(namespace.name));
   const leader = await leaderOf("scheduler");
-  const given = await nextLease(() => kubectl(["delete", "pod", leader, "-n", platformNamespace, "--wait=false"]));
-  expect(given?.holderIdentity ?? "").toBe("");
+  const releasedLease = await nextLease(() =>
+    kubectl(["delete", "pod", leader, "-n", platformNamespace, "--wait=false"]),
+  );
+  expect(releasedLease?.holderIdentity ?? "").toBe("");
   const run = await client.of(runs).create(bashRun(namespace.name, "next", "true"));
   await finished(client, run);
 });
@@ -123,8 +125,8 @@ test("kubectl drain evicts one replica at a time, because the disruption budget 
       ),
     ),
   );
-  const refused = [first, second].filter((one) => one?.code !== 0);
-  expect(refused).toHaveLength(1);
-  expect(refused[0]?.stderr).toContain("violate the pod's disruption budget");
+  const rejected = [first, second].filter((one) => one?.code !== 0);
+  expect(rejected).toHaveLength(1);
+  expect(rejected[0]?.stderr).toContain("violate the pod's disruption budget");
   await kubectl(["rollout", "status", `deployment/${release}-webhook`, "-n", platformNamespace, "--timeout=60s"]);
 });

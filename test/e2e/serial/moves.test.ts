@@ -1,4 +1,4 @@
-/** The rules and policies in a real API server give the same answers as the statecharts, for every pair of phases and writer. */
+/** The rules and policies in a real API server agree with the statecharts, for every pair of phases and writer. */
 import { afterAll, beforeAll, expect, describe as group, test } from "vitest";
 import { workspaceFinalizer } from "#api/labels.ts";
 import type { KubeObject, Resource } from "#api/meta.ts";
@@ -70,11 +70,18 @@ const cases = lifecycles.flatMap(({ name, machine, persistence }) => {
   const sample = samples[kind];
   const resource = ownResources.find((each) => each.kind === kind);
   if (sample === undefined || resource === undefined) throw new RangeError(`no sample of a ${kind} to move`);
-  const chart = describe(machine);
-  const table = uniteTables(transitionTable(chart), released.charts[name]?.table);
-  const writers = uniteWriters(writerTables(chart), released.charts[name]?.writers);
+  const statechart = describe(machine);
+  const table = uniteTables(transitionTable(statechart), released.charts[name]?.table);
+  const writers = uniteWriters(writerTables(statechart), released.charts[name]?.writers);
   return [
-    { name, chart, table, writers, resource: resource as ResourceType<KubeObject> as ResourceType<Any>, ...sample },
+    {
+      name,
+      statechart,
+      table,
+      writers,
+      resource: resource as ResourceType<KubeObject> as ResourceType<Any>,
+      ...sample,
+    },
   ];
 });
 
@@ -92,7 +99,7 @@ async function bindWriters(namespace: string): Promise<void> {
 }
 
 /** Returns the server's response code for a status write. Nothing is stored. */
-async function answer(client: Client, resource: ResourceType<Any>, object: Any, status: unknown): Promise<number> {
+async function tryWrite(client: Client, resource: ResourceType<Any>, object: Any, status: unknown): Promise<number> {
   const { name, namespace } = object.metadata;
   try {
     await client.transport.request({
@@ -115,32 +122,32 @@ async function answer(client: Client, resource: ResourceType<Any>, object: Any, 
 const taken = (code: number) => (code === 200 ? true : code === 403 || code === 422 ? false : code);
 
 /** Returns the shortest path to a phase in the statechart, regardless of the writer. */
-function pathTo(chart: StatechartModel, target: string): string[] {
-  const open = [{ at: chart.initial, path: [chart.initial] }];
-  const seen = new Set([chart.initial]);
+function pathTo(statechart: StatechartModel, target: string): string[] {
+  const open = [{ at: statechart.initial, path: [statechart.initial] }];
+  const seen = new Set([statechart.initial]);
   for (let next = open.shift(); next !== undefined; next = open.shift()) {
     if (next.at === target) return next.path;
-    for (const { from, to, reopens } of chart.transitions) {
+    for (const { from, to, reopens } of statechart.transitions) {
       if (from !== next.at || reopens || seen.has(to)) continue;
       seen.add(to);
       open.push({ at: to, path: [...next.path, to] });
     }
   }
-  throw new RangeError(`${target} cannot be reached in ${chart.name}`);
+  throw new RangeError(`${target} cannot be reached in ${statechart.name}`);
 }
 
-group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) => {
+group.each(cases)("$name", ({ statechart, table, writers, resource, spec, status }) => {
   const inPhase = (phase: string) => ({ ...status, phase });
-  const phases = chart.states.map(({ name }) => name);
+  const phases = statechart.states.map(({ name }) => name);
 
   /**
    * Brings an object to the given phase. An administrator can bypass the policies but not the transition rule, so this follows
    * the statechart.
    */
-  async function bring(namespace: string, target: string, statusIn = inPhase): Promise<Any> {
+  async function moveToPhase(namespace: string, target: string, statusIn = inPhase): Promise<Any> {
     const admin = adminClient().of(resource);
     let object = await admin.create({ metadata: { name: `from-${target.toLowerCase()}`, namespace }, spec });
-    for (const phase of pathTo(chart, target)) {
+    for (const phase of pathTo(statechart, target)) {
       object = await admin.update({ ...object, status: statusIn(phase) }, "status");
     }
     return object;
@@ -157,22 +164,25 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
     };
     const admin = adminClient();
     for (const from of phases) {
-      const object = await bring(namespace.name, from);
+      const object = await moveToPhase(namespace.name, from);
       for (const to of phases) {
-        const asked = `${from} to ${to}`;
+        const transition = `${from} to ${to}`;
         // Only the transition rule applies here.
-        const byRule = await answer(admin, resource, object, inPhase(to));
-        expect(taken(byRule), `rule: ${asked}`).toBe(table.moves[from]?.includes(to) ?? false);
+        const byRule = await tryWrite(admin, resource, object, inPhase(to));
+        expect(taken(byRule), `rule: ${transition}`).toBe(table.moves[from]?.includes(to) ?? false);
         const next = { ...inPhase(to), attempt: 2 };
         const reopens = table.reopens[from]?.includes(to) ?? false;
-        if (reopens) expect(await answer(admin, resource, object, next), `rule, next attempt: ${asked}`).toBe(200);
+        if (reopens)
+          expect(await tryWrite(admin, resource, object, next), `rule, next attempt: ${transition}`).toBe(200);
         for (const [writer, client] of Object.entries(clients)) {
-          const mine = writers[writer as keyof typeof clients];
-          const code = await answer(client, resource, object, inPhase(to));
-          expect(taken(code), `${writer}: ${asked}`).toBe(mine?.moves[from]?.includes(to) ?? false);
+          const allowedForWriter = writers[writer as keyof typeof clients];
+          const code = await tryWrite(client, resource, object, inPhase(to));
+          expect(taken(code), `${writer}: ${transition}`).toBe(allowedForWriter?.moves[from]?.includes(to) ?? false);
           if (!reopens) continue;
-          const again = await answer(client, resource, object, next);
-          expect(taken(again), `${writer}, next attempt: ${asked}`).toBe(mine?.reopens[from]?.includes(to) ?? false);
+          const again = await tryWrite(client, resource, object, next);
+          expect(taken(again), `${writer}, next attempt: ${transition}`).toBe(
+            allowedForWriter?.reopens[from]?.includes(to) ?? false,
+          );
         }
       }
     }
@@ -183,14 +193,14 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
     await using namespace = await testNamespace("status");
     for (const from of phases) {
       // Set only the phase, because other rules cover the other fields.
-      const object = await bring(namespace.name, from, (phase) => ({ phase }) as ReturnType<typeof inPhase>);
-      const back = table.moves[from]?.includes(chart.initial) ?? false;
+      const object = await moveToPhase(namespace.name, from, (phase) => ({ phase }) as ReturnType<typeof inPhase>);
+      const back = table.moves[from]?.includes(statechart.initial) ?? false;
       for (const none of [null, undefined]) {
-        expect(taken(await answer(admin, resource, object, none)), `${from}: ${none}`).toBe(back);
+        expect(taken(await tryWrite(admin, resource, object, none)), `${from}: ${none}`).toBe(back);
       }
       for (const status of noStatuses) {
         // The code is 400 if the status is not an object.
-        expect(await answer(admin, resource, object, status), `${from}: ${JSON.stringify(status)}`).not.toBe(200);
+        expect(await tryWrite(admin, resource, object, status), `${from}: ${JSON.stringify(status)}`).not.toBe(200);
       }
     }
   });
@@ -199,10 +209,10 @@ group.each(cases)("$name", ({ chart, table, writers, resource, spec, status }) =
     await using namespace = await testNamespace("first");
     for (const phase of phases) {
       const metadata = { name: `first-${phase.toLowerCase()}`, namespace: namespace.name };
-      const made = await adminClient()
+      const workspace = await adminClient()
         .of(resource)
         .create({ metadata, spec, status: { phase } } as Any);
-      expect(made.status).toEqual({ phase: chart.initial, observedGeneration: -1 });
+      expect(workspace.status).toEqual({ phase: statechart.initial, observedGeneration: -1 });
     }
   });
 });
@@ -212,9 +222,9 @@ test.each(Object.entries(memberCases))("jobs and steps of a status: %s", async (
   await using namespace = await testNamespace("members");
   const resource = workflowRuns as ResourceType<KubeObject> as ResourceType<Any>;
   const { spec } = samples.WorkflowRun as { spec: unknown };
-  const made = await admin.of(resource).create({ metadata: { name: "w", namespace: namespace.name }, spec });
-  const running = await admin.of(resource).update({ ...made, status: { phase: "Running" } }, "status");
-  expect(await answer(admin, resource, running, { phase: "Running", ...status })).toBe(code);
+  const workspace = await admin.of(resource).create({ metadata: { name: "w", namespace: namespace.name }, spec });
+  const running = await admin.of(resource).update({ ...workspace, status: { phase: "Running" } }, "status");
+  expect(await tryWrite(admin, resource, running, { phase: "Running", ...status })).toBe(code);
 });
 test("an agent can remove the cleanup finalizer from its Pod's workspace, and change nothing else", async () => {
   const admin = adminClient();
@@ -227,10 +237,10 @@ test("an agent can remove the cleanup finalizer from its Pod's workspace, and ch
       spec: { runtime: "nobody" },
     });
     // Bind the workspace to a fictitious Pod, as the controller would.
-    const made = await admin.of(persistentWorkspaces).get(ref);
+    const workspace = await admin.of(persistentWorkspaces).get(ref);
     return admin.of(persistentWorkspaces).update(
       {
-        ...made,
+        ...workspace,
         status: { phase: "Bound", runtime: "nobody", boundPod: own.name, boundPodUID: own.uid },
       },
       "status",
@@ -240,16 +250,16 @@ test("an agent can remove the cleanup finalizer from its Pod's workspace, and ch
   const agent = agentOf(namespace.name, own).of(persistentWorkspaces);
   const other = agentOf(namespace.name, { name: "pod-b", uid: "uid-b" }).of(persistentWorkspaces);
   const without = { metadata: { finalizers: ["example.com/other"] } };
-  const refusal = (text: string) => ({ code: 403, message: expect.stringContaining(text) });
+  const rejection = (text: string) => ({ code: 403, message: expect.stringContaining(text) });
 
-  await expect(agent.patch(ref, without)).rejects.toMatchObject(refusal("is being deleted"));
+  await expect(agent.patch(ref, without)).rejects.toMatchObject(rejection("is being deleted"));
   await admin.of(persistentWorkspaces).delete(ref);
-  await expect(other.patch(ref, without)).rejects.toMatchObject(refusal("that is bound to its Pod"));
+  await expect(other.patch(ref, without)).rejects.toMatchObject(rejection("that is bound to its Pod"));
   await expect(agent.patch(ref, { metadata: { finalizers: [] } })).rejects.toMatchObject(
-    refusal("may only remove the finalizer"),
+    rejection("may only remove the finalizer"),
   );
   await expect(agent.patch(ref, { metadata: { ...without.metadata, labels: { mine: "now" } } })).rejects.toMatchObject(
-    refusal("may only remove the finalizer"),
+    rejection("may only remove the finalizer"),
   );
   expect((await agent.patch(ref, without)).metadata.finalizers).toEqual(["example.com/other"]);
   await admin.of(persistentWorkspaces).patch(ref, { metadata: { finalizers: [] } });

@@ -13,7 +13,7 @@ import {
 } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace, untilGone } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { startPostgres } from "#test/support/postgres.ts";
 import { bucketSecret, bucketStore, startVersitygw } from "#test/support/s3/versitygw.ts";
 
@@ -48,7 +48,7 @@ test.runIf(ownCluster)(
     await untilGone(client, workflowRuns, run, polling.timeout);
     await expect.poll(() => kubectl(["explain", "archivedworkflowruns.status"]), polling).toContain("restoredFrom");
 
-    const doctor = async () => (await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
+    const doctor = async () => (await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
     const agentLog = () => kubectl(["logs", "-l", labels.runtime, "-c", "runtimed", "--tail=-1", "-n", namespace]);
     const failedSweeps = async () => (await agentLog()).split("could not sweep artifacts").length;
     for (const [archive, cause] of [

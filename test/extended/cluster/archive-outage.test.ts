@@ -10,11 +10,11 @@ import { turnOffArchive } from "#test/cluster/archive.ts";
 import { crash, leaderOf } from "#test/cluster/leader.ts";
 import { bashRuntime, installPlatform, platformNamespace, readyRuntime, release } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace, until, untilGone } from "#test/cluster/support.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { type Postgres, startPostgres } from "#test/support/postgres.ts";
 
 const total = 1000;
-const patiently = { timeout: 900_000, interval: 2000 };
+const polling = { timeout: 900_000, interval: 2000 };
 const client = adminClient();
 const secret = { name: "archive-outage", namespace: platformNamespace };
 let postgres: Postgres;
@@ -39,21 +39,21 @@ async function skippedRun(namespace: string, name: string): Promise<void> {
   await client.of(workflowRuns).create({ metadata: { namespace, name }, spec: { jobs } });
 }
 
-const doctor = async (namespace: string) => (await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
+const doctor = async (namespace: string) => (await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
 
 test("each run is archived once and leaves etcd, and a namespace can be deleted during the outage and restored", async () => {
   await using own = await testNamespace("archive");
-  await using doomed = await testNamespace("archive-deleted");
+  await using deletedNamespace = await testNamespace("archive-deleted");
   await using cleanup = new AsyncDisposableStack();
   const archive = cleanup.adopt(postgresArchive(postgres.urlFile()), (opened) => opened.close());
   const namespace = own.name;
   const namespaceUid = (await client.of(namespaces).get(own)).metadata.uid;
   const archived = async () => (await archive.namespaceUids(namespace))[0]?.runs ?? 0;
-  await skippedRun(doomed.name, "kept");
+  await skippedRun(deletedNamespace.name, "kept");
   await readyRuntime(client, bashRuntime(namespace, { capacity: { resources: { runs: 32 } } }));
   const jobs = { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
   await client.of(workflows).create({ metadata: { namespace, name: "flow" }, spec: { jobs } });
-  await untilGone(client, workflowRuns, { namespace: doomed.name, name: "kept" });
+  await untilGone(client, workflowRuns, { namespace: deletedNamespace.name, name: "kept" });
   expect.soft(await doctor(namespace)).toMatch(/ok +archive/);
 
   const uids: string[] = [];
@@ -64,29 +64,27 @@ test("each run is archived once and leaves etcd, and a namespace can be deleted 
     }
   }
   await submitUpTo(total / 5);
-  await expect.poll(archived, { ...patiently, interval: 100 }).toBeGreaterThan(10);
+  await expect.poll(archived, { ...polling, interval: 100 }).toBeGreaterThan(10);
   await postgres.kill();
 
-  const lost = { namespace: doomed.name, name: "lost" };
+  const lost = { namespace: deletedNamespace.name, name: "lost" };
   await skippedRun(lost.namespace, lost.name);
   await until(client, workflowRuns, lost, ({ status }) => status?.completionTime !== undefined);
-  await client.of(namespaces).delete(doomed);
+  await client.of(namespaces).delete(deletedNamespace);
   await crash(await leaderOf("controller"));
   await submitUpTo(total);
   expect.soft(await doctor(namespace)).toMatch(/BROKEN +archive/);
-  await untilGone(client, namespaces, doomed, 400_000);
+  await untilGone(client, namespaces, deletedNamespace, 400_000);
 
   const leader = await leaderOf("controller");
   await postgres.start();
-  await expect.poll(archived, { ...patiently, interval: 100 }).toBeGreaterThan(total / 4);
+  await expect.poll(archived, { ...polling, interval: 100 }).toBeGreaterThan(total / 4);
   await Promise.all([crash(leader), postgres.kill()]);
   await postgres.start();
 
   const created: ResourceType<KubeObject>[] = [workflowRuns, runs, persistentWorkspaces, controllerRevisions];
   for (const resource of created) {
-    await expect
-      .poll(async () => (await client.of(resource).list({ namespace, limit: 1 })).items, patiently)
-      .toEqual([]);
+    await expect.poll(async () => (await client.of(resource).list({ namespace, limit: 1 })).items, polling).toEqual([]);
   }
   expect(await archived()).toBe(total);
   for (const uid of uids) {
@@ -98,9 +96,11 @@ test("each run is archived once and leaves etcd, and a namespace can be deleted 
     });
   }
 
-  await client.of(namespaces).create({ metadata: { name: doomed.name, labels: { "kruntimes.io/test": "true" } } });
+  await client
+    .of(namespaces)
+    .create({ metadata: { name: deletedNamespace.name, labels: { "kruntimes.io/test": "true" } } });
   const history = () =>
-    kubectl(["get", "archivedworkflowruns", "-n", doomed.name, "-o", "jsonpath={.items[*].metadata.name}"]);
+    kubectl(["get", "archivedworkflowruns", "-n", deletedNamespace.name, "-o", "jsonpath={.items[*].metadata.name}"]);
   const restore = [
     "exec",
     "-n",
@@ -109,7 +109,7 @@ test("each run is archived once and leaves etcd, and a namespace can be deleted 
     "--",
     "/usr/lib/kruntimes/kruntimes",
     "restore-archive",
-    doomed.name,
+    deletedNamespace.name,
   ];
   expect(await history()).toBe("");
   const [earlierUid = ""] = (await kubectl(restore)).split(" ");

@@ -24,16 +24,16 @@ import { CallLoad, type CallRoute } from "#test/support/call-load.ts";
 
 const client = adminClient();
 const name = "steady";
-const patiently = { timeout: 120_000, interval: 250 };
+const polling = { timeout: 120_000, interval: 250 };
 let gateway: object;
 let own: TestNamespace;
 let namespace: string;
 let load: CallLoad;
 
-const templateOf = (answer: string) => ({
+const templateOf = (response: string) => ({
   spec: {
     runtime: "bash",
-    source: { inlinePath: "v.sh", inline: `handle() { sleep 0.1; echo -n ${answer}; }` },
+    source: { inlinePath: "v.sh", inline: `handle() { sleep 0.1; echo -n ${response}; }` },
     mode: { function: { handler: "v.handle" } },
   },
 });
@@ -46,8 +46,8 @@ const settled = (phase: string) =>
     ({ metadata, status }) => status?.observedGeneration === metadata.generation && status?.phase === phase,
   );
 
-async function deploy(answer: string, phase: string): Promise<void> {
-  await client.of(functions).patch({ namespace, name }, { spec: { template: templateOf(answer) } });
+async function deploy(response: string, phase: string): Promise<void> {
+  await client.of(functions).patch({ namespace, name }, { spec: { template: templateOf(response) } });
   await settled(phase);
 }
 
@@ -70,11 +70,11 @@ async function podsOfReplicas(): Promise<string[]> {
   return items.filter(acceptsCalls).map(({ status }) => status?.assignedPod ?? "");
 }
 
-/** Waits until both replicas are ready and every caller has received the answer again. */
-async function serving(answer: string): Promise<void> {
-  await expect.poll(podsOfReplicas, patiently).toHaveLength(2);
+/** Waits until both replicas are ready and every caller has received the response again. */
+async function serving(response: string): Promise<void> {
+  await expect.poll(podsOfReplicas, polling).toHaveLength(2);
   load.forget();
-  await expect.poll(() => load.answers, patiently).toEqual([answer]);
+  await expect.poll(() => load.answers, polling).toEqual([response]);
 }
 
 /** Makes a change, and waits until all Pods that a namespace had before the change have been deleted. */
@@ -85,7 +85,7 @@ async function replacingPods(namespaces: readonly string[], change: () => Promis
   };
   const before = await uids();
   await change();
-  await expect.poll(async () => (await uids()).filter((uid) => before.includes(uid)), patiently).toEqual([]);
+  await expect.poll(async () => (await uids()).filter((uid) => before.includes(uid)), polling).toEqual([]);
 }
 
 beforeAll(async () => {
@@ -121,7 +121,7 @@ test("a call through the API server requires the verb call, and the calls appear
   expect(await call("caller")).toMatchObject({ code: 0, stdout: "one" });
   expect((await call("reader")).stderr).toContain("reader may not call");
   const metrics = async () => JSON.parse(await kubectl(["get", "--raw", functionMetricsPath(namespace, name)]));
-  await expect.poll(metrics, patiently).toMatchObject({ errors: 0, latencyMs: { p50: expect.any(Number) } });
+  await expect.poll(metrics, polling).toMatchObject({ errors: 0, latencyMs: { p50: expect.any(Number) } });
 });
 
 test("no call fails during a redeploy", async () => {
@@ -163,11 +163,11 @@ test("no call fails during a Helm upgrade that replaces the platform's and the R
 });
 
 test("when the processes of a Pod are killed, only the calls in flight on it fail", async () => {
-  await expect.poll(() => podsOf(client, namespace, "bash"), patiently).toHaveLength(2);
+  await expect.poll(() => podsOf(client, namespace, "bash"), polling).toHaveLength(2);
   const [pod = ""] = await podsOfReplicas();
   await crash({ namespace, name: pod }, "runtimed");
   await client.of(pods).delete({ namespace, name: pod }, { gracePeriodSeconds: 0 });
-  await expect.poll(podsOfReplicas, patiently).not.toContain(pod);
+  await expect.poll(podsOfReplicas, polling).not.toContain(pod);
   await serving("two");
   // Each caller has one call in flight at a time.
   const callers = load.failures.map(({ caller }) => caller);

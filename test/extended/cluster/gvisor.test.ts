@@ -26,12 +26,12 @@ import { script } from "#test/cluster/setup.ts";
 import { adminClient, apply, image, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 
 const client = adminClient();
 const cleanup = new AsyncDisposableStack();
-const patiently = { timeout: 120_000, interval: 500 };
+const polling = { timeout: 120_000, interval: 500 };
 let namespace = "";
 /** Holds the Runtimes whose Pods cannot start. */
 let broken = "";
@@ -78,7 +78,7 @@ beforeAll(async () => {
 afterAll(() => cleanup.disposeAsync());
 
 async function krt(...args: readonly string[]): Promise<string> {
-  const { code, out, err } = await krtHere(inject("kubeconfig"), ["-n", namespace, ...args]);
+  const { code, out, err } = await krtInProcess(inject("kubeconfig"), ["-n", namespace, ...args]);
   expect(code, out + err).toBe(0);
   return out;
 }
@@ -162,7 +162,7 @@ test("a daemon without a parent or an environment ends with its Run", async () =
   await succeeded(namespace, "after", `for i in {1..300}; do kill -0 ${pid} || exit 0; sleep 0.1; done; exit 1`);
 });
 
-test("Python, JavaScript and shell functions answer calls, also after the agent restarts", async () => {
+test("Python, JavaScript and shell functions handle calls, also after the agent restarts", async () => {
   using _ = await forward("gateway", gatewayPort);
   const token = await tokenWith(namespace, "caller", [onRuns("call")]);
   await using gateway = connectGateway({ ...(await findGateway(client)), namespace, token });
@@ -182,14 +182,14 @@ test("Python, JavaScript and shell functions answer calls, also after the agent 
     const { status } = await until(client, runs, metadata, (run) => /Ready|Failed/.test(run.status?.phase ?? ""));
     expect(status?.phase, status?.message).toBe("Ready");
   }
-  const answers = () => Promise.all(Object.keys(handlers).map((name) => gateway.callFunction(name, 1).then(String)));
-  expect(await answers()).toEqual(["hello 1", "hello 1", "hello 1"]);
+  const callAll = () => Promise.all(Object.keys(handlers).map((name) => gateway.callFunction(name, 1).then(String)));
+  expect(await callAll()).toEqual(["hello 1", "hello 1", "hello 1"]);
 
   const pod = (await client.of(runs).get({ namespace, name: "py" })).status?.assignedPod ?? "";
   await kubectl(["exec", "-n", namespace, pod, "-c", "runtimed", "--", "sh", "-c", "kill 1"]);
   const restarts = ["get", "pod", "-n", namespace, pod, "-o", "jsonpath={..initContainerStatuses[-1].restartCount}"];
-  await expect.poll(() => kubectl(restarts), patiently).toBe("1");
-  await expect.poll(answers, patiently).toEqual(["hello 1", "hello 1", "hello 1"]);
+  await expect.poll(() => kubectl(restarts), polling).toBe("1");
+  await expect.poll(callAll, polling).toEqual(["hello 1", "hello 1", "hello 1"]);
 });
 
 test("the conditions and krt doctor explain isolated Pods that never become ready", async () => {
@@ -204,7 +204,7 @@ test("the conditions and krt doctor explain isolated Pods that never become read
     expect(conditionOf(status?.conditions, "Degraded")?.message).toMatch(cause);
     expect(conditionOf(status?.conditions, "Available")?.status).toBe("False");
   }
-  const doctor = (inNamespace: string) => krtHere(inject("kubeconfig"), ["doctor", "-n", inNamespace]);
+  const doctor = (inNamespace: string) => krtInProcess(inject("kubeconfig"), ["doctor", "-n", inNamespace]);
   const { code, out } = await doctor(broken);
   expect(code).toBe(1);
   for (const cause of Object.values(causes)) expect(out).toMatch(cause);

@@ -9,7 +9,7 @@ import type { Client } from "#kube/resource.ts";
 import { adminClient, apply, kubectl, until } from "#test/cluster/support.ts";
 import { install, uninstall } from "#test/cluster/two-command.ts";
 import { claimOf, ownCluster, type TestVolume, volumeFor } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 const polling = { timeout: 90_000, interval: 1000 };
 const runTimeoutMs = 120_000;
@@ -21,7 +21,7 @@ let client: Client;
 let namespace: string;
 let volume: TestVolume | undefined;
 
-const krt = (line: string) => krtHere(inject("kubeconfig"), [...line.split(" "), "-n", namespace]);
+const krt = (line: string) => krtInProcess(inject("kubeconfig"), [...line.split(" "), "-n", namespace]);
 const job = (steps: StepSpec[], more: Partial<JobSpec> = {}): JobSpec => ({ "runs-on": "bash", steps, ...more });
 
 const writing = (name: string, sizeBytes: number): StepSpec => ({

@@ -11,10 +11,10 @@ import { clientAs } from "#test/cluster/platform.ts";
 import { adminClient, kubectl, until, untilGone } from "#test/cluster/support.ts";
 import { install, uninstall } from "#test/cluster/two-command.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { PageShell } from "#test/support/task-page.ts";
 
-const patiently = { timeout: 200_000, interval: 1000 };
+const polling = { timeout: 200_000, interval: 1000 };
 const flag = "--retention-runs-per-workflow";
 
 const jobsOf = (run: string) => ({ work: { "runs-on": "bash", steps: [{ run }] } });
@@ -22,7 +22,7 @@ const jobsOf = (run: string) => ({ work: { "runs-on": "bash", steps: [{ run }] }
 let client: Client;
 let namespace: string;
 
-const krt = async (...args: string[]) => (await krtHere(inject("kubeconfig"), [...args, "-n", namespace])).out;
+const krt = async (...args: string[]) => (await krtInProcess(inject("kubeconfig"), [...args, "-n", namespace])).out;
 
 /** Runs `install.sh` again, as an operator does to upgrade or to change a value. */
 async function upgrade(platform: object): Promise<void> {
@@ -52,7 +52,7 @@ async function scheduledRuns(workflow: string): Promise<readonly WorkflowRun[]> 
 }
 
 async function latestRun(workflow: string): Promise<WorkflowRun["metadata"]> {
-  await expect.poll(() => scheduledRuns(workflow), patiently).not.toEqual([]);
+  await expect.poll(() => scheduledRuns(workflow), polling).not.toEqual([]);
   return (await scheduledRuns(workflow)).at(-1)?.metadata ?? expect.unreachable();
 }
 
@@ -78,7 +78,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
   }, 600_000);
 
   test("a first installation has the longer history", async () => {
-    await expect.poll(allControllersHaveFlag, patiently).toBe(true);
+    await expect.poll(allControllersHaveFlag, polling).toBe(true);
   });
 
   test("an upgrade does not turn on the longer history, so a schedule keeps one failed run", async () => {
@@ -89,25 +89,25 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
       await client.of(workflows).create({ metadata: { namespace, name }, spec: { on, jobs } });
     }
     await upgrade({ retention: { runsPerWorkflow: 0 } });
-    await expect.poll(() => scheduledRuns("nightly"), patiently).not.toEqual([]);
+    await expect.poll(() => scheduledRuns("nightly"), polling).not.toEqual([]);
     const first = (await scheduledRuns("nightly"))[0]?.metadata ?? expect.unreachable();
     await upgrade({});
-    await expect.poll(anyControllerHasFlag, patiently).toBe(false);
-    await untilGone(client, workflowRuns, first, patiently.timeout);
+    await expect.poll(anyControllerHasFlag, polling).toBe(false);
+    await untilGone(client, workflowRuns, first, polling.timeout);
     expect(await krt("doctor")).toMatch(/^warning +history: .* default history limits keep only .* nightly$/m);
   });
 
   test("after the operator opts in, a failure keeps its log, unless the entry has an explicit limit", async () => {
     await upgrade({ retention: { maxObjects: 8, runsPerWorkflow: 10 } });
-    await expect.poll(allControllersHaveFlag, patiently).toBe(true);
+    await expect.poll(allControllersHaveFlag, polling).toBe(true);
     const saturday = await latestRun("nightly");
     const limited = await latestRun("limited");
     const laterFailures = async () =>
       (await scheduledRuns("nightly")).filter(
         (run) => run.metadata.name > saturday.name && run.status?.phase === "Failed",
       );
-    await expect.poll(laterFailures, patiently).not.toEqual([]);
-    await untilGone(client, workflowRuns, limited, patiently.timeout);
+    await expect.poll(laterFailures, polling).not.toEqual([]);
+    await untilGone(client, workflowRuns, limited, polling.timeout);
     expect(await krt("logs", `workflowrun/${saturday.name}`)).toContain("the disk is full");
     const report = await krt("doctor");
     expect(report).not.toContain("default history limits");
@@ -128,7 +128,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
     await kubectl(["create", "rolebinding", "viewer", "-n", namespace, "--clusterrole=view", "--user=viewer"]);
     const viewer = { client: clientAs({ user: "viewer" }), clock, random, namespace, only: undefined, version: "" };
     await expect
-      .poll(() => history(viewer), patiently)
+      .poll(() => history(viewer), polling)
       .toEqual([
         { level: "ok", text: expect.stringMatching(/: runs reach back \w+ \(\d+ finished/) },
         { level: "ok", text: expect.stringContaining("you need permission to list Deployments") },

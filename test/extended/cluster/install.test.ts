@@ -12,7 +12,7 @@ import { ownCluster } from "#test/cluster/volumes.ts";
 import { runBlockTest } from "#test/support/guides/blocks.ts";
 import { PageShell, readTaskPage } from "#test/support/task-page.ts";
 
-const patiently = { timeout: 300_000, interval: 500 };
+const polling = { timeout: 300_000, interval: 500 };
 const workflow = "workflow run -f examples/data-sharing/workflow.yaml";
 
 let shell: PageShell;
@@ -85,9 +85,7 @@ describe.runIf(ownCluster)("a new cluster", () => {
 
   test("the test workflow leaves no WorkflowRun or workspace behind", async () => {
     expect(await get("workflowruns", ".items[*].metadata.name")).not.toContain("helm-test");
-    await expect
-      .poll(() => get("persistentworkspaces", ".items[*].metadata.name"), patiently)
-      .not.toContain("helm-test");
+    await expect.poll(() => get("persistentworkspaces", ".items[*].metadata.name"), polling).not.toContain("helm-test");
   });
 
   test("krt map prints its results", async () => {
@@ -126,7 +124,7 @@ describe.runIf(ownCluster)("a new cluster", () => {
       kubectl scale deployment store-runtimes --replicas=0
       kubectl wait pods -l app.kubernetes.io/name=artifact-store --for=delete --timeout=2m
       krt run --runtime bash --name report --file report.sh --detach`);
-    await expect.poll(() => run("krt logs report"), patiently).toContain("written");
+    await expect.poll(() => run("krt logs report"), polling).toContain("written");
     expect(await get("run report", ".status.phase")).toBe("Running");
     await run("kubectl scale deployment store-runtimes --replicas=1; krt wait report");
     expect(await get("run report", ".status['phase','attempt']")).toBe("Succeeded 1");

@@ -16,13 +16,13 @@ import {
   small,
 } from "#test/cluster/platform.ts";
 import { adminClient, apply, helm, kubectl, nodeAddress, testNamespace, until } from "#test/cluster/support.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { collector } from "#test/support/collector.ts";
 import { freePort } from "#test/support/free-port.ts";
 
-const patiently = { timeout: 180_000, interval: 1000 };
-const there = ["-n", platformNamespace];
-const uninstall = () => helm(["uninstall", release, ...there, "--wait", "--ignore-not-found"]);
+const polling = { timeout: 180_000, interval: 1000 };
+const namespaceFlags = ["-n", platformNamespace];
+const uninstall = () => helm(["uninstall", release, ...namespaceFlags, "--wait", "--ignore-not-found"]);
 const secret = (name: string) =>
   adminClient()
     .of(secrets)
@@ -35,13 +35,13 @@ async function expectWorking(): Promise<void> {
   const client = adminClient();
   await using own = await testNamespace("lifecycle");
   const metadata = { name: "w", namespace: own.name };
-  await vi.waitFor(() => readyRuntime(client, bashRuntime(own.name)), patiently);
+  await vi.waitFor(() => readyRuntime(client, bashRuntime(own.name)), polling);
   await client
     .of(workflowRuns)
     .create({ metadata, spec: { jobs: { j: { "runs-on": "bash", steps: [{ id: "s", run: "echo works" }] } } } });
-  await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Succeeded", patiently.timeout);
+  await until(client, workflowRuns, metadata, ({ status }) => status?.phase === "Succeeded", polling.timeout);
   await expect
-    .poll(() => krtHere(inject("kubeconfig"), ["logs", "wfr/w", "-n", own.name]), patiently)
+    .poll(() => krtInProcess(inject("kubeconfig"), ["logs", "wfr/w", "-n", own.name]), polling)
     .toMatchObject({ out: "j/s | works\n" });
   await kubectl(["delete", "workflowruns,persistentworkspaces,runtimes", "--all", "-n", own.name]);
 }
@@ -60,43 +60,45 @@ test("installing and removing a second release with its console does not disturb
   });
   expect((await kubectl(["get", "deployments", "-n", other.name, "-o", "name"])).trim()).toMatch(/^\S+-console$/);
   await expectWorking();
-  await expect.poll(traces.paths, patiently).toEqual(["w", "w/j", "w/j/s"]);
+  await expect.poll(traces.paths, polling).toEqual(["w", "w/j", "w/j/s"]);
   await helm(["uninstall", "second", "-n", other.name, "--wait"]);
   await expectWorking();
 });
 
 test("a full uninstall leaves nothing, and GitOps templates with existing Secrets are reproducible and work", async () => {
   await installPlatform();
-  const [authority, ...pairs] = await Promise.all(["ca", "webhook-tls", "run-extension-api-tls"].map(secret));
+  const [ca, ...pairs] = await Promise.all(["ca", "webhook-tls", "run-extension-api-tls"].map(secret));
   await kubectl(["delete", "functions,workflowruns,persistentworkspaces,runtimes", "--all", "-A"]);
   await uninstall();
   await kubectl(["delete", "crd", "-l", "app.kubernetes.io/part-of=kruntimes"]);
   const kinds =
     "crd,apiservices,clusterroles,clusterrolebindings,flowschemas,validatingadmissionpolicies,validatingwebhookconfigurations,mutatingwebhookconfigurations";
-  await expect.poll(() => kubectl(["get", kinds, "-o", "name"]), patiently).not.toContain("kruntimes");
+  await expect.poll(() => kubectl(["get", kinds, "-o", "name"]), polling).not.toContain("kruntimes");
 
   await apply(pairs.map((pair, n) => ({ ...pair, metadata: { name: `own-${n}`, namespace: platformNamespace } })));
   const input = JSON.stringify({
     ...(await platformValues()),
     webhook: {
       resources: small,
-      tls: { source: "secret", existingSecret: "own-0", caBundle: atob(authority?.data?.["tls.crt"] ?? "") },
+      tls: { source: "secret", existingSecret: "own-0", caBundle: atob(ca?.data?.["tls.crt"] ?? "") },
     },
     runExtensionAPI: { resources: small, tls: { existingSecret: "own-1" } },
   });
   const render = () =>
-    helm(["template", release, "charts/kruntimes", ...there, "--kube-version=1.34.0", "--values", "-"], { input });
+    helm(["template", release, "charts/kruntimes", ...namespaceFlags, "--kube-version=1.34.0", "--values", "-"], {
+      input,
+    });
   const rendered = await render();
   expect(await render()).toBe(rendered);
   onTestFinished(async () => void (await kubectl(["delete", "--ignore-not-found", "-f", "-"], { input: rendered })));
   await kubectl(["apply", "--server-side", "-f", "-"], { input: rendered });
-  await kubectl(["wait", "deployments", "--all", ...there, "--for=condition=Available", "--timeout=3m"]);
+  await kubectl(["wait", "deployments", "--all", ...namespaceFlags, "--for=condition=Available", "--timeout=3m"]);
   await expectWorking();
 });
 
 /** A client that knows only what the cluster publishes completes the TLS handshake, and gets as far as authentication. */
 async function expectGatewayTrusted(port: number): Promise<void> {
-  await expect.poll(async () => (await findGateway(adminClient())).ca, patiently).toContain("BEGIN CERTIFICATE");
+  await expect.poll(async () => (await findGateway(adminClient())).ca, polling).toContain("BEGIN CERTIFICATE");
   using _ = await forward("gateway", port);
   await using client = connectGateway({ ...(await findGateway(adminClient())), token: "invalid" });
   await expect(client.wait("any")).rejects.toMatchObject({ code: 401 });
@@ -119,7 +121,7 @@ test("cert-manager issues the certificates and reissues a deleted one", async ()
   onTestFinished(async () => {
     await uninstall();
     await kubectl(["delete", "-f", crds]);
-    await kubectl(["delete", "secrets", "--all", ...there]);
+    await kubectl(["delete", "secrets", "--all", ...namespaceFlags]);
   });
   const port = await freePort();
   await installPlatform({
@@ -132,8 +134,8 @@ test("cert-manager issues the certificates and reissues a deleted one", async ()
   expect(before.metadata.annotations).toHaveProperty(["cert-manager.io/certificate-name"]);
   await adminClient().of(secrets).delete(before.metadata);
   await expect
-    .poll(async () => (await secret("webhook-tls")).data?.["tls.crt"] !== before.data?.["tls.crt"], patiently)
+    .poll(async () => (await secret("webhook-tls")).data?.["tls.crt"] !== before.data?.["tls.crt"], polling)
     .toBe(true);
-  await kubectl(["delete", "pods", ...there, "-l", "app.kubernetes.io/component=webhook"]);
+  await kubectl(["delete", "pods", ...namespaceFlags, "-l", "app.kubernetes.io/component=webhook"]);
   await expectWorking();
 });

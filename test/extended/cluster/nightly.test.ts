@@ -17,11 +17,11 @@ import {
 import { script } from "#test/cluster/setup.ts";
 import { adminClient, apply, helm, kubectl, nodeAddress, testNamespace } from "#test/cluster/support.ts";
 import { claimOf, ownCluster, volumeFor } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { followNightlyPage } from "#test/support/nightly-page.ts";
 import { PageShell } from "#test/support/task-page.ts";
 
-const patiently = { timeout: 180_000, interval: 3000 };
+const polling = { timeout: 180_000, interval: 3000 };
 
 async function controllerMetrics(): Promise<string> {
   const selection = { namespace: platformNamespace, labelSelector: `${labels.component}=controller` };
@@ -58,7 +58,7 @@ describe.runIf(ownCluster).concurrent("an unattended installation", { timeout: 9
       "export KUBECONFIG=$(krt local up --detach --runtimes bash)": "true",
     });
     const failing = `kruntimes_workflow_failing{workflow_namespace="${own.name}",workflow="sales"}`;
-    await expect.poll(controllerMetrics, patiently).toContain(`${failing} 1`);
+    await expect.poll(controllerMetrics, polling).toContain(`${failing} 1`);
 
     // Backdating the entry makes the controller catch up on last night.
     const patch = (path: string, value: unknown) =>
@@ -68,13 +68,13 @@ describe.runIf(ownCluster).concurrent("an unattended installation", { timeout: 9
       kubectl wait kwf/sales --for=jsonpath='{.status.nextScheduleTime}' --timeout=60s
       kubectl patch kwf sales --subresource=status ${patch("/status/schedules/0/since", "2025-07-01T00:00:00Z")}
     `);
-    await expect.poll(controllerMetrics, patiently).toContain(`${failing} 0`);
+    await expect.poll(controllerMetrics, polling).toContain(`${failing} 0`);
     const [run] = (await client.of(workflowRuns).list({ namespace: own.name, labelSelector: labels.schedule })).items;
     const date = new Date(run?.spec.scheduledTime ?? "").toLocaleDateString("sv", { timeZone: "Europe/Berlin" });
     expect(await shell.run(`krt logs --follow workflowrun/${run?.metadata.name}`)).toContain(
       `Processed the sales of ${date}`,
     );
-    await expect.poll(() => shell.run("kubectl events --for kwf/sales"), patiently).toContain("MissedSchedule");
+    await expect.poll(() => shell.run("kubectl events --for kwf/sales"), polling).toContain("MissedSchedule");
   });
 
   test("krt doctor warns of a full store, which recovers after the retention has deleted its runs", async ({
@@ -100,18 +100,18 @@ describe.runIf(ownCluster).concurrent("an unattended installation", { timeout: 9
       });
       return (await finished(client, await client.of(runs).create(run))).status;
     }
-    const doctor = async () => (await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
+    const doctor = async () => (await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
     expect(await doctor()).toMatch(/^ok +included store/m);
 
     const names = ["a", "b", "c"];
     for (const name of names) expect(await store(name)).toMatchObject({ phase: "Succeeded" });
     expect(await store("rejected")).toMatchObject({ phase: "Failed", message: expect.stringContaining("is full") });
-    await expect.poll(doctor, patiently).toMatch(/^warning +included store: .* uses 8\d% of/m);
+    await expect.poll(doctor, polling).toMatch(/^warning +included store: .* uses 8\d% of/m);
 
     for (const name of names)
       await client.of(runs).patch({ namespace, name }, { spec: { ttlSecondsAfterFinished: null } });
     const freeBytes = () => statfs(volume.path ?? "").then(({ bavail, bsize }) => bavail * bsize);
-    await expect.poll(freeBytes, patiently).toBeGreaterThan(15_000_000);
+    await expect.poll(freeBytes, polling).toBeGreaterThan(15_000_000);
     expect(await store("recovered")).toMatchObject({ phase: "Succeeded" });
   });
 });

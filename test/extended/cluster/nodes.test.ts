@@ -30,11 +30,11 @@ import { adminClient, apply, helm, image, kubectl, nodeAddress, testNamespace, u
 import { inSessions, onRuns, tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { ConsolePage } from "#test/integration/support/console-page.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 
 const client = adminClient();
-const patiently = { timeout: 120_000, interval: 500 };
+const polling = { timeout: 120_000, interval: 500 };
 const on = (node: string) => ({ "kubernetes.io/hostname": node });
 let port: number;
 
@@ -71,7 +71,7 @@ async function runWorkflow(namespace: string, name: string, workflow: string) {
 describe("with enforced NetworkPolicies", () => {
   const cleanups: AsyncDisposable[] = [];
   let namespace: string;
-  const krt = (...args: string[]) => krtHere(inject("kubeconfig"), [...args, "-n", namespace]);
+  const krt = (...args: string[]) => krtInProcess(inject("kubeconfig"), [...args, "-n", namespace]);
 
   // The Runtime `bash` has the egress policy. The Runtime `open` shows what is reachable without that policy.
   beforeAll(async () => {
@@ -214,12 +214,12 @@ spec:
       namespace,
     );
     for (const ip of agents)
-      await expect.poll(() => fetchFrom("open", `http://${ip}:10843/metrics`), patiently).toBe("200");
+      await expect.poll(() => fetchFrom("open", `http://${ip}:10843/metrics`), polling).toBe("200");
   });
 
   test("with the chart's egress policy, a program cannot reach other Services", async () => {
     const ip = await kubectl(["get", "service", "shop", "-n", namespace, "-o", "jsonpath={.spec.clusterIP}"]);
-    await expect.poll(() => fetchFrom("open", `http://${ip}/`), patiently).toBe("200");
+    await expect.poll(() => fetchFrom("open", `http://${ip}/`), polling).toBe("200");
     const shop = await client.of(pods).get({ namespace, name: "shop" });
     for (const url of [`http://${ip}/`, `http://${shop.status?.podIP}:8000/`])
       expect(await fetchFrom("bash", url), url).toBe("blocked");
@@ -266,9 +266,7 @@ test("draining each node in turn under load fails no Run and no workflow job", a
     repeat((n) => runWorkflow(namespace, `second-${n}`, "load")),
   ]);
   try {
-    await expect
-      .poll(async () => (await client.of(runs).list({ namespace })).items.length, patiently)
-      .toBeGreaterThan(6);
+    await expect.poll(async () => (await client.of(runs).list({ namespace })).items.length, polling).toBeGreaterThan(6);
     for (const node of nodeNames) await drainNode(node);
   } finally {
     isDraining = false;
@@ -276,7 +274,7 @@ test("draining each node in turn under load fails no Run and no workflow job", a
   expect((await load).flat().filter((status) => status?.phase !== "Succeeded")).toEqual([]);
   const { items } = await client.of(runs).list({ namespace });
   expect(items.filter(({ status }) => status?.attempt !== 1)).toEqual([]);
-  await expect.poll(async () => (await podsOf(client, namespace, "bash")).length, patiently).toBe(3);
+  await expect.poll(async () => (await podsOf(client, namespace, "bash")).length, polling).toBe(3);
 });
 
 test("a busy Pod on a cordoned node is replaced, and can be evicted only after the drain timeout", async () => {
@@ -306,7 +304,7 @@ test("a busy Pod on a cordoned node is replaced, and can be evicted only after t
     );
     expect(metadata.labels).not.toHaveProperty(["kruntimes.io/evictable"]);
     const later = await client.of(runs).create(bashRun(namespace, "later", "true"));
-    await expect.poll(async () => (await evict(namespace, name)).code, patiently).toBe(0);
+    await expect.poll(async () => (await evict(namespace, name)).code, polling).toBe(0);
     const { status } = await finished(client, later, 120_000);
     expect(status?.phase).toBe("Succeeded");
     expect(status?.assignedPod).not.toBe(name);
@@ -367,7 +365,7 @@ test("losing a node or partitioning it never starts an attempt twice", async () 
     Promise.all(["node2", "node3"].map((runtime) => start(runtime, kind, script, maxAttempts)));
   const once = await both("once", held);
   const again = await both("again", `test $KRUNTIME_ATTEMPT = 2 || { ${held}; }`, 2);
-  await expect.poll(starts, patiently).toHaveLength(4);
+  await expect.poll(starts, polling).toHaveLength(4);
 
   await Promise.all([partitionNode("node2"), powerOffNode("node3")]);
   // The scheduler assigns these Runs to the Pods that still look ready.
@@ -384,7 +382,7 @@ test("losing a node or partitioning it never starts an attempt twice", async () 
   const old = [partitioned, poweredOff].map((pod) => pod?.metadata.name);
   const remaining = async () =>
     (await client.of(pods).list({ namespace })).items.filter(({ metadata }) => old.includes(metadata.name));
-  await expect.poll(remaining, patiently).toEqual([]);
+  await expect.poll(remaining, polling).toEqual([]);
   expect(await outcomes()).toEqual(ended);
   expect(await starts()).toEqual(
     ["node2", "node3"].flatMap((node) => ["again 1", "again 2", "late 1", "once 1"].map((one) => `${node}-${one}`)),

@@ -13,7 +13,7 @@ import { type Ledger, startLedger } from "#test/support/ledger.ts";
 
 const polling = { timeout: 120_000, interval: 250 };
 
-/** Pods like those of the Runtime `python`. They use the Bash image, because the ledger needs curl. */
+/** Pods that resemble the Pods of the Runtime `python`. They use the Bash image, because the ledger needs curl. */
 const poolOf = (replicas: number) => ({
   image: { repository: "kruntimes/bash" },
   replicas,

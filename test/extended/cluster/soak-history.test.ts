@@ -18,8 +18,11 @@ import { adminClient, kubectl, testNamespace } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 
 async function etcd(method: string, body: object): Promise<void> {
-  const answer = await fetch(`http://127.0.0.1:23790/v3/kv/${method}`, { method: "POST", body: JSON.stringify(body) });
-  expect(answer.ok, await answer.text()).toBe(true);
+  const response = await fetch(`http://127.0.0.1:23790/v3/kv/${method}`, {
+    method: "POST",
+    body: JSON.stringify(body),
+  });
+  expect(response.ok, await response.text()).toBe(true);
 }
 
 const restart = (component: string) =>

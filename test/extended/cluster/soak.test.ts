@@ -40,14 +40,14 @@ test("memory stays flat, and file and process counts return to their baseline", 
   await using own = await testNamespace("soak");
   const namespace = own.name;
   await readyRuntime(client, bashRuntime(namespace, { capacity: { resources: { runs: 8 } } }));
-  const gone = { ttlSecondsAfterFinished: 30 };
+  const shortTtl = { ttlSecondsAfterFinished: 30 };
   const jobs = { j: { "runs-on": "bash", concurrency: "g", steps: [{ run: "sleep 999 &" }, { run: "seq 100" }] } };
   let batches = 0;
   async function batch(): Promise<void> {
     const metadata = { name: `n${batches++}`, namespace };
-    await client.of(workflowRuns).create({ metadata, spec: { jobs, ...gone } });
+    await client.of(workflowRuns).create({ metadata, spec: { jobs, ...shortTtl } });
     for (const [n, script] of ["true", "seq 100", "echo a=b >$KRUNTIME_OUTPUTS", "touch file"].entries()) {
-      const run = await client.of(runs).create(bashRun(namespace, `${metadata.name}-${n}`, script, gone));
+      const run = await client.of(runs).create(bashRun(namespace, `${metadata.name}-${n}`, script, shortTtl));
       expect((await finished(client, run)).status?.phase).toBe("Succeeded");
     }
     await Array.fromAsync(await logs.getLogs(namespace, `${metadata.name}-1`, { follow: true }).stream());
@@ -60,13 +60,13 @@ test("memory stays flat, and file and process counts return to their baseline", 
   await batch();
   const rows = sample().programs.map(({ name, pid }) => ({ name, pid, own: [] as number[], heap: [] as number[] }));
   /** Measures after a garbage collection. Otherwise, V8 shrinks and grows a process by a third at unpredictable times. */
-  async function weigh(): Promise<void> {
+  async function measure(): Promise<void> {
     for (const { pid, own, heap } of rows) {
       heap.push((await collectGarbage(pid)) / 2 ** 20);
       own.push(sizeOf(pid) / 2 ** 20);
     }
   }
-  await weigh();
+  await measure();
   const first = sample();
   for (let sixth = 0; sixth < 6; sixth++) {
     const end = Date.now() + minutes * 10_000;
@@ -74,7 +74,7 @@ test("memory stays flat, and file and process counts return to their baseline", 
       await batch();
       if (Date.now() > end) break;
     }
-    await weigh();
+    await measure();
   }
   process.stdout.write(`${batches * 6} Runs; MiB at the start and after each sixth of the time:\n`);
   expect(new Set(rows.map(({ name }) => name)).size).toBe(6);

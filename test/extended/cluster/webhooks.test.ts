@@ -25,7 +25,7 @@ import { requireProgram } from "#test/support/system-programs.ts";
 import { PageShell, type PageStep, readTaskPage } from "#test/support/task-page.ts";
 import { startAlertmanager, startGitea } from "#test/support/webhook-senders.ts";
 
-const patiently = { timeout: 180_000, interval: 500 };
+const polling = { timeout: 180_000, interval: 500 };
 const pageImage = "registry.example.com/platform/kruntimes-bash:0.4.0";
 const inlineJobs = { jobs: { a: { "runs-on": "bash", if: "false", steps: [{ run: "true" }] } } };
 
@@ -47,7 +47,7 @@ const inNamespace = (namespace: string) => (command: string) => kubectl(["-n", n
 
 async function receiverUrl(namespace: string): Promise<string> {
   const url = `http://${await inNamespace(namespace)(`get service ${release}-receiver -o jsonpath={.spec.clusterIP}`)}`;
-  await expect.poll(async () => (await fetch(`${url}/healthz`)).status, patiently).toBe(200);
+  await expect.poll(async () => (await fetch(`${url}/healthz`)).status, polling).toBe(200);
   return url;
 }
 
@@ -99,14 +99,14 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
       const count = (name: string) => Number(new RegExp(`${name}\\{integration="webhook"} (\\d+)`).exec(metrics)?.[1]);
       return count("notification_requests_total") - count("notification_requests_failed_total");
     };
-    await expect.poll(notifications, patiently).toBeGreaterThan(3);
+    await expect.poll(notifications, polling).toBeGreaterThan(3);
     const sender = `system:serviceaccount:${namespace}:alertmanager`;
     expect((await runsIn(namespace)).map(({ metadata }) => metadata.annotations)).toMatchObject([
       { [annotations.submitter]: sender, [annotations.delivery]: expect.stringContaining("Alertmanager/") },
     ]);
     const alert = `amtool --alertmanager.url=${url} alert add alertname=WebIsStuck deployment=web`;
     await shell.run(`${alert} --end=${new Date().toISOString()}\n${alert}`);
-    await expect.poll(() => runsIn(namespace), patiently).toHaveLength(2);
+    await expect.poll(() => runsIn(namespace), polling).toHaveLength(2);
 
     const inline = { metadata: { name: "inline", namespace }, spec: inlineJobs };
     await expect(clientAs({ user: sender }).of(workflowRuns).create(inline)).rejects.toThrow("only start the runbook");
@@ -133,7 +133,7 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
     await tokenWith(namespace, "author", [{ apiGroups: ["kruntimes.io"], resources: ["runtimes"], verbs: ["*"] }]);
     const author = clientAs({ user: "author" }).of(runtimes);
     const runtime = withAccount("deployer");
-    await expect.poll(() => author.create(runtime).catch(String), patiently).toContain("serviceaccounts/token");
+    await expect.poll(() => author.create(runtime).catch(String), polling).toContain("serviceaccounts/token");
     for (const reserved of [
       withAccount("runtime-other"),
       withAccount(`${release}-receiver`),
@@ -182,7 +182,7 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
       .create({ metadata: { name: "who", namespace }, spec: { runtime: "bash", ...handler, identity: {} } });
     await k("wait run/who --for=jsonpath={.status.phase}=Ready --timeout=2m");
     expect(await shell.run(`krt -n ${namespace} function call who '{}'`)).toContain(user);
-    await expect.poll(() => shell.run(`krt -n ${namespace} logs who`), patiently).toContain("token ***.");
+    await expect.poll(() => shell.run(`krt -n ${namespace} logs who`), polling).toContain("token ***.");
   });
 
   test("task page gitea-build", async () => {
@@ -204,7 +204,7 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
     await shell.run("echo false > app/test.sh; git -C app commit -am 'Break the test'; git -C app push");
     const commits = (await shell.run("git -C app rev-parse HEAD HEAD~")).trim().split("\n");
     await expect
-      .poll(() => gitea.api(`repos/ann/app/commits/${commits[0]}/status`), patiently)
+      .poll(() => gitea.api(`repos/ann/app/commits/${commits[0]}/status`), polling)
       .toMatchObject({ state: "failure", statuses: [{ context: "build" }] });
     expect((await runsIn(own.name)).map(({ spec }) => spec.inputs?.commit).sort()).toEqual(commits.sort());
     await shell.follow(steps);
@@ -236,7 +236,7 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
       for (const n of queue) {
         const pods = "pods -l app.kubernetes.io/component=receiver";
         if (n % 250 === 100) await k(`delete ${pods} ${n % 500 === 100 ? "--grace-period=1" : "--wait=false"}`);
-        const deliver = async () => await expect.poll(() => send(n), patiently).toMatch(/"(Started|Duplicate)"/);
+        const deliver = async () => await expect.poll(() => send(n), polling).toMatch(/"(Started|Duplicate)"/);
         await Promise.all([deliver(), deliver()]);
       }
     }
@@ -244,7 +244,7 @@ describe.runIf(ownCluster)("on Kubernetes", { timeout: 900_000 }, () => {
     const started = (await runsIn(namespace)).map((run) => Number(run.spec.inputs?.n));
     expect(started.sort((a, b) => a - b)).toEqual(numbers);
 
-    await expect.poll(() => send(0, "unlisted"), patiently).toContain("the receiver is not set up for Workflow");
+    await expect.poll(() => send(0, "unlisted"), polling).toContain("the receiver is not set up for Workflow");
     const receiver = clientAs({ user: `system:serviceaccount:${namespace}:${release}-receiver` }).of(workflowRuns);
     for (const other of [inlineJobs, { workflowRef: { name: "unlisted" } }])
       await expect(receiver.create({ metadata: { name: "other", namespace }, spec: other })).rejects.toThrow(

@@ -22,7 +22,7 @@ import { inSessions, onRuns, tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { openAiPython } from "#test/e2b/python.ts";
 import { openTunnel } from "#test/e2b/tunnel.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 
 const port = await freePort();
@@ -49,7 +49,7 @@ async function runWithKey(namespace: string, account: string, argv: readonly str
   using tunnel = await openTunnel(port);
   const args = ["e2b", "env", "-n", namespace, "--service-account", account];
   const variables = { HOME: home.path };
-  const { out } = await krtHere(inject("kubeconfig"), args, { copies: systemCopies, variables });
+  const { out } = await krtInProcess(inject("kubeconfig"), args, { copies: systemCopies, variables });
   expect(out).toContain(`E2B_API_URL='https://127.0.0.1:${port}'`);
   const env = { ...variables, ...tunnel.variables };
   return (await promisify(execFile)("sh", ["-c", `${out}exec "$@"`, "sh", ...argv], { env })).stdout.trim();

@@ -29,7 +29,7 @@ import {
 import { adminClient, attempt, kubectl, type TestNamespace, testNamespace, until } from "#test/cluster/support.ts";
 import { certificate, inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
 import { ConsolePage } from "#test/integration/support/console-page.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 
 let own: TestNamespace;
@@ -62,7 +62,7 @@ afterAll(async () => {
 
 const as = async (user: string, rules: readonly object[]) =>
   connectGateway({ ...(await findGateway(adminClient())), namespace, token: await tokenWith(namespace, user, rules) });
-const patiently = { timeout: 60_000, interval: 250 };
+const polling = { timeout: 60_000, interval: 250 };
 
 test("calling needs only the call verb, even after an agent restart, and fails with read-only or revoked access", async () => {
   using _ = await forward("gateway", port);
@@ -71,9 +71,9 @@ test("calling needs only the call verb, even after an agent restart, and fails w
   const call = (by = caller) => by.callFunction("greet", 1).then(String, ({ code }) => code);
   expect([await call(), await call(reader)]).toEqual(["hello 1", 403]);
   await crash({ namespace, name: pod }, "runtimed");
-  await expect.poll(() => call(), patiently).toBe("hello 1");
+  await expect.poll(() => call(), polling).toBe("hello 1");
   await tokenWith(namespace, "caller", []);
-  await expect.poll(() => call(), patiently).toBe(403);
+  await expect.poll(() => call(), polling).toBe(403);
 });
 
 test("a kubeconfig with a client certificate calls with its user's permissions", async () => {
@@ -93,8 +93,8 @@ test("a kubeconfig with a client certificate calls with its user's permissions",
   expect((await call()).stderr).toContain("carol may not call");
   expect(await byGateway()).toContain("carol may not call");
   await tokenWith(namespace, "carol", [onRuns("call")]);
-  await expect.poll(async () => (await call()).stdout.trim(), patiently).toBe("hello 2");
-  await expect.poll(byGateway, patiently).toBe("hello 2");
+  await expect.poll(async () => (await call()).stdout.trim(), polling).toBe("hello 2");
+  await expect.poll(byGateway, polling).toBe("hello 2");
 });
 
 test("tasks and sessions work through the gateway, and using a session needs a separate permission", async () => {
@@ -160,7 +160,7 @@ test("with sessions.requireCreate a read-only role cannot connect by either rout
   // This user gets past the API server, and the comma must not make a second group.
   const withComma = clientAs({ user: "auditor", groups: ["x,editors"] });
   expect(await byApiServer(withComma)).toEqual(needsCreate);
-  const { out } = await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace]);
+  const { out } = await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace]);
   expect(out).toMatch(/ok +sessions: connecting to a session requires the verb create/);
 });
 

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
-import { held, letGo } from "#test/cluster/inside.ts";
+import { held, releaseHeld } from "#test/cluster/inside.ts";
 import {
   bashRun,
   bashRuntime,
@@ -35,7 +35,7 @@ test("an upgrade keeps the certificate, the warm Pods and the Runs on them", asy
   const change = { scheduler: { logLevel: "debug" }, controller: { logLevel: "debug" } };
   await installPlatform(change);
   expect(await certificate()).toBe(stored);
-  await letGo({ namespace: namespace.name, name: before[0]?.metadata.name ?? "" });
+  await releaseHeld({ namespace: namespace.name, name: before[0]?.metadata.name ?? "" });
   expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(await podsOf(client, namespace.name, "bash")).toMatchObject(
     before.map(({ metadata }) => ({ metadata: { uid: metadata.uid } })),
@@ -49,8 +49,8 @@ test("the next upgrade regenerates a deleted certificate, and the webhook serves
   await installPlatform();
   expect(await certificate()).not.toBe(old);
   // The same CA signs both certificates, so the API server always trusts the one in use.
-  const wrong = bashRun(namespace.name, "wrong", "true", { workspace: { name: "nowhere" } });
-  const { stderr } = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(wrong) });
+  const invalidRun = bashRun(namespace.name, "wrong", "true", { workspace: { name: "nowhere" } });
+  const { stderr } = await attempt("kubectl", ["create", "-f", "-"], { input: JSON.stringify(invalidRun) });
   expect(stderr).toContain("there is no PersistentWorkspace nowhere");
 });
 

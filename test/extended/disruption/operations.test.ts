@@ -22,12 +22,12 @@ import {
 import { adminClient, helm, kubectl, testNamespace, untilGone } from "#test/cluster/support.ts";
 import { tokenWith } from "#test/cluster/users.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { requireProgram } from "#test/support/system-programs.ts";
 
 beforeAll(() => installPlatform());
-const patiently = { timeout: 60_000, interval: 500 };
+const polling = { timeout: 60_000, interval: 500 };
 
 // Pod addresses are reachable only from the node.
 test.runIf(ownCluster)(
@@ -97,20 +97,20 @@ test.runIf(ownCluster)(
       ["--config.file=config", "--storage.tsdb.path=data", `--web.listen-address=${address}`],
       { cwd: directory, stdio: "ignore" },
     );
-    const ask = async (query: string) =>
+    const queryPrometheus = async (query: string) =>
       (
         (await (await fetch(`http://${address}/api/v1/query?${new URLSearchParams({ query })}`)).json()) as {
           data: { result: unknown[] };
         }
       ).data.result;
-    await expect.poll(() => ask("up == 1"), patiently).toHaveLength(targets.length);
+    await expect.poll(() => queryPrometheus("up == 1"), polling).toHaveLength(targets.length);
 
     await finished(
       client,
       await client.of(runs).create(bashRun(own.name, "storing", "echo > $KRUNTIME_ARTIFACTS_DIR/a")),
     );
     await expect
-      .poll(() => ask('ALERTS{alertstate="firing"}'), patiently)
+      .poll(() => queryPrometheus('ALERTS{alertstate="firing"}'), polling)
       .toMatchObject([{ metric: { alertname: "KruntimesStoreFailing" } }]);
     const { panels } = JSON.parse(rendered.find(({ kind }) => kind === "ConfigMap").data["kruntimes.json"]) as {
       panels: { targets: { expr: string }[] }[];
@@ -122,27 +122,27 @@ test.runIf(ownCluster)(
       "agent_store_errors_total",
     ].map((name) => `increase(kruntimes_${name}[5m]) > 0`);
     for (const query of [...counted, ...panels.flatMap((panel) => panel.targets.map(({ expr }) => expr))]) {
-      await expect.poll(() => ask(query), { ...patiently, message: query }).not.toEqual([]);
+      await expect.poll(() => queryPrometheus(query), { ...polling, message: query }).not.toEqual([]);
     }
   },
   300_000,
 );
 
 test("krt doctor passes a healthy installation and detects an unavailable webhook", async () => {
-  const doctor = async () => (await krtHere(inject("kubeconfig"), ["doctor", "-n", "default"])).out;
+  const doctor = async () => (await krtInProcess(inject("kubeconfig"), ["doctor", "-n", "default"])).out;
   await expect
-    .poll(doctor, patiently)
+    .poll(doctor, polling)
     .toMatch(/^(?!.*(BROKEN|unknown)).*ok +certificates.*ok +APIServices.*ok +clocks.*ok +webhook/s);
   const webhook = ["-n", platformNamespace, `deployment/${release}-webhook`];
   await kubectl(["scale", ...webhook, "--replicas=0"]);
   try {
     await expect
-      .poll(doctor, patiently)
+      .poll(doctor, polling)
       .toMatch(/BROKEN +components: 0 of 0 replicas of the webhook.*--replicas=2.*BROKEN +webhook: .*9443/s);
   } finally {
     await kubectl(["scale", ...webhook, "--replicas=2"]);
     await kubectl(["rollout", "status", ...webhook]);
-    await expect.poll(doctor, patiently).toMatch(/ok +webhook/);
+    await expect.poll(doctor, polling).toMatch(/ok +webhook/);
   }
 });
 
@@ -154,7 +154,7 @@ test("while the service is down, logs return 503 and namespace deletion waits fo
   const logs = createLogs({ transport: client.transport, clock: systemClock, random: systemRandom });
   const rules = [{ apiGroups: ["logs.kruntimes.io"], resources: ["runs/log"], verbs: ["get"] }];
   const deployment = ["deployment", `${release}-run-extension-api`, "-n", platformNamespace];
-  const doomed = await testNamespace("logs-doomed");
+  const deletedNamespace = await testNamespace("logs-doomed");
   try {
     await kubectl(["scale", ...deployment, "--replicas=0"]);
     await kubectl([
@@ -170,14 +170,14 @@ test("while the service is down, logs return 503 and namespace deletion waits fo
     expect(code).toBe(4);
     expect(stderr).toContain("krt: the cluster's log service is unavailable: ");
     expect(stderr).toContain("`kubectl get apiservice v1alpha1.logs.kruntimes.io`");
-    await kubectl(["delete", "namespace", doomed.name, "--wait=false"]);
+    await kubectl(["delete", "namespace", deletedNamespace.name, "--wait=false"]);
     const condition = '{.status.conditions[?(@.type=="NamespaceDeletionDiscoveryFailure")].status}';
-    const blocked = () => kubectl(["get", "namespace", doomed.name, "-o", `jsonpath=${condition}`]);
+    const blocked = () => kubectl(["get", "namespace", deletedNamespace.name, "-o", `jsonpath=${condition}`]);
     await expect.poll(blocked, { timeout: 60_000, interval: 500 }).toBe("True");
   } finally {
     await kubectl(["scale", ...deployment, "--replicas=2"]);
   }
   await kubectl(["rollout", "status", ...deployment, "--timeout=60s"]);
-  await untilGone(client, namespaces, { name: doomed.name }, 90_000);
+  await untilGone(client, namespaces, { name: deletedNamespace.name }, 90_000);
   expect((await logs.getLogs(namespace.name, "done").do().snapshot()).items).toHaveLength(1);
 }, 240_000);

@@ -7,7 +7,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { findCondition, isTrue } from "#api/status/conditions.ts";
 import { pods, serviceAccounts } from "#kube/builtin.ts";
-import { held, letGo } from "#test/cluster/inside.ts";
+import { held, releaseHeld } from "#test/cluster/inside.ts";
 import {
   bashRun,
   bashRuntime,
@@ -52,7 +52,7 @@ async function expectRollout(namespace: string, resources: object, pod: object =
   const env = [{ name: "NEW", value: "yes" }];
   await patch(namespace, { template: templateOf({ resources, env }, pod) });
   await untilMessage(namespace, "Progressing", new RegExp(`^1 of 2 .* no capacity .* ${name} is held by Run long`));
-  await letGo({ namespace, name });
+  await releaseHeld({ namespace, name });
   expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
   await untilReady(namespace);
   expect((await podsOf(client, namespace, "bash")).map(({ spec }) => spec.containers[0]?.env)).toEqual([env, env]);

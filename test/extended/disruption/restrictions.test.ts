@@ -23,17 +23,17 @@ import {
 import { adminClient, apply, attempt, helm, image, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { stableJson } from "#util/json.ts";
 
 const admin = adminClient();
-const patiently = { timeout: 90_000, interval: 500 };
+const polling = { timeout: 90_000, interval: 500 };
 const cleanup = new AsyncDisposableStack();
 const previousUid = "11111111-2222-3333-4444-555555555555";
 const html = '<A href="/x">x</A>';
 let namespace: string;
 
-const doctor = async () => (await krtHere(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
+const doctor = async () => (await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace])).out;
 const patchRuntime = (spec: object) => admin.of(runtimes).patch({ namespace, name: "bash" }, { spec });
 const render = (...args: string[]) =>
   helm(["template", release, "charts/kruntimes", "-n", platformNamespace, "--kube-version=1.34.0", ...args]);
@@ -79,7 +79,7 @@ beforeAll(async () => {
 afterAll(() => cleanup.disposeAsync());
 
 test("GKE's restriction rejects the default binding, and krt doctor names the value to set", async () => {
-  await expect.poll(doctor, patiently).toMatch(/bindings: .*rbac-binding-limitation\n.*rbac.clientSubjects/);
+  await expect.poll(doctor, polling).toMatch(/bindings: .*rbac-binding-limitation\n.*rbac.clientSubjects/);
   const input = await render("--show-only=templates/run-extension-api/function-calls.yaml");
   const { stderr } = await attempt("kubectl", ["create", "--dry-run=server", "-f", "-"], { input });
   expect(stderr).toContain("rbac-binding-limitation");
@@ -103,14 +103,14 @@ test("krt doctor names the setting for required probes, a CPU quota and a reject
   });
   await kubectl(["apply", "--server-side", "--field-manager=helm", "-f", "-"], { input });
 
-  await expect.poll(doctor, patiently).toContain("Set spec.defaultProbes to true");
+  await expect.poll(doctor, polling).toContain("Set spec.defaultProbes to true");
   await patchRuntime({ defaultProbes: true });
-  await expect.poll(doctor, patiently).toContain("Set spec.agent.resources.limits.cpu");
+  await expect.poll(doctor, polling).toContain("Set spec.agent.resources.limits.cpu");
   await patchRuntime({ agent: { resources: { limits: { cpu: "2" } } } });
   await readyPods(admin, namespace, "bash", 1);
-  await expect.poll(doctor, patiently).toMatch(/warning Runtimes: .*\n +Allow the budget/);
+  await expect.poll(doctor, polling).toMatch(/warning Runtimes: .*\n +Allow the budget/);
   await patchRuntime({ disruptionBudget: { enabled: false } });
-  await expect.poll(doctor, patiently).toContain("Runtimes: 1 available");
+  await expect.poll(doctor, polling).toContain("Runtimes: 1 available");
   expect(await doctor()).toMatch(/istio.enabled=true.*restore.previousClusters/s);
 });
 
@@ -138,8 +138,8 @@ test("the values for GKE, EKS, Istio and a restore work together", async () => {
     (await podsOf(admin, namespace, "bash")).map(
       ({ metadata }) => metadata.annotations?.[annotations.istioExcludedPorts],
     );
-  await expect.poll(excludedPorts, patiently).toEqual(["10843,10845"]);
-  await expect.poll(doctor, patiently).not.toMatch(/BROKEN|unknown|bindings:|Istio:|restored data:/);
+  await expect.poll(excludedPorts, polling).toEqual(["10843,10845"]);
+  await expect.poll(doctor, polling).not.toMatch(/BROKEN|unknown|bindings:|Istio:|restored data:/);
   const policy = await admin.of(networkPolicies).get({ namespace, name: "runtime-bash" });
   expect(policy).toHaveProperty("spec.ingress.1", { ports: [{ port: 10845, protocol: "TCP" }] });
 });
@@ -149,12 +149,12 @@ test("editors and the listed subjects call a function through the host network, 
   const handler = `def handle(event, context):\n    return context.response('${html}', content_type="text/html")\n`;
   await writeFile(join(folder.path, "main.py"), handler);
   const deploy = ["function", "deploy", folder.path, "--name", "page", "--runtime", "bash", "-n", namespace];
-  expect(await krtHere(inject("kubeconfig"), deploy)).toMatchObject({ code: 0 });
+  expect(await krtInProcess(inject("kubeconfig"), deploy)).toMatchObject({ code: 0 });
   await kubectl(["create", "rolebinding", "edit", "--clusterrole=edit", "--user=editor", "-n", namespace]);
   for (const user of ["caller", "unlisted"]) await tokenWith(namespace, user, [onRuns("call")]);
   const call = (user: string) =>
     kubectl(["create", "--raw", aggregatedCallPath(namespace, "page"), "-f", "-", `--as=${user}`], { input: "{}" });
-  for (const user of ["editor", "caller"]) await expect.poll(() => call(user), patiently).toBe(html);
+  for (const user of ["editor", "caller"]) await expect.poll(() => call(user), polling).toBe(html);
   await expect(call("unlisted")).rejects.toThrow("runs/proxy");
 });
 
@@ -172,7 +172,7 @@ test("a restored Run is rejected, and only an agent that has verified its Pod ca
     const lease = await oldAgent.get(ref);
     return oldAgent.update({ ...lease, spec: { ...lease.spec, holderIdentity: "old" } }).catch(String);
   }
-  await expect.poll(takeLease, patiently).toContain("may not sweep artifacts");
+  await expect.poll(takeLease, polling).toContain("may not sweep artifacts");
 });
 
 test("krt doctor names autoscalers that cannot work", async () => {

@@ -88,7 +88,7 @@ type Quantiles = readonly [p50: number, p95: number, p99: number];
 /** Returns the timings of each round by case name, measured from a platform Pod. */
 async function roundsOf<Name extends string>(
   namespace: string,
-  asked: Record<Name, { readonly object: object; readonly username: string }>,
+  requests: Record<Name, { readonly object: object; readonly username: string }>,
   rounds: number,
 ): Promise<Record<Name, readonly Quantiles[]>> {
   const admin = adminClient();
@@ -109,9 +109,9 @@ async function roundsOf<Name extends string>(
         object,
       },
     });
-  const bodies = Object.fromEntries(Object.keys(asked).map((name) => [name, bodyOf(asked[name as Name])]));
-  const given = { host: `${release}-webhook.${platformNamespace}.svc`, ca, bodies, rounds };
-  const argument = Buffer.from(JSON.stringify(given)).toString("base64");
+  const bodies = Object.fromEntries(Object.keys(requests).map((name) => [name, bodyOf(requests[name as Name])]));
+  const settings = { host: `${release}-webhook.${platformNamespace}.svc`, ca, bodies, rounds };
+  const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
   const exec = ["exec", "-n", platformNamespace, items[0]?.metadata.name ?? "", "--", "/usr/lib/kruntimes/node", "-e"];
   return JSON.parse(await kubectl([...exec, caller, argument]));
 }
@@ -173,7 +173,7 @@ test("a webhook that cannot check permissions rejects only Runs in workspaces", 
   await expect.poll(inWorkspace, { timeout: 60_000, interval: 200 }).toBe("201");
 });
 
-/** Checks that an outage of the webhook gives no user more authority, and that a Stop still works. */
+/** Checks that an outage of the webhook gives no user more permissions, and that a Stop still works. */
 async function expectNoBypass(team: Awaited<ReturnType<typeof createTeam>>): Promise<void> {
   for (const requester of [{ username: "bo" }, { username: "cy", groups: ["release"] }])
     await expect(team.act("cy", "Resume", { requester })).rejects.toThrow("spec.requester does not match");
@@ -214,8 +214,8 @@ test("without a webhook, Runs in workspaces are rejected under any failurePolicy
   const { name: n } = namespace;
   await apply([workspaceIn(n)]);
   const needs = { jobs: { a: { "runs-on": "bash", needs: ["missing"], steps: [{ name: "s", run: "true" }] } } };
-  const wrong = (name: string) => ({ metadata: { name, namespace: n }, spec: needs });
-  await expect(admin.of(workflowRuns).create(wrong("refused"))).rejects.toMatchObject({
+  const invalidObject = (name: string) => ({ metadata: { name, namespace: n }, spec: needs });
+  await expect(admin.of(workflowRuns).create(invalidObject("refused"))).rejects.toMatchObject({
     code: 422,
     message: expect.stringContaining("spec.jobs.a.needs[0]"),
   });
@@ -243,7 +243,7 @@ test("without a webhook, Runs in workspaces are rejected under any failurePolicy
       .poll(() => createdIn(n, `away-${attempts++}`, "shared"), { timeout: 40_000, interval: 500 })
       .toMatch(/^500 .*failed calling webhook "run-in-workspace\.kruntimes\.io"/);
     expect(await createdIn(n, "without")).toBe("201");
-    const taken = await admin.of(workflowRuns).create(wrong("taken"));
+    const taken = await admin.of(workflowRuns).create(invalidObject("taken"));
     const ended = await until(
       admin,
       workflowRuns,
@@ -299,8 +299,8 @@ test("with a client CA, the webhook rejects Pods and API servers that present no
     };
     const body = JSON.stringify({ apiVersion: "admission.k8s.io/v1", kind: "AdmissionReview", request });
     const call = async (identity: object) => {
-      const given = { host: `${release}-webhook.${platformNamespace}.svc`, ca, body, ...identity };
-      const argument = Buffer.from(JSON.stringify(given)).toString("base64");
+      const settings = { host: `${release}-webhook.${platformNamespace}.svc`, ca, body, ...identity };
+      const argument = Buffer.from(JSON.stringify(settings)).toString("base64");
       const pod = items[0]?.metadata.name ?? "";
       const node = ["/usr/lib/kruntimes/node", "-e", oneCall, argument];
       return (await kubectl(["exec", "-n", platformNamespace, pod, "--", ...node])).trim();
@@ -308,8 +308,10 @@ test("with a client CA, the webhook rejects Pods and API servers that present no
     // For a moment, a connection may still be routed to a deleted replica.
     await expect.poll(() => call({ cert: caller.cert, key: caller.key }), { timeout: 60_000 }).toBe("200");
     expect(await call({})).toMatch(/^(ERR_SSL|ECONNRESET)/);
-    const stranger = makeCertificate("api-server", makeCertificate("others"));
-    expect(await call({ cert: stranger.cert, key: stranger.key })).toMatch(/^(ERR_SSL|ECONNRESET)/);
+    const untrustedCertificate = makeCertificate("api-server", makeCertificate("others"));
+    expect(await call({ cert: untrustedCertificate.cert, key: untrustedCertificate.key })).toMatch(
+      /^(ERR_SSL|ECONNRESET)/,
+    );
     // The test cluster's API server presents no certificate, so it rejects requests that need the webhook.
     await expect
       .poll(() => createdIn(namespace.name, "unasked", "shared"), { timeout: 60_000, interval: 500 })

@@ -7,7 +7,7 @@ import { runs, workflows } from "#api/resources.ts";
 import { systemConnect } from "#cli/system/connect.ts";
 import { bashRun, namespace } from "#test/integration/support/cluster.ts";
 import { programOf } from "#test/integration/support/entry.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { requireProgram } from "#test/support/system-programs.ts";
 
 const run = promisify(execFile);
@@ -16,7 +16,7 @@ let directory: string;
 let env: NodeJS.ProcessEnv;
 beforeAll(async () => {
   directory = await mkdtemp("/tmp/kc-");
-  const up = await krtHere("", ["local", "up", "--detach", "--runtimes", "bash", "--state-dir", directory]);
+  const up = await krtInProcess("", ["local", "up", "--detach", "--runtimes", "bash", "--state-dir", directory]);
   expect(up.code, up.err).toBe(0);
   const program = `#!/bin/sh\nexec ${process.execPath} ${programOf("krt")} "$@"\n`;
   await writeFile(join(directory, "krt"), program, { mode: 0o755 });
@@ -29,7 +29,7 @@ beforeAll(async () => {
   await close();
 });
 afterAll(async () => {
-  await krtHere("", ["local", "down", "--state-dir", directory]);
+  await krtInProcess("", ["local", "down", "--state-dir", directory]);
   await rm(directory, { recursive: true, force: true });
 });
 

@@ -10,7 +10,7 @@ import { freePort } from "#test/support/free-port.ts";
 
 const fixtures = new URL("../../../workflows/github/fixtures/", import.meta.url);
 
-/** Programs of the workflows: they say how they were called. Nothing is built, and nothing is fetched. */
+/** Stubs for the programs that the workflows run, which record their arguments. Nothing is built, and nothing is fetched. */
 const programs = [
   "make",
   "npm",
@@ -99,7 +99,7 @@ beforeAll(async () => {
   }
   const workflows = join(directory, "project/.github/workflows");
   await cp(fixtures, workflows, { recursive: true });
-  // The machine may have a database of its own.
+  // The machine may already run a database.
   const database = join(workflows, "service-postgres.yml");
   await writeFile(database, (await readFile(database, "utf8")).replaceAll("5432", `${await freePort()}`));
   const go = join(workflows, "go-vet-test.yml");
@@ -188,7 +188,7 @@ test("secrets come from variables and from a file as Windows saves it, and are m
 test.each([
   ["NOT_THERE", "--secret NOT_THERE: this environment variable is not set"],
   ["TOKEN=horse", "a secret name can contain only letters"],
-])("--secret %s is refused", async (name, expected) => {
+])("--secret %s is rejected", async (name, expected) => {
   const { code, err } = await runOwn("\n    steps: [{run: exit}]", ["--secret", name]);
   expect([code, err.includes(expected), err.includes("horse")], err).toEqual([2, true, false]);
 });
@@ -227,7 +227,7 @@ test("a step in Python has the directory, the variables and the files of the run
   expect(out, err).toMatch(/\| below handed True\n.*\| a.c:3: error: 50% wrong\n/s);
 });
 
-test("a Workflow of ours has the built-in actions, on this machine and with its working tree", async () => {
+test("a kruntimes Workflow has the built-in actions, on this machine and with its working tree", async () => {
   const cache = "{uses: actions/cache@v4, with: {key: own, path: ~/kept}}";
   const text = `apiVersion: kruntimes.io/v1alpha1
 kind: Workflow

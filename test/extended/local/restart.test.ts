@@ -15,12 +15,12 @@ import { hasEnded as runHasEnded } from "#sdk/runs/runs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { programOf } from "#test/integration/support/entry.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 const kills = 20;
 
 /** The maximum time from creating work to the kill, in milliseconds. A workflow here takes about that long. */
-const longestMs = 2500;
+const maxMs = 2500;
 
 /** The time limit for everything to finish after the last kill. */
 const endMs = 120_000;
@@ -32,12 +32,12 @@ beforeAll(async () => {
   starts = join(directory, "starts");
 });
 afterAll(async () => {
-  await krtHere("", ["local", "down", "--state-dir", directory]);
+  await krtInProcess("", ["local", "down", "--state-dir", directory]);
   await rm(directory, { recursive: true, force: true });
 });
 
 async function up(): Promise<{ client: Client; close(): Promise<void> }> {
-  const started = await krtHere("", ["local", "up", "--detach", "--runtimes", "bash", "--state-dir", directory]);
+  const started = await krtInProcess("", ["local", "up", "--detach", "--runtimes", "bash", "--state-dir", directory]);
   expect(started.code, started.err).toBe(0);
   return systemConnect({ file: join(directory, "kubeconfig") });
 }
@@ -63,7 +63,7 @@ test("after random SIGKILLs and restarts, everything succeeds or fails with a re
     await client.of(workflowRuns).create(work(n));
     await client.of(runs).create(bashRun(`r-${n}`, script(), { retryPolicy: { maxAttempts: 20, backoff: "10ms" } }));
     // The timing differs between test runs, but the invariants do not depend on it.
-    const moment = systemRandom.next() * longestMs;
+    const moment = systemRandom.next() * maxMs;
     moments.push(Math.round(moment));
     await pause(moment);
     machine.signal(pid, "SIGKILL");

@@ -4,7 +4,7 @@ import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { nodeLayout } from "#local/node/layout.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { followSensorsExample, sensorsManifest } from "#test/support/sensors-example.ts";
 
 test("the sensors example recovers from the archive with a Retry and a Skip", { timeout: 1_200_000 }, async () => {
@@ -19,7 +19,7 @@ test("the sensors example recovers from the archive with a Retry and a Skip", { 
     client: cluster.client,
     namespace,
     report: join(cluster.directory, "report.csv"),
-    krt: (args) => krtHere(cluster.cluster.kubeconfig, args),
+    krt: (args) => krtInProcess(cluster.cluster.kubeconfig, args),
     storeDirectory: store,
   });
 });

@@ -13,7 +13,7 @@ import { createProgram } from "#cli/program.ts";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { bashRuntime, namespace, TestCluster } from "#test/integration/support/cluster.ts";
 import { programOf } from "#test/integration/support/entry.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
 let directory: string;
 beforeAll(async () => {
@@ -22,7 +22,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
-const patiently = { timeout: 60_000 };
+const polling = { timeout: 60_000 };
 
 /** Both signals take the same path through a command, so the cases alternate between them. */
 const withSignals = (lines: readonly string[]) =>
@@ -47,9 +47,9 @@ async function interrupt(child: ChildProcess, isWaiting: Promise<unknown>, signa
   return killedBy === "SIGINT" ? 130 : code;
 }
 
-/** An API server that never answers, unless `answer` does. */
-async function apiServer({ onTestFinished }: TestContext, answer?: RequestListener) {
-  const server = createServer(answer).listen(0, "127.0.0.1");
+/** An API server that never responds, unless `listener` does. */
+async function apiServer({ onTestFinished }: TestContext, listener?: RequestListener) {
+  const server = createServer(listener).listen(0, "127.0.0.1");
   await once(server, "listening");
   onTestFinished(() => server.close().closeAllConnections());
   const { port } = server.address() as AddressInfo;
@@ -177,9 +177,9 @@ describe.concurrent("one signal ends", () => {
 test("krt local up --detach stops the cluster that it was starting", async (context) => {
   const state = await mkdtemp(join(directory, "s"));
   const child = start(`local up --detach --state-dir ${state}`, "", context);
-  const isStarting = expect.poll(() => readdir(state), { ...patiently, interval: 5 }).toContain("cluster.log");
+  const isStarting = expect.poll(() => readdir(state), { ...polling, interval: 5 }).toContain("cluster.log");
   expect(await interrupt(child, Promise.resolve(isStarting), "SIGINT")).toBe(130);
-  await expect.poll(() => execFileSync("ps", ["-eo", "args"], { encoding: "utf8" }), patiently).not.toContain(state);
+  await expect.poll(() => execFileSync("ps", ["-eo", "args"], { encoding: "utf8" }), polling).not.toContain(state);
 });
 
 describe("with a cluster", () => {
@@ -191,7 +191,7 @@ describe("with a cluster", () => {
     const { artifactStore: _, ...spec } = bashRuntime().spec;
     await cluster.create(runtimes, { ...bashRuntime(), spec });
     await cluster.ready("bash", 1);
-    await krtHere(kubeconfig, ["session", "start", "--name", "lab"]);
+    await krtInProcess(kubeconfig, ["session", "start", "--name", "lab"]);
   });
   afterAll(() => cluster.stop());
 
@@ -204,7 +204,7 @@ describe("with a cluster", () => {
       screen += text;
     });
     const exitCode = new Promise((resolve) => terminal.onExit((end) => resolve(end.exitCode)));
-    return { terminal, exitCode, shows: (text: string) => expect.poll(() => screen, patiently).toContain(text) };
+    return { terminal, exitCode, shows: (text: string) => expect.poll(() => screen, polling).toContain(text) };
   }
 
   const waiting = "echo started; tail -f /dev/null";
@@ -216,12 +216,12 @@ describe("with a cluster", () => {
     expect(await killed.exitCode).toBe(130);
     await cluster.until(runs, "killed", ({ status }) => status?.phase === "Cancelled");
 
-    const asked = onTerminal(["run", "--name", "asked", "--", "sh", "-c", waiting], context);
-    await asked.shows("started");
-    asked.terminal.write("\u0003");
-    await asked.shows("Cancel Run asked?");
-    asked.terminal.write("y\r");
-    expect(await asked.exitCode).toBe(130);
+    const prompted = onTerminal(["run", "--name", "asked", "--", "sh", "-c", waiting], context);
+    await prompted.shows("started");
+    prompted.terminal.write("\u0003");
+    await prompted.shows("Cancel Run asked?");
+    prompted.terminal.write("y\r");
+    expect(await prompted.exitCode).toBe(130);
     await cluster.until(runs, "asked", ({ status }) => status?.phase === "Cancelled");
   });
 
@@ -240,11 +240,11 @@ describe("with a cluster", () => {
     exec.stdin.write("hello");
     expect(await interrupt(exec, once(exec.stdout, "data"), "SIGINT")).toBe(130);
     // Commands run one at a time, so this one starts only if `cat` has ended.
-    expect((await krtHere(kubeconfig, ["session", "exec", "lab", "truncate -s 1G large"])).code).toBe(0);
+    expect((await krtInProcess(kubeconfig, ["session", "exec", "lab", "truncate -s 1G large"])).code).toBe(0);
 
     const target = await mkdtemp(join(directory, "copy-"));
     const copy = start(`session cp lab:large ${target}`, kubeconfig, context);
-    const isCopying = expect.poll(() => readdir(target), patiently).toHaveLength(1);
+    const isCopying = expect.poll(() => readdir(target), polling).toHaveLength(1);
     expect(await interrupt(copy, Promise.resolve(isCopying), "SIGTERM")).toBe(130);
     expect(await readdir(target)).toEqual([]);
   });

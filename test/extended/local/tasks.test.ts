@@ -124,7 +124,7 @@ test("task page nightly-job, and a backfill whose successes are only in the arch
 });
 
 test("every task page is tested here or on Kubernetes", async () => {
-  const here = [
+  const localPages = [
     "agent-sandbox",
     "deploy-function",
     "deploy-web-app",
@@ -135,7 +135,7 @@ test("every task page is tested here or on Kubernetes", async () => {
   const onKubernetes = ["alert-runbook", "gitea-build", "install", "kind", "own-image", "s3-artifacts"];
   const pages = await readdir(join(root, "docs/tasks"));
   const onBoth = ["nightly-job", "python-project", "process-files", "batch-workflow"];
-  expect(pages.sort()).toEqual([...here, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());
+  expect(pages.sort()).toEqual([...localPages, ...onKubernetes, ...onBoth].map((name) => `${name}.md`).sort());
 });
 
 test.each([

@@ -1,12 +1,12 @@
-/** More worlds than `npm test` has time for. */
+/** More simulations than `npm test` has time for. */
 import { expect, test } from "vitest";
 import { explainFailure } from "../../simulation/failure.ts";
 import { simulate } from "../../simulation/simulate.ts";
-import { testWorlds } from "../../simulation/worlds.ts";
+import { testSeeds } from "../../simulation/worlds.ts";
 
-testWorlds(1, 20, { isWhole: true });
+testSeeds(1, 20, { isWhole: true });
 
-test("worlds in which jobs move satisfy all rules", { timeout: 600_000 }, async () => {
+test("simulations in which jobs move satisfy all rules", { timeout: 600_000 }, async () => {
   const seen: string[] = [];
   for (let seed = 1; seed <= (seen.includes("PersistentWorkspace restored") ? 3 : 12); seed++) {
     const options = { seed, saving: true };

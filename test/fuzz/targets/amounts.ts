@@ -8,8 +8,8 @@ import { defineTarget } from "../target.ts";
 
 /** An exact fraction of integers. */
 interface Exact {
-  readonly over: bigint;
-  readonly under: bigint;
+  readonly numerator: bigint;
+  readonly denominator: bigint;
 }
 const units: Readonly<Record<string, bigint>> = { ms: 1n, s: 1000n, m: 60_000n, h: 3_600_000n };
 const suffixes: Readonly<Record<string, bigint>> = {
@@ -18,7 +18,7 @@ const suffixes: Readonly<Record<string, bigint>> = {
 };
 
 function decimal(whole: string, fraction: string): Exact {
-  return { over: BigInt(`${whole}${fraction}` || "0"), under: 10n ** BigInt(fraction.length) };
+  return { numerator: BigInt(`${whole}${fraction}` || "0"), denominator: 10n ** BigInt(fraction.length) };
 }
 
 /** Computes a quantity's integer value without rounding. */
@@ -27,12 +27,12 @@ function exactQuantity(text: string): number | undefined {
     /^\+?(\d*)\.?(\d*)(?:[eE]([+-]?\d{1,2}))?(m|[kMGTP]i?|Ki)?$/.exec(text) ?? [];
   if (whole === "" && fraction === "") return undefined;
   if (exponent !== "" && suffix !== "") return undefined;
-  const { over, under } = decimal(whole, fraction);
+  const { numerator, denominator } = decimal(whole, fraction);
   const power = 10n ** BigInt(Math.abs(Number(exponent)));
   const factor = suffix === "m" ? 1n : suffixes[suffix];
   if (factor === undefined) return undefined;
-  const top = over * factor * (Number(exponent) > 0 ? power : 1n);
-  const bottom = under * (Number(exponent) < 0 ? power : 1n) * (suffix === "m" ? 1000n : 1n);
+  const top = numerator * factor * (Number(exponent) > 0 ? power : 1n);
+  const bottom = denominator * (Number(exponent) < 0 ? power : 1n) * (suffix === "m" ? 1000n : 1n);
   if (top % bottom !== 0n) return undefined;
   const value = Number(top / bottom);
   return Number.isSafeInteger(value) ? value : undefined;
@@ -95,8 +95,8 @@ export const amounts = (read: Amounts = { wholeNumber, parseDuration, parseTime 
         const parts = [...text.matchAll(/(\d+)(?:\.(\d+))?(ms|s|m|h)/g)];
         assert.equal(parts.map(([part]) => part).join(""), text);
         const sum = parts.reduce((so, [, whole = "", fraction = "", unit = ""]) => {
-          const { over, under } = decimal(whole, fraction);
-          return so + Number(over * (units[unit] ?? 0n)) / Number(under);
+          const { numerator, denominator } = decimal(whole, fraction);
+          return so + Number(numerator * (units[unit] ?? 0n)) / Number(denominator);
         }, 0);
         assert(Math.abs(ms - sum) <= 1e-9 * Math.max(1, sum), `${ms} and not ${sum}`);
         if (ms < 1e15) assert.equal(read.parseDuration(formatDuration(Math.round(ms))), Math.round(ms));

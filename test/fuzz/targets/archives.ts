@@ -97,7 +97,7 @@ export const archiveFiles = (unpack: typeof unpackTarGz = unpackTarGz) =>
       const files = new MemoryFiles({ root: "/w", now: () => 0 });
       await files.makeDirectory("/w/target");
       await files.writeFile("/w/sentinel", Buffer.from("untouched"));
-      const refused = await unpack(files, stream(bytes, chunk), "/w/target", limits).then(
+      const rejected = await unpack(files, stream(bytes, chunk), "/w/target", limits).then(
         () => undefined,
         (error: unknown) => error,
       );
@@ -107,9 +107,9 @@ export const archiveFiles = (unpack: typeof unpackTarGz = unpackTarGz) =>
       );
       assert.equal(Buffer.from(await files.readFile("/w/sentinel", 100)).toString(), "untouched");
       assert(files.usedBytes <= limits.bytes + 9, `${files.usedBytes} bytes were written`);
-      if (refused !== undefined) {
-        if (!(refused instanceof ArtifactInvalidError)) throw refused;
-        assert.notEqual(refused.message, "");
+      if (rejected !== undefined) {
+        if (!(rejected instanceof ArtifactInvalidError)) throw rejected;
+        assert.notEqual(rejected.message, "");
         return "refused";
       }
       const tree = () => walkTree(files, "/w/target", limits, "tree");

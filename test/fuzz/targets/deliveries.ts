@@ -53,14 +53,14 @@ export function deliveries(create = createReceiver) {
     outcomes: ["started", "skipped", "rejected"],
     inputs,
     sliceRuns: 150,
-    async check({ webhook, body: given, signedWith }) {
+    async check({ webhook, body: input, signedWith }) {
       shared ??= createClient(memoryTransport(server(), clock));
       const client = shared;
       const jobs = { a: { "runs-on": "bash", steps: [{ run: "true" }] } };
       const spec: Workflow["spec"] = { inputs: { text: {}, count: { type: "number" } }, on: { webhook }, jobs };
       await client.of(workflows).create({ metadata, spec });
       const receive = create({ client, clock, logger, secretOf: async () => secret });
-      const body = Buffer.from(given);
+      const body = Buffer.from(input);
       const send = (id: string) =>
         receive({
           namespace: metadata.namespace,

@@ -83,7 +83,7 @@ export async function startE2b(cleanup: AsyncDisposableStack, change: Partial<E2
     settings,
     random: seededRandom(1),
     link: async () => connect(agentPort, "127.0.0.1").setNoDelay(),
-    authenticate: async (given) => (given === token ? { username: "ann" } : undefined),
+    authenticate: async (presentedToken) => (presentedToken === token ? { username: "ann" } : undefined),
     connectAs: () => memoryTransport(api, clock),
     key: signingKey,
     base: () => undefined,

@@ -103,14 +103,14 @@ export const e2bRequests = (change: Partial<E2bServerOptions> = {}) =>
       const outgoing = request({ host: "127.0.0.1", port, agent: false, method, path: `/${path}`, headers: all });
       cleanup.defer(() => void outgoing.on("error", () => {}).destroy());
       const [response] = (await once(outgoing.end(body), "response")) as [IncomingMessage];
-      const answer = await text(response);
+      const responseBody = await text(response);
       assert.deepEqual(bugs, []);
       // A stream reports its error in its last message.
-      if (Number(response.statusCode) < 300 && !answer.includes('{"error":{')) {
+      if (Number(response.statusCode) < 300 && !responseBody.includes('{"error":{')) {
         assert(isAuthentic, "only valid credentials are served");
         return "served";
       }
-      assert.notEqual(answer, "", "a rejection gives a reason");
+      assert.notEqual(responseBody, "", "a rejection gives a reason");
       return isAuthentic ? "rejected" : "unauthenticated";
     },
   });

@@ -89,17 +89,17 @@ export const expressions = (
     check({ source, isCondition }) {
       if (isCondition) {
         const compiled = language.compileCondition(source, scopes.condition, "if");
-        if (!compiled.ok) return refused(compiled.errors, source);
-        const asked = language.evaluateCondition(compiled.condition, values, progress);
-        if (asked.ok) {
-          assert.deepEqual(language.evaluateCondition(compiled.condition, values, progress), asked);
+        if (!compiled.ok) return checkRejection(compiled.errors, source);
+        const conditionResult = language.evaluateCondition(compiled.condition, values, progress);
+        if (conditionResult.ok) {
+          assert.deepEqual(language.evaluateCondition(compiled.condition, values, progress), conditionResult);
           return "a value";
         }
-        return fault(asked.message);
+        return fault(conditionResult.message);
       }
       const text = `a \${{ ${source} }} b`;
       const { template, errors } = language.compileTemplate(text, scopes.rest, "run");
-      if (errors.length > 0) return refused(errors, text);
+      if (errors.length > 0) return checkRejection(errors, text);
       const evaluated = language.evaluateTemplate(template, values);
       if (!evaluated.ok) return fault(evaluated.message);
       assert(evaluated.value.length <= 1_048_576 * (template.expressions.length + 1));
@@ -107,7 +107,7 @@ export const expressions = (
     },
   });
 
-function refused(errors: readonly { readonly message: string }[], text: string): string {
+function checkRejection(errors: readonly { readonly message: string }[], text: string): string {
   const lines = text.split("\n");
   for (const { message } of errors) {
     if (/^there are \d+ expressions, but the limit is/.test(message)) continue;

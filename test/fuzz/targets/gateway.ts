@@ -114,7 +114,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
   const access = new AccessControl({
     transport: { request: async () => ({ status: { allowed: true } }) } as unknown as Transport,
     clock,
-    authenticate: async (given) => (given === token ? { username: "ann" } : undefined),
+    authenticate: async (presentedToken) => (presentedToken === token ? { username: "ann" } : undefined),
   });
   const callers = new Callers(() => memoryTransport(api, clock), clock);
   // With an aborted signal, waits and event streams end at once.
@@ -165,20 +165,20 @@ export function gatewayRequests(change: Partial<ServeGatewayOptions> = {}) {
         headers: { ...headers, authorization },
       });
       const [response] = (await once(outgoing.end(payload), "response")) as [IncomingMessage];
-      const answer = await text(response);
+      const responseBody = await text(response);
       outgoing.on("error", () => {}).destroy();
       for (const { metadata } of (await client.of(runs).list({ namespace })).items)
         if (!(metadata.name in stored)) await client.of(runs).delete(metadata);
 
       const { statusCode: code = 0 } = response;
-      assert(!answer.includes(token), "the token reaches neither a handler nor a message");
+      assert(!responseBody.includes(token), "the token reaches neither a handler nor a message");
       if (code < 300) {
         assert.equal(authorization, `Bearer ${token}`, "only a valid token is served");
         return "served";
       }
-      assert(code >= 400 && code < 500, `status ${code}: ${answer}`);
+      assert(code >= 400 && code < 500, `status ${code}: ${responseBody}`);
       if (code === 431) return "rejected"; // by the HTTP parser, without a Status
-      const { kind, reason, message } = JSON.parse(answer);
+      const { kind, reason, message } = JSON.parse(responseBody);
       assert.deepEqual([kind, reason], ["Status", response.headers[failureHeader]]);
       assert(typeof message === "string" && message !== "", "a rejection gives a reason");
       return code === 401 ? "unauthenticated" : "rejected";

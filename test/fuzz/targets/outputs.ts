@@ -52,8 +52,8 @@ export const outputs = (parse: typeof parseOutputs = parseOutputs) =>
     ),
     show: (file) => JSON.stringify(Buffer.from(file).toString("latin1")),
     timeLimitMs: 500,
-    check(given) {
-      const file = Buffer.from(given).subarray(0, outputReadBytes);
+    check(input) {
+      const file = Buffer.from(input).subarray(0, outputReadBytes);
       const parsed = parse(file);
       if (!parsed.ok) {
         assert.match(parsed.message, /^outputs line \d+: [^\p{Cc}]{1,400}$/u);

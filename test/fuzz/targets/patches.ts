@@ -92,9 +92,9 @@ export const patches = (patched: Patches = realPatches) =>
       deepFreeze(current);
       deepFreeze(patch);
       const apply = () => patched[kind](current, patch);
-      const once = orRefused(apply);
+      const once = orRejected(apply);
       if (once === undefined) return "refused";
-      assert.deepEqual(orRefused(apply), once, "it does the same again");
+      assert.deepEqual(orRejected(apply), once, "it does the same again");
       if (kind === "json") return kind;
       const merged = deepFreeze(once.value);
       if (kind === "merge") assert.deepEqual(patched.merge(merged, patch), merged, "a second time changes nothing");
@@ -103,7 +103,7 @@ export const patches = (patched: Patches = realPatches) =>
     },
   });
 
-function orRefused(apply: () => unknown): { readonly value: unknown } | undefined {
+function orRejected(apply: () => unknown): { readonly value: unknown } | undefined {
   try {
     return { value: apply() };
   } catch (error) {

@@ -111,9 +111,9 @@ export const requests = (handler: ApiHandler = server()) =>
         name: named ? "x" : undefined,
         subresource: named ? subresource : undefined,
       });
-      const asked = { method, path, query, body, ...(method === "PATCH" && { contentType: type }) } as ApiRequest;
+      const apiRequest = { method, path, query, body, ...(method === "PATCH" && { contentType: type }) } as ApiRequest;
       try {
-        return await outcomeOf(handler, asked);
+        return await outcomeOf(handler, apiRequest);
       } finally {
         for (const { metadata } of await all()) {
           await handler.handle({
@@ -124,17 +124,17 @@ export const requests = (handler: ApiHandler = server()) =>
           });
           await handler
             .handle({ method: "DELETE", path: of(metadata.name), query: { gracePeriodSeconds: "0" } })
-            .catch(ignoreGone);
+            .catch(ignoreNotFound);
         }
         assert.deepEqual(await all(), []);
       }
     },
   });
 
-async function outcomeOf(handler: ApiHandler, asked: ApiRequest): Promise<string> {
+async function outcomeOf(handler: ApiHandler, apiRequest: ApiRequest): Promise<string> {
   try {
-    const answer = await handler.handle(asked);
-    assert(typeof answer === "object" && answer !== null);
+    const response = await handler.handle(apiRequest);
+    assert(typeof response === "object" && response !== null);
     return "answered";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
@@ -146,6 +146,6 @@ async function outcomeOf(handler: ApiHandler, asked: ApiRequest): Promise<string
   }
 }
 
-function ignoreGone(error: unknown): void {
+function ignoreNotFound(error: unknown): void {
   if (!(error instanceof StatusError) || error.code !== 404) throw error;
 }

@@ -44,9 +44,9 @@ export const labelSelectors = (parse: ParseLabels = parseLabelSelector) =>
       labels: fc.option(labels, { nil: undefined }),
     }),
     check({ first, second, labels: own }) {
-      const one = orRefused(() => parse(first));
-      const two = orRefused(() => parse(second));
-      const both = [`${first},${second}`, `${second},${first}`].map((text) => orRefused(() => parse(text)));
+      const one = orRejected(() => parse(first));
+      const two = orRejected(() => parse(second));
+      const both = [`${first},${second}`, `${second},${first}`].map((text) => orRejected(() => parse(text)));
       // An empty selector matches everything, but is invalid next to a comma.
       if (one === undefined || two === undefined || first.trim() === "" || second.trim() === "") {
         if (one === undefined) return "refused";
@@ -72,14 +72,14 @@ export const fieldSelectors = (parse: ParseFields = parseFieldSelector) =>
     outcomes: ["read", "refused"],
     inputs: mutatedText(fieldExamples, [..."=,!\\ ", "==", "!=", "\\,", "\\\\", "\\="]),
     check(text) {
-      const terms = orRefused(() => parse(text));
+      const terms = orRejected(() => parse(text));
       if (terms === undefined) return "refused";
       assert.deepEqual(parse(printed(terms)), terms);
       return "read";
     },
   });
 
-function orRefused<T>(parse: () => T): T | undefined {
+function orRejected<T>(parse: () => T): T | undefined {
   try {
     return parse();
   } catch (error) {

@@ -52,9 +52,9 @@ export const sessionMessages = (through: Connect = (session) => session) =>
     inputs: fc.array(message, { minLength: 1, maxLength: 8 }),
     sliceRuns: 150,
     async check(messages) {
-      const stage = new SessionStage();
-      const session = await stage.open();
-      const client = stage.connect(through(session));
+      const fixture = new SessionStage();
+      const session = await fixture.open();
+      const client = fixture.connect(through(session));
       for (const one of messages) await client.sendMessage(one);
       const isClosed = client.closes.length > 0;
       if (isClosed) assert.deepEqual(client.closes, [sessionCloseCodes.malformed]);
@@ -62,9 +62,9 @@ export const sessionMessages = (through: Connect = (session) => session) =>
         await client.sendMessage({ type: "attach", id: "probe" });
         assert.equal(client.of("probe").length, 1, "the connection is open, but is not served");
       }
-      const other = stage.connect(session);
+      const other = fixture.connect(session);
       await other.send("next", commandOf({ durationMs: 1 }, { background: true }));
-      await stage.clock.elapse(10);
+      await fixture.clock.elapse(10);
       assert.equal(other.of("next").at(-1)?.type, "completed");
       session.close("over");
       return isClosed ? "closed" : "served";

@@ -36,28 +36,28 @@ const examplesOf = ({ machine }: Lifecycle) =>
     { ...fields, phase },
   ]);
 
-export const statuses = (charts: readonly Lifecycle[] = stored) =>
+export const statuses = (statecharts: readonly Lifecycle[] = stored) =>
   defineTarget({
     name: "statuses",
     holds:
       "any stored status is a state of its chart, which is stored as the same status again, or an error that names the field or the phase",
     outcomes: ["a state", "malformed", "unknown phase"],
     inputs: fc.oneof(
-      ...charts.map((chart) =>
+      ...statecharts.map((statechart) =>
         fc.record({
-          chart: fc.constant(chart),
+          statechart: fc.constant(statechart),
           status: fc.oneof(
-            { weight: 9, arbitrary: mutatedJson(examplesOf(chart)) },
+            { weight: 9, arbitrary: mutatedJson(examplesOf(statechart)) },
             fc.jsonValue(),
             fc.constant(undefined),
           ),
         }),
       ),
     ),
-    show: ({ chart, status }) => `${chart.name} ${JSON.stringify(status)}`,
-    check({ chart, status }) {
-      const { persistence } = chart;
-      if (persistence === undefined) throw new Error(`${chart.name} is not stored`);
+    show: ({ statechart, status }) => `${statechart.name} ${JSON.stringify(status)}`,
+    check({ statechart, status }) {
+      const { persistence } = statechart;
+      if (persistence === undefined) throw new Error(`${statechart.name} is not stored`);
       const snapshot = (() => {
         try {
           return persistence.restore(status);

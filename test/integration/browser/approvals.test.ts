@@ -9,26 +9,26 @@ import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { png, store, summarize } from "./sample-artifacts.ts";
 import { job } from "./sample-workflows.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
+  fixture = await ConsoleFixture.start();
 });
-afterAll(() => world.stop());
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterAll(() => fixture.stop());
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 const phone = { width: 390, height: 844 };
 
 async function open(path: string, viewport = { width: 1280, height: 900 }): Promise<Page> {
-  const page = await world.open(`/ns/default/${path}`, { viewport });
+  const page = await fixture.open(`/ns/default/${path}`, { viewport });
   onTestFinished(() => page.context().close());
   return page;
 }
 
 async function openRun(name: string, commands: readonly string[]): Promise<Page> {
-  await world.cluster.create(runs, bashRun(name, commands.join("\n")));
-  expect((await world.cluster.finished(name)).status?.phase).toBe("Succeeded");
+  await fixture.cluster.create(runs, bashRun(name, commands.join("\n")));
+  expect((await fixture.cluster.finished(name)).status?.phase).toBe("Succeeded");
   return open(`runs/${name}`, phone);
 }
 
@@ -57,9 +57,9 @@ test("a gate shows the inputs, the approvers and the results of earlier jobs, an
     publish: gate({ approvers: { users: ["ann"], groups: ["system:masters"] } }, ["report"]),
   };
   const inputs = { currency: { default: "EUR" } };
-  await world.cluster.create(workflows, { metadata: { name: "sales", namespace }, spec: { inputs, jobs } });
+  await fixture.cluster.create(workflows, { metadata: { name: "sales", namespace }, spec: { inputs, jobs } });
   const metadata = { name: "sales", namespace };
-  await world.cluster.create(workflowRuns, { metadata, spec: { workflowRef: { name: "sales" } } });
+  await fixture.cluster.create(workflowRuns, { metadata, spec: { workflowRef: { name: "sales" } } });
   const page = await open("workflowruns/sales");
   const card = region(page, "Gate publish › ask");
   await card.getByText("Approvers: ann, group system:masters").waitFor();
@@ -81,7 +81,7 @@ test("a gate shows the inputs, the approvers and the results of earlier jobs, an
 });
 
 test("only the gates that the user may approve are waiting for me, and other gates explain why not", async () => {
-  const { cluster } = world;
+  const { cluster } = fixture;
   const forAnn = gate({ message: "For Ann", approvers: { users: ["ann@example.com"] } });
   const forMe = gate({ message: "For me", approvers: { users: ["krt-local"] } });
   const notSubmitter = { ship: gate({ message: "For others", approvers: { excludeSubmitter: true } }) };
@@ -113,8 +113,8 @@ test("only the gates that the user may approve are waiting for me, and other gat
 
 test("the summary of a failed step shows the step's images", async () => {
   const run = [store("screen.png", png(50, 50)), summarize("![Screen](screen.png)"), "exit 1"].join("\n");
-  await world.cluster.create(workflowRuns, workflowRun("failed", { test: job([], { name: "browse", run }) }));
-  await world.cluster.workflowFinished("failed");
+  await fixture.cluster.create(workflowRuns, workflowRun("failed", { test: job([], { name: "browse", run }) }));
+  await fixture.cluster.workflowFinished("failed");
   expect(await widthOf(await open("workflowruns/failed"), "Screen")).toBe(50);
 });
 
@@ -123,11 +123,11 @@ test("a summary keeps its step's image after a later step has stored the same na
     name,
     run: [store("plot.png", png(width, 10)), summarize(`![${name}](plot.png)`)].join("\n"),
   });
-  await world.cluster.create(
+  await fixture.cluster.create(
     workflowRuns,
     workflowRun("redrawn", { fit: job([], draw("before", 40), draw("after", 60)) }),
   );
-  await world.cluster.workflowFinished("redrawn");
+  await fixture.cluster.workflowFinished("redrawn");
   const page = await open("workflowruns/redrawn?view=overview");
   expect(await widthOf(page, "before")).toBe(40);
   expect(await widthOf(page, "after")).toBe(60);
@@ -153,7 +153,7 @@ test("HTML and SVG artifacts cannot run scripts or load other addresses", async 
     store("a.csv", `cell\n${markup}`),
   ]);
   // Without the page's own policy, nothing but the way in which the artifacts are shown protects the user.
-  const unprotected = await world.open("/ns/default/runs/hostile", { bypassCSP: true });
+  const unprotected = await fixture.open("/ns/default/runs/hostile", { bypassCSP: true });
   onTestFinished(() => unprotected.context().close());
   for (const one of [page, unprotected]) {
     await button(one, "Preview a.svg").click();
@@ -177,7 +177,7 @@ test("HTML and SVG artifacts cannot run scripts or load other addresses", async 
   expect(connections).toBe(0);
 });
 
-test("previews are limited in size, and say what they leave out", async () => {
+test("previews are limited in size, and report what they omit", async () => {
   const page = await openRun("large", [
     store("bomb.png", png(8000, 8000)),
     store("many/notes.txt", "inside"),

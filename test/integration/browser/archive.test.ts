@@ -1,17 +1,17 @@
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
 test("runs that have left the cluster keep their links, and appear in searches and in the grid", async () => {
   await using cleanup = new AsyncDisposableStack();
-  const world = cleanup.adopt(await ConsoleWorld.start({ storage: "sqlite" }), (started) => started.stop());
-  const { cluster } = world;
+  const fixture = cleanup.adopt(await ConsoleFixture.start({ storage: "sqlite" }), (started) => started.stop());
+  const { cluster } = fixture;
   await createRelease(cluster);
   const { status } = await runRelease(cluster, "nightly", "production");
-  await krtHere(cluster.cluster.kubeconfig, ["workflow", "retry", "nightly"]);
-  const page = await world.open("/ns/default/workflowruns/nightly/verify%2Flint");
+  await krtInProcess(cluster.cluster.kubeconfig, ["workflow", "retry", "nightly"]);
+  const page = await fixture.open("/ns/default/workflowruns/nightly/verify%2Flint");
   const visit = (path: string) => page.goto(new URL(`/ns/default/${path}`, page.url()).href);
   const shows = (text: string) => page.getByText(text, { exact: true }).last().waitFor();
   await shows("style is fine");
@@ -48,5 +48,5 @@ test("runs that have left the cluster keep their links, and appear in searches a
   await page.getByText("attempt 3").first().waitFor();
   await visit("workflows/release");
   await shows("archived, retried later");
-  expect(world.complaints).toEqual([]);
+  expect(fixture.pageErrors).toEqual([]);
 });

@@ -6,27 +6,30 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { png, store, summarize } from "./sample-artifacts.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 const axe = await readFile(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
+  fixture = await ConsoleFixture.start();
   const script =
     "echo ::group::a; echo ::warning::b; echo ::error::c; echo err >&2; echo '# d' >$GITHUB_STEP_SUMMARY; exit 1";
   const say = { "runs-on": "bash", steps: [{ name: "say", run: script }] };
   const ask = { "runs-on": "bash", steps: [{ name: "ask", suspend: { message: "Go on?", outputs: { why: {} } } }] };
   const inputs = { version: { required: true }, dry: { type: "boolean" as const } };
-  await world.cluster.create(workflows, { metadata: { name: "release", namespace }, spec: { inputs, jobs: { say } } });
-  await world.cluster.create(workflowRuns, workflowRun("failed", { say, after: { ...say, needs: ["say"] } }));
+  await fixture.cluster.create(workflows, {
+    metadata: { name: "release", namespace },
+    spec: { inputs, jobs: { say } },
+  });
+  await fixture.cluster.create(workflowRuns, workflowRun("failed", { say, after: { ...say, needs: ["say"] } }));
   const run = [store("plot.png", png(9, 900)), summarize("# Sales\n![Revenue](plot.png)")].join("\n");
   const draw = { "runs-on": "bash", steps: [{ name: "draw", run }] };
-  await world.cluster.create(workflowRuns, workflowRun("asks", { draw, ask: { ...ask, needs: ["draw"] } }));
-  await world.cluster.until(workflowRuns, "asks", ({ status }) => status?.jobs?.ask?.phase === "Suspended");
-  await world.cluster.workflowFinished("failed");
+  await fixture.cluster.create(workflowRuns, workflowRun("asks", { draw, ask: { ...ask, needs: ["draw"] } }));
+  await fixture.cluster.until(workflowRuns, "asks", ({ status }) => status?.jobs?.ask?.phase === "Suspended");
+  await fixture.cluster.workflowFinished("failed");
 });
-afterAll(() => world.stop());
+afterAll(() => fixture.stop());
 
 const views = {
   "a list": "/ns/default/workflowruns",
@@ -39,7 +42,7 @@ const views = {
 
 test.each(Object.entries(views))("%s has no accessibility violations", async (_, path) => {
   // The page's Content Security Policy would block the checker.
-  const page = await world.open(path, { bypassCSP: true });
+  const page = await fixture.open(path, { bypassCSP: true });
   await page.locator("main h1").waitFor();
   await page.waitForLoadState("networkidle");
   await page.evaluate(axe);

@@ -8,25 +8,25 @@ import { intentHeader } from "#console/protocol.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { workflowRun } from "#test/integration/support/cluster.ts";
 import { consoleForMany, type Tokens } from "./many.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 let sdk: Cluster;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
-  sdk = await connect({ kubeconfig: world.cluster.cluster.kubeconfig });
+  fixture = await ConsoleFixture.start();
+  sdk = await connect({ kubeconfig: fixture.cluster.cluster.kubeconfig });
 });
 afterAll(async () => {
   await sdk.close();
-  await world.stop();
+  await fixture.stop();
 });
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 
 async function open(path: string): Promise<Page> {
-  const page = await world.open(`/ns/default/${path}`);
+  const page = await fixture.open(`/ns/default/${path}`);
   onTestFinished(() => page.context().close());
   return page;
 }
@@ -68,9 +68,9 @@ test("the page of a Batch shows its failures in the progress bar, groups their e
 test("a Batch is cancelled after a confirmation, and only with the user's permission", async () => {
   await sdk.submitBatch(1, { script: "sleep 600" }, { name: "slow" });
   const tokens: Tokens = new Map([["eve", []]]);
-  const shared = await consoleForMany(world.cluster.transport, tokens);
+  const shared = await consoleForMany(fixture.cluster.transport, tokens);
   onTestFinished(() => shared.close());
-  const context = await world.browser.newContext({ ignoreHTTPSErrors: true });
+  const context = await fixture.browser.newContext({ ignoreHTTPSErrors: true });
   onTestFinished(() => context.close());
   const origin = `https://localhost:${shared.port}`;
   const post = (path: string, data?: object) =>
@@ -84,14 +84,14 @@ test("a Batch is cancelled after a confirmation, and only with the user's permis
   const page = await open("batches/slow");
   await confirm(page, "Cancel Batch", "Running items are killed");
   await button(page, "Retry").waitFor();
-  expect((await world.cluster.get(batches, "slow")).status?.phase).toBe("Cancelled");
+  expect((await fixture.cluster.get(batches, "slow")).status?.phase).toBe("Cancelled");
 });
 
 test("a failed batch job shows its items' errors, and its Batch links to the job and retries it", async () => {
   const run = 'case "$1" in db*) echo "$1: connection refused" >&2; exit 1; esac';
   const hosts = { "runs-on": "bash", batch: { items: "web\ndb-a\ndb-b", run } };
-  await world.cluster.create(workflowRuns, workflowRun("scan", { hosts }));
-  await world.cluster.workflowFinished("scan");
+  await fixture.cluster.create(workflowRuns, workflowRun("scan", { hosts }));
+  await fixture.cluster.workflowFinished("scan");
   const page = await open("workflowruns/scan");
   await region(page, "Failures")
     .getByRole("link", { name: /2 items.*db-a: connection refused/ })
@@ -101,11 +101,15 @@ test("a failed batch job shows its items' errors, and its Batch links to the job
   expect(await page.getByRole("link", { name: "scan › hosts" }).getAttribute("href")).toBe(
     "/ns/default/workflowruns/scan/hosts",
   );
-  const before = await world.cluster.get(workflowRuns, "scan");
+  const before = await fixture.cluster.get(workflowRuns, "scan");
   await confirm(page, "Retry", "Only the failed and unfinished items run again");
   await page.getByText("attempt 2").waitFor();
   const failed = (attempt: number) =>
-    world.cluster.until(workflowRuns, "scan", ({ status }) => status?.phase === "Failed" && status.attempt === attempt);
+    fixture.cluster.until(
+      workflowRuns,
+      "scan",
+      ({ status }) => status?.phase === "Failed" && status.attempt === attempt,
+    );
   const batchName = before.status?.jobs?.hosts?.batchName;
   expect((await failed(2)).status?.jobs?.hosts?.batchName).toBe(batchName);
 

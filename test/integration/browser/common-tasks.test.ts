@@ -20,9 +20,9 @@ import { performAction } from "#sdk/workflows/action-request.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { certificate, consoleForMany, SkippingClock, type Tokens } from "./many.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 let connection: Connection;
 let sdk: Cluster;
 let shared: Console;
@@ -55,13 +55,13 @@ def handle(event, context):
 `;
 
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
-  const { cluster } = world;
+  fixture = await ConsoleFixture.start();
+  const { cluster } = fixture;
   const { kubeconfig } = cluster.cluster;
   connection = openConnection({ kubeconfig }, currentSearchContext());
   sdk = await connect({ kubeconfig });
-  await world.console.close();
-  world.console = await ownConsole({ ...connection, clock, random }, 0, false);
+  await fixture.console.close();
+  fixture.console = await ownConsole({ ...connection, clock, random }, 0, false);
   shared = await consoleForMany(cluster.transport, tokens, { assets: assetsOf(await pageFiles()), clock: sharedClock });
 
   for (const [name, spec] of Object.entries(definitions)) {
@@ -85,9 +85,9 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await Promise.all([shared.close(), sdk.close(), connection.close()]);
-  await world.stop();
+  await fixture.stop();
 });
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 const phone = { viewport: { width: 360, height: 700 } };
 const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 30_000 });
@@ -96,8 +96,8 @@ const button = (page: Page, name: string) => page.getByRole("button", { name, ex
 const names = async (page: Page) => (await page.locator("tbody th > a:first-child").allInnerTexts()).sort();
 const focusedText = (page: Page) => page.evaluate<string>("document.activeElement.innerText");
 
-async function open(path: string, options?: Parameters<ConsoleWorld["open"]>[1]): Promise<Page> {
-  const page = await world.open(`/ns/default/${path}`, options);
+async function open(path: string, options?: Parameters<ConsoleFixture["open"]>[1]): Promise<Page> {
+  const page = await fixture.open(`/ns/default/${path}`, options);
   onTestFinished(() => page.context().close());
   return page;
 }
@@ -105,7 +105,7 @@ async function open(path: string, options?: Parameters<ConsoleWorld["open"]>[1])
 /** Logs in to the shared console as a user who has access to the default namespace. */
 async function openShared(path: string, token: string): Promise<Page> {
   tokens.set(token, [namespace, gatewayAddress.namespace]);
-  const page = await (await world.browser.newContext({ ignoreHTTPSErrors: true })).newPage();
+  const page = await (await fixture.browser.newContext({ ignoreHTTPSErrors: true })).newPage();
   onTestFinished(() => page.context().close());
   await page.goto(`https://localhost:${shared.port}/ns/default/${path}`);
   await page.getByLabel("Token").fill(token);
@@ -129,7 +129,7 @@ describe("lists", () => {
     await eventually(() => names(page)).toEqual(["ci-1", "ci-10"]);
     await page.getByLabel("Input").fill("branch=main");
     await eventually(() => names(page)).toEqual(["ci-1"]);
-    const created = (await world.cluster.get(workflowRuns, "ci-1")).metadata.creationTimestamp ?? "";
+    const created = (await fixture.cluster.get(workflowRuns, "ci-1")).metadata.creationTimestamp ?? "";
     const day = (offset: number) => new Date(Date.parse(created) + offset * 86_400_000).toISOString().slice(0, 10);
     for (const [label, offset] of [
       ["From", 1],
@@ -180,7 +180,7 @@ describe("lists", () => {
   });
 
   test("a long table is one Tab stop, and keeps its focus and scroll position", async () => {
-    const waitingRun = (name: string) => world.cluster.create(runs, bashRun(name, "true", { runtime: "absent" }));
+    const waitingRun = (name: string) => fixture.cluster.create(runs, bashRun(name, "true", { runtime: "absent" }));
     for (let index = 100; index < 250; index++) await waitingRun(`row-${index}`);
     const page = await open("runs?q=row-");
     await page.getByText(/^150 of/).waitFor();
@@ -241,7 +241,7 @@ describe("the page of a Workflow", () => {
       dry: { type: "boolean", default: "yes" },
     };
     const spec = { inputs, jobs: { one: job("true") } };
-    await world.cluster.create(workflows, { metadata: { name: "form", namespace }, spec });
+    await fixture.cluster.create(workflows, { metadata: { name: "form", namespace }, spec });
     const page = await open("workflows/form");
     await page.getByLabel("suffix").fill("");
     await page.getByLabel("shards").fill("");
@@ -251,14 +251,14 @@ describe("the page of a Workflow", () => {
     await page.getByLabel("target").selectOption("staging");
     await button(page, "Run form").click();
     await page.waitForURL(/workflowruns\/form-/);
-    const started = await world.cluster.get(workflowRuns, new URL(page.url()).pathname.split("/")[4] ?? "");
+    const started = await fixture.cluster.get(workflowRuns, new URL(page.url()).pathname.split("/")[4] ?? "");
     expect(started.spec.inputs).toEqual({ suffix: "", shards: 3, target: "staging", notes: "one\ntwo", dry: true });
   });
 });
 
 describe("the page of a Run", () => {
   test("a Run is cancelled after a confirmation", async () => {
-    await world.cluster.create<Run>(runs, bashRun("slow", "sleep 600"));
+    await fixture.cluster.create<Run>(runs, bashRun("slow", "sleep 600"));
     const page = await open("runs/slow");
     await button(page, "Cancel Run").click();
     await button(page, "Keep running").click();
@@ -266,7 +266,7 @@ describe("the page of a Run", () => {
     await page.keyboard.press("Enter");
     await page.getByLabel("Reason").fill("wrong input");
     await page.keyboard.press("Enter");
-    const { status } = await world.cluster.finished("slow");
+    const { status } = await fixture.cluster.finished("slow");
     expect(status).toMatchObject({ phase: "Cancelled", message: expect.stringContaining("wrong input") });
     await button(page, "Cancel Run").waitFor({ state: "hidden" });
   });
@@ -358,7 +358,7 @@ describe("the page of a Run", () => {
   });
 
   test("the shared console calls a function with the user's token", async () => {
-    const known = await openShared("runs/lookup", await world.cluster.token());
+    const known = await openShared("runs/lookup", await fixture.cluster.token());
     await button(known, "Call lookup").click();
     await known.getByText("token: None").waitFor();
     // The gateway of the local cluster does not know this token.

@@ -2,17 +2,17 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { functions } from "#api/resources.ts";
 import { isSettled } from "#sdk/functions/rollout.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 let sdk: Cluster;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
-  sdk = await connect({ kubeconfig: world.cluster.cluster.kubeconfig });
+  fixture = await ConsoleFixture.start();
+  sdk = await connect({ kubeconfig: fixture.cluster.cluster.kubeconfig });
 });
 afterAll(async () => {
   await sdk.close();
-  await world.stop();
+  await fixture.stop();
 });
 
 const deploy = (inline: string) =>
@@ -26,7 +26,7 @@ test("the page of a Function explains a failed revision, rolls back, calls, and 
   await deploy("def handle(event): print('greeting'); return 'first'");
   await deploy("def handle(event): return 'second'");
   await expect(deploy("def handle(event) return")).rejects.toThrow("SyntaxError");
-  const page = await world.open("/ns/default/functions");
+  const page = await fixture.open("/ns/default/functions");
   const region = (name: string) => page.getByRole("region", { name, exact: true });
   await page.getByRole("link", { name: "greet" }).click();
   await page.locator(".notice.bad").getByText("SyntaxError").waitFor();
@@ -35,12 +35,12 @@ test("the page of a Function explains a failed revision, rolls back, calls, and 
   await page.getByRole("button", { name: "Roll back to revision 1" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Roll back" }).click();
   await page.getByText("serving revision 4").waitFor();
-  await world.cluster.until(functions, "greet", isSettled);
+  await fixture.cluster.until(functions, "greet", isSettled);
   await page.getByRole("button", { name: "Call greet" }).click();
   await region("Test call").getByText('"first"').waitFor();
   await region("Log")
     .getByText(/\[greet-\S+\] greeting/)
     .waitFor();
   await expect.poll(() => region("Calls").locator("dd").first().textContent(), { timeout: 30_000 }).toBe("1");
-  expect(world.complaints).toEqual([]);
+  expect(fixture.pageErrors).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { krt, workDirectory } from "../support/krt.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
 const workflow = `name: CI
 on:
@@ -22,7 +22,7 @@ jobs:
 
 test("each run of a GitHub workflow shows its own event and commit, and the overrides are folded", async () => {
   await using cleanup = new AsyncDisposableStack();
-  const world = cleanup.adopt(await ConsoleWorld.start(), (started) => started.stop());
+  const fixture = cleanup.adopt(await ConsoleFixture.start(), (started) => started.stop());
   const cwd = cleanup.adopt(await workDirectory(), (path) => rm(path, { recursive: true }));
   const git = (...args: string[]) =>
     execFileSync("git", ["-c", "user.name=A", "-c", "user.email=a@example.com", ...args], { cwd, encoding: "utf8" });
@@ -30,18 +30,18 @@ test("each run of a GitHub workflow shows its own event and commit, and the over
   git("init", "-q", "-b", "main");
   async function submit(...flags: string[]) {
     git("commit", "-q", "--allow-empty", "-m", "Change");
-    const env = { KUBECONFIG: world.cluster.cluster.kubeconfig };
+    const env = { KUBECONFIG: fixture.cluster.cluster.kubeconfig };
     const { out, err, code } = await krt(["workflow", "run", "-f", "ci.yml", ...flags], { cwd, env });
     expect(code, err).toBe(0);
-    expect((await world.cluster.workflowFinished(out.trim())).status?.phase).toBe("Succeeded");
+    expect((await fixture.cluster.workflowFinished(out.trim())).status?.phase).toBe("Succeeded");
     return git("rev-parse", "HEAD").slice(0, 7);
   }
   const first = await submit();
   git("checkout", "-q", "-b", "topic");
   const second = await submit("--event", "pull_request");
-  expect((await world.cluster.get(workflows, "ci")).metadata.generation).toBe(1);
+  expect((await fixture.cluster.get(workflows, "ci")).metadata.generation).toBe(1);
 
-  const page = await world.open("/ns/default/workflows/ci");
+  const page = await fixture.open("/ns/default/workflows/ci");
   await page.getByText(`#1 push on main at ${first} by krt`).waitFor();
   await page.getByLabel("level").waitFor();
   expect(await page.getByRole("form").getByRole("textbox").count()).toBe(1);
@@ -58,7 +58,7 @@ test("each run of a GitHub workflow shows its own event and commit, and the over
   await page.getByLabel("github_actor").fill("reviewer");
   await page.getByRole("button", { name: "Run ci" }).click();
   await page.locator(".run-head").getByText("#3 push on main at the latest commit by reviewer").waitFor();
-  const started = await world.cluster.get(workflowRuns, /workflowruns\/([^/?]+)/.exec(page.url())?.[1] ?? "");
+  const started = await fixture.cluster.get(workflowRuns, /workflowruns\/([^/?]+)/.exec(page.url())?.[1] ?? "");
   expect(started.spec.inputs).toEqual({ level: "low", github_actor: "reviewer" });
-  expect(world.complaints).toEqual([]);
+  expect(fixture.pageErrors).toEqual([]);
 });

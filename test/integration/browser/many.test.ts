@@ -16,31 +16,31 @@ import { makeCertificate } from "#kube/testing/certificates.ts";
 import { bashRun, workflowRun } from "#test/integration/support/cluster.ts";
 import { Issuer, uuidGroups } from "./issuer.ts";
 import { consoleForMany, SkippingClock, type Tokens } from "./many.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 let running: Console;
 let issuer: Issuer;
 const tokens: Tokens = new Map();
 const clock = new SkippingClock();
 
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
+  fixture = await ConsoleFixture.start();
   issuer = await Issuer.start((token) => tokens.set(token, ["default"]), clock);
   const assets = assetsOf(await pageFiles());
-  running = await consoleForMany(world.cluster.transport, tokens, { singleSignOn: issuer.client(), assets, clock });
+  running = await consoleForMany(fixture.cluster.transport, tokens, { singleSignOn: issuer.client(), assets, clock });
   const job = { "runs-on": "bash", steps: [{ name: "say", run: "echo hello" }] };
-  await world.cluster.create(workflowRuns, workflowRun("shared", { one: job }));
+  await fixture.cluster.create(workflowRuns, workflowRun("shared", { one: job }));
 });
 afterAll(async () => {
   await running.close();
   await issuer.stop();
-  await world.stop();
+  await fixture.stop();
 });
 
 /** Opens a page without logging in. */
 async function open(path: string): Promise<Page> {
-  const context = await world.browser.newContext({ ignoreHTTPSErrors: true });
+  const context = await fixture.browser.newContext({ ignoreHTTPSErrors: true });
   const page = await context.newPage();
   await page.goto(`https://localhost:${running.port}${path}`);
   return page;
@@ -113,7 +113,7 @@ test("after a token expires, logging in returns to the same page", async () => {
 });
 
 test("an open page shows that a permission was revoked, and later that the login has expired", async () => {
-  await world.cluster.create(runs, bashRun("endless", "echo started; sleep 600"));
+  await fixture.cluster.create(runs, bashRun("endless", "echo started; sleep 600"));
   tokens.set("of-kim", ["default"]);
   const page = await open("/ns/default/runs/endless");
   await logIn(page, "of-kim");
@@ -142,7 +142,7 @@ test("two tabs stay logged in with 200 groups and rotating refresh tokens, until
   for (const round of [1, 2]) {
     clock.skip(issuer.tokenMs);
     const job = { "runs-on": "bash", steps: [{ name: "say", run: "true" }] };
-    await world.cluster.create(workflowRuns, workflowRun(`round-${round}`, { one: job }));
+    await fixture.cluster.create(workflowRuns, workflowRun(`round-${round}`, { one: job }));
     for (const page of [first, second]) await page.getByRole("link", { name: `round-${round}` }).waitFor();
     expect(issuer.refreshes).toBe(round);
   }
@@ -161,7 +161,7 @@ test("a token that is too large is reported on the login page", async () => {
 });
 
 test("the component serves over TLS, with the logged-in user's permissions", async () => {
-  const { cluster } = world;
+  const { cluster } = fixture;
   const at = (name: string) => join(cluster.directory, name);
   const { cert, key } = makeCertificate("console");
   await Promise.all([
@@ -187,9 +187,9 @@ test("the component serves over TLS, with the logged-in user's permissions", asy
     const headers = { "content-type": "application/json", [intentHeader]: "1", "sec-fetch-site": "same-origin" };
     const sent = request({ host: "localhost", port, path: "/api/session", method: "POST", headers, ca: cert });
     sent.end(JSON.stringify({ token }));
-    const [answer] = await once(sent, "response");
-    answer.resume();
-    return answer.statusCode;
+    const [response] = await once(sent, "response");
+    response.resume();
+    return response.statusCode;
   };
   expect(await logInWith("wrong")).toBe(401);
   expect(await logInWith(await cluster.token())).toBe(204);

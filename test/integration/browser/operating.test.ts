@@ -7,17 +7,17 @@ import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resour
 import { bashRun, bashRuntime, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { expression, job } from "./sample-workflows.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 beforeAll(async () => {
-  world = await ConsoleWorld.start({}, bashRuntime({ saveWorkspaces: true }));
+  fixture = await ConsoleFixture.start({}, bashRuntime({ saveWorkspaces: true }));
 });
-afterAll(() => world.stop());
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterAll(() => fixture.stop());
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 async function open(path: string): Promise<Page> {
-  const page = await world.open(`/ns/default/${path}`, { locale: "en-US", timezoneId: "Asia/Tokyo" });
+  const page = await fixture.open(`/ns/default/${path}`, { locale: "en-US", timezoneId: "Asia/Tokyo" });
   onTestFinished(() => page.context().close());
   return page;
 }
@@ -25,12 +25,12 @@ async function open(path: string): Promise<Page> {
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
 const button = (scope: Page | Locator, name: string) => scope.getByRole("button", { name, exact: true });
 const succeeded = (name: string) =>
-  world.cluster.until(workflowRuns, name, ({ status }) => status?.phase === "Succeeded");
+  fixture.cluster.until(workflowRuns, name, ({ status }) => status?.phase === "Succeeded");
 
 test("a gate states what happens at its deadline, and cannot be approved before its values appear", async () => {
   const gate = (ticket: object) => job([], { name: "ask", suspend: { duration: "72h", outputs: { ticket } } });
   const optional = gate({ default: "none" });
-  await world.cluster.create(
+  await fixture.cluster.create(
     workflowRuns,
     workflowRun("gates", { required: gate({}), optional, limited: { ...optional, timeout: "1h" } }),
   );
@@ -54,7 +54,7 @@ test("a gate states what happens at its deadline, and cannot be approved before 
 });
 
 test("a run shows who started it, who approved its gate, and when its job moved", async () => {
-  const { cluster } = world;
+  const { cluster } = fixture;
   const ship = job(
     [],
     { name: "write", run: "touch file" },
@@ -82,15 +82,15 @@ test("a run shows who started it, who approved its gate, and when its job moved"
 });
 
 test("a Retry names the jobs that it repeats, and can continue from the failed step", async () => {
-  const count = `${world.cluster.directory}/count`;
-  const fixed = `${world.cluster.directory}/fixed`;
+  const count = `${fixture.cluster.directory}/count`;
+  const fixed = `${fixture.cluster.directory}/fixed`;
   const script = `# <b>${expression("run.attempt")}</b>\ntest -e ${fixed}`;
   const load = job([], { name: "prepare", run: `echo once >>${count}` }, { name: "put", run: script });
-  await world.cluster.create(
+  await fixture.cluster.create(
     workflowRuns,
     workflowRun("etl", { load, other: job([], { run: "true" }), report: job(["load"], { run: "true" }) }),
   );
-  await world.cluster.workflowFinished("etl");
+  await fixture.cluster.workflowFinished("etl");
   await writeFile(fixed, "");
   const page = await open("workflowruns/etl/load");
   await button(page, "Show script").click();
@@ -111,7 +111,7 @@ test("a Retry names the jobs that it repeats, and can continue from the failed s
 });
 
 test("a failed call is skipped with the outputs that its Workflow declares", async () => {
-  const { cluster } = world;
+  const { cluster } = fixture;
   const spec = { outputs: { rows: { value: "0" } }, jobs: { pull: job([], { run: "false" }) } };
   await cluster.create(workflows, { metadata: { name: "fetch", namespace }, spec });
   const report = job(["fetch"], { run: `test ${expression("needs.fetch.outputs.rows")} = 42` });
@@ -133,7 +133,7 @@ test("a failed call is skipped with the outputs that its Workflow declares", asy
 });
 
 test("a stopped run names itself in its advice, and its cancelled and skipped jobs look different", async () => {
-  await world.cluster.create(
+  await fixture.cluster.create(
     workflowRuns,
     workflowRun("halted", { ask: job([], { suspend: {} }), next: job(["ask"], { run: "true" }) }),
   );
@@ -147,11 +147,11 @@ test("a stopped run names itself in its advice, and its cancelled and skipped jo
 });
 
 test("the last line of a log stays in view when the log shrinks, and the statechart leaves space for its text", async () => {
-  await world.cluster.create(
+  await fixture.cluster.create(
     workflowRuns,
     workflowRun("red", { unit: job([], { run: "seq 80; echo ::error::wrong total; exit 1" }) }),
   );
-  await world.cluster.workflowFinished("red");
+  await fixture.cluster.workflowFinished("red");
   const page = await open("workflowruns/red");
   await region(page, "Failures").getByText("wrong total", { exact: true }).click();
   const edges = async (selector: string) => {
@@ -180,7 +180,7 @@ test("the last line of a log stays in view when the log shrinks, and the statech
 });
 
 test("a run starts again with edited inputs, and keeps its other inputs, its files and its scheduled time", async () => {
-  const { cluster } = world;
+  const { cluster } = fixture;
   await cluster.create(runs, bashRun("export", 'echo 1 >"$KRUNTIME_ARTIFACTS_DIR/rows.csv"'));
   const rows = (await cluster.finished("export")).status?.artifactRefs?.[0];
   const inputs = {
@@ -217,11 +217,11 @@ test.each(["on", "true"])(
   async (key) => {
     const metadata = { name: `leap-${key}`, namespace };
     const schedule = [{ cron: "0 3 29 2 *" }, { cron: "0 4 29 2 *", timeZone: "Europe/Berlin" }];
-    await world.cluster.create(workflows, {
+    await fixture.cluster.create(workflows, {
       metadata,
       spec: { [key]: { schedule }, jobs: { one: job([], { run: "true" }) } },
     });
-    const client = world.cluster.client.of(workflows);
+    const client = fixture.cluster.client.of(workflows);
     const suspended = async () =>
       plainTriggers((await client.get(metadata)).spec).schedule.map(({ suspend }) => suspend);
     const page = await open(`workflows/${metadata.name}`);
@@ -242,7 +242,7 @@ test.each(["on", "true"])(
 
 test("the report of a failed step can be downloaded from the run's page", async () => {
   const step = { name: "unit", run: 'echo red > "$KRUNTIME_ARTIFACTS_DIR/junit.xml"; exit 1' };
-  await world.cluster.create(workflowRuns, workflowRun("junit", { test: job([], step) }));
+  await fixture.cluster.create(workflowRuns, workflowRun("junit", { test: job([], step) }));
   const page = await open("workflowruns/junit");
   const download = page.waitForEvent("download");
   await region(page, "Files of the failed step test › unit").getByRole("link", { name: "junit.xml" }).click();

@@ -6,7 +6,7 @@ import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { job } from "./sample-workflows.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
 const gate = (...needs: string[]) => job(needs, { name: "ask", suspend: { message: "Deploy?" } });
 const shards = Array.from({ length: 62 }, (_, index) => `shard-${index}`);
@@ -21,10 +21,10 @@ const definitions: Record<string, Record<string, JobSpec>> = {
   typo: { build: { ...job([], { run: "true" }), "runs-on": "bahs" } },
 };
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
-  const { cluster } = world;
+  fixture = await ConsoleFixture.start();
+  const { cluster } = fixture;
   for (const [name, jobs] of Object.entries(definitions))
     await cluster.create(workflows, { metadata: { name, namespace }, spec: { jobs } });
   await cluster.create(workflowRuns, {
@@ -47,14 +47,14 @@ beforeAll(async () => {
     },
   });
 });
-afterAll(() => world.stop());
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterAll(() => fixture.stop());
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 const phone = { viewport: { width: 390, height: 800 }, hasTouch: true };
 const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 30_000 });
 
-async function open(path: string, options?: Parameters<ConsoleWorld["open"]>[1]): Promise<Page> {
-  const page = await world.open(`/ns/default/${path}`, options);
+async function open(path: string, options?: Parameters<ConsoleFixture["open"]>[1]): Promise<Page> {
+  const page = await fixture.open(`/ns/default/${path}`, options);
   onTestFinished(() => page.context().close());
   return page;
 }

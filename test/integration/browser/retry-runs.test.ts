@@ -4,25 +4,25 @@ import { isArchived } from "#api/archive/state.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { orNothing } from "#kube/or-nothing.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { leaveCluster } from "#test/support/archived-runs.ts";
 import { expression, job } from "./sample-workflows.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 
 beforeAll(async () => {
-  world = await ConsoleWorld.start({ storage: "sqlite" });
+  fixture = await ConsoleFixture.start({ storage: "sqlite" });
   const env = { ATTEMPT: expression("run.attempt") };
   const step = { name: "copy", env, run: `[ "$ATTEMPT" != 1 ] || { echo 'disk is full' >&2; exit 1; }` };
-  await world.cluster.create(workflows, {
+  await fixture.cluster.create(workflows, {
     metadata: { name: "sync", namespace },
     spec: { jobs: { load: job([], step) } },
   });
-  const { cluster } = world;
+  const { cluster } = fixture;
   await fail("done-before");
   await leaveCluster(cluster, "done-before");
-  await krtHere(cluster.cluster.kubeconfig, ["workflow", "retry", "done-before"]);
+  await krtInProcess(cluster.cluster.kubeconfig, ["workflow", "retry", "done-before"]);
   await cluster.until(workflowRuns, "done-before", (run) => run.status?.attempt === 2 && isArchived(run));
   await leaveCluster(cluster, "done-before");
   await fail("old", 2);
@@ -30,23 +30,23 @@ beforeAll(async () => {
   await fail("taken", 3);
   await leaveCluster(cluster, "taken");
 });
-afterAll(() => world.stop());
+afterAll(() => fixture.stop());
 
 async function fail(name: string, day?: number, workflow = "sync"): Promise<void> {
   const spec = { workflowRef: { name: workflow }, ...(day && { scheduledTime: `2026-03-0${day}T12:00:00Z` }) };
-  await world.cluster.create(workflowRuns, { metadata: { name, namespace }, spec });
-  await world.cluster.until(workflowRuns, name, isArchived);
+  await fixture.cluster.create(workflowRuns, { metadata: { name, namespace }, spec });
+  await fixture.cluster.until(workflowRuns, name, isArchived);
 }
 
-const attemptOf = async (name: string) => (await world.cluster.get(workflowRuns, name)).status?.attempt;
+const attemptOf = async (name: string) => (await fixture.cluster.get(workflowRuns, name)).status?.attempt;
 const resultsIn = (page: Page) => page.getByRole("list", { name: "Results" }).getByRole("listitem").allInnerTexts();
 
 test("each selected run gets its own result, including archived and rejected runs", async () => {
   await Promise.all([fail("new", 4), fail("unselected", 5)]);
   const spec = { workflowRef: { name: "sync" }, suspend: true };
-  await world.cluster.create(workflowRuns, { metadata: { name: "taken", namespace }, spec });
+  await fixture.cluster.create(workflowRuns, { metadata: { name: "taken", namespace }, spec });
 
-  const page = await world.open("/ns/default/workflowruns");
+  const page = await fixture.open("/ns/default/workflowruns");
   await page
     .getByRole("row", { name: "old archived" })
     .getByText(/^load: .*disk is full/)
@@ -67,11 +67,11 @@ test("each selected run gets its own result, including archived and rejected run
   await page.keyboard.press("Enter");
   await dialog.waitFor({ state: "detached" });
   expect(await page.locator(":focus").textContent()).toBe("Retry failed runs…");
-  expect(world.complaints).toEqual([]);
+  expect(fixture.pageErrors).toEqual([]);
 });
 
 test("an archived run is not retried again if the filters hide its successful Retry", async () => {
-  const page = await world.open("/ns/default/workflowruns?q=done-before&phase=Failed");
+  const page = await fixture.open("/ns/default/workflowruns?q=done-before&phase=Failed");
   await page.getByRole("button", { name: "Retry failed runs" }).click();
   await page.getByLabel("Select all 1").check();
   await page.getByRole("button", { name: "Retry 1 run" }).click();
@@ -80,7 +80,7 @@ test("an archived run is not retried again if the filters hide its successful Re
 
 test("Escape cancels the remaining retries, and the dialog still shows the results", async () => {
   await Promise.all([fail("pair-1", 6), fail("pair-2", 7)]);
-  const page = await world.open("/ns/default/workflows/sync");
+  const page = await fixture.open("/ns/default/workflows/sync");
   const cancelled = Promise.withResolvers<void>();
   await page.route("**/api/actions/**", (route) => cancelled.promise.then(() => route.continue()));
   await page.getByRole("button", { name: "Retry failed runs" }).click();
@@ -92,12 +92,12 @@ test("Escape cancels the remaining retries, and the dialog still shows the resul
   await page.getByRole("button", { name: "Cancel the rest" }).press("Escape");
   cancelled.resolve();
   await page.getByText("Retried: 1. Not sent: 1.").waitFor();
-  const { items } = await world.cluster.client.of(workflowActions).list({ namespace });
+  const { items } = await fixture.cluster.client.of(workflowActions).list({ namespace });
   expect(items.map(({ spec }) => spec.workflowRef.name).filter((name) => name.startsWith("pair"))).toEqual(["pair-1"]);
 });
 
 test("the dialog shows dates and exceptions, leaves out superseded runs, and warns of a fix before a Retry", async () => {
-  const { cluster } = world;
+  const { cluster } = fixture;
   const step = {
     name: "sum",
     run: `python3 -c 'import json; json.loads("1.5", parse_float=lambda _: float("12,50"))'`,
@@ -121,7 +121,7 @@ test("the dialog shows dates and exceptions, leaves out superseded runs, and war
   }
 
   // The filter hides the run that succeeded.
-  const page = await world.open("/ns/default/workflowruns?workflow=sales&phase=Failed");
+  const page = await fixture.open("/ns/default/workflowruns?workflow=sales&phase=Failed");
   const error = "load (region: south): exit code 1: ValueError: could not convert string to float: '12,50'";
   expect(await page.getByRole("row", { name: "sales-archived" }).locator(".failure-line").textContent()).toBe(error);
   await page.getByRole("button", { name: "Retry failed runs" }).click();

@@ -25,7 +25,7 @@ let history: SeededHistory;
 let browser: Browser;
 
 const eventually = <T>(read: () => T | Promise<T>) => expect.poll(read, { timeout: 30_000 });
-const refused = failedWith("exit 1: <b>connection</b> refused");
+const rejected = failedWith("exit 1: <b>connection</b> refused");
 const of = (name: string, scheduledTime?: string) => ({
   workflowRef: { name },
   ...(scheduledTime && { scheduledTime }),
@@ -43,13 +43,13 @@ async function seedNightly(): Promise<void> {
   await createWorkflow("nightly", ["pull", "load"]);
   const loading = (regions: Jobs) => finishedWith({ pull: succeeded, ...matrixJob("load", regions) });
   const on = (day: number) => of("nightly", `2026-03-0${day}T12:00:00Z`);
-  await history.addArchived("third", on(3), loading({ eu: refused, us: succeeded }));
-  const replaced = await history.addArchived("first", on(1), loading({ eu: refused, us: refused }));
+  await history.addArchived("third", on(3), loading({ eu: rejected, us: succeeded }));
+  const replaced = await history.addArchived("first", on(1), loading({ eu: rejected, us: rejected }));
   const restoredFrom = { uid: replaced.metadata.uid, originalUid: replaced.metadata.uid };
   await history.addArchived("first", on(1), { ...loading({ eu: succeeded, us: succeeded }), restoredFrom });
-  await history.addLive("fourth", on(4), loading({ asia: succeeded, us: succeeded, eu: refused }));
+  await history.addLive("fourth", on(4), loading({ asia: succeeded, us: succeeded, eu: rejected }));
   // This time is before the third run's time, although it sorts later as a string.
-  const removed = { pull: refused, audit: { ...refused, continued: true }, load: { phase: "Skipped" } } as const;
+  const removed = { pull: rejected, audit: { ...rejected, continued: true }, load: { phase: "Skipped" } } as const;
   await history.addLive("second", of("nightly", "2026-03-03T13:00:00+14:00"), finishedWith(removed));
   await history.addLive("trial", { ...on(5), trial: {} }, loading({ eu: succeeded }));
 }
@@ -58,7 +58,7 @@ async function seedLong(): Promise<void> {
   const ids = Array.from({ length: 30 }, (_, index) => `job-${index}`);
   await createWorkflow("long", ids);
   for (let day = 1; day <= 100; day++) {
-    const jobs = Object.fromEntries(ids.map((id) => [id, id === "job-20" && day % 10 === 0 ? refused : succeeded]));
+    const jobs = Object.fromEntries(ids.map((id) => [id, id === "job-20" && day % 10 === 0 ? rejected : succeeded]));
     const spec = of("long", new Date(Date.UTC(2026, 0, day)).toISOString());
     await history.addArchived(`long-${day}`, spec, finishedWith(jobs));
   }
@@ -138,7 +138,7 @@ test("a run of release 0.3.0 shows its exception, although its message lacks the
 test("a large run shows its failed instances, can show all instances, and reports deleted details", async () => {
   await createWorkflow("large", ["a", "b"]);
   const regions = Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`r${index}`, succeeded]));
-  const jobs = { ...matrixJob("a", regions), ...matrixJob("b", { ...regions, r150: refused }) };
+  const jobs = { ...matrixJob("a", regions), ...matrixJob("b", { ...regions, r150: rejected }) };
   await history.addLive("large", of("large"), finishedWith(jobs));
   const page = await open("workflows/large");
   await eventually(() => rowsOf(page)).toEqual([

@@ -50,8 +50,12 @@ export async function startSeededHistory(cleanup: AsyncDisposableStack): Promise
     async addLive(name, spec, status) {
       const run = await client.of(workflowRuns).create({ metadata: { name, namespace }, spec });
       const { startTime, completionTime: _, ...started } = status;
-      const begun = await writeStatus(client, run, { ...started, phase: "Running", ...(startTime && { startTime }) });
-      return writeStatus(client, begun, status);
+      const startedAt = await writeStatus(client, run, {
+        ...started,
+        phase: "Running",
+        ...(startTime && { startTime }),
+      });
+      return writeStatus(client, startedAt, status);
     },
     async addArchived(name, spec, status) {
       created += 1000;

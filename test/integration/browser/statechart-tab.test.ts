@@ -2,14 +2,14 @@ import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { bashRun, workflowRun } from "#test/integration/support/cluster.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
+  fixture = await ConsoleFixture.start();
 });
-afterAll(() => world.stop());
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterAll(() => fixture.stop());
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 const historyOf = (page: Page) => page.getByRole("list", { name: "History" });
 
@@ -28,8 +28,8 @@ async function act(page: Page, action: string): Promise<void> {
 
 test("a workflow that is stopped and retried shows its true history, linked to the diagram", async () => {
   const jobs = { one: { "runs-on": "bash", steps: [{ name: "sleep", run: "echo begun; sleep 600" }] } };
-  await world.cluster.create(workflowRuns, workflowRun("retried", jobs));
-  const page = await world.open("/ns/default/workflowruns/retried?show=workflow+run");
+  await fixture.cluster.create(workflowRuns, workflowRun("retried", jobs));
+  const page = await fixture.open("/ns/default/workflowruns/retried?show=workflow+run");
   await page.getByRole("log").getByText("begun").waitFor();
   await act(page, "Stop");
   await expectPhases(page, ["Pending", "Running", "Stopping", "Failed"]);
@@ -51,7 +51,7 @@ test("a workflow that is stopped and retried shows its true history, linked to t
     ].map((pattern) => expect.stringMatching(new RegExp(`^\\d+:\\d\\d:\\d\\d.*${pattern.source}`))),
   );
   const times = await Promise.all((await entries.locator("time").all()).map((time) => time.getAttribute("datetime")));
-  const { metadata, status } = await world.cluster.get(workflowRuns, "retried");
+  const { metadata, status } = await fixture.cluster.get(workflowRuns, "retried");
   expect([times[0], times[4]]).toEqual([metadata.creationTimestamp, status?.startTime]);
 
   expect(await marked(page, ".current .sc-name")).toEqual(["Running"]);
@@ -75,8 +75,8 @@ test("a workflow that is stopped and retried shows its true history, linked to t
 });
 
 test("a Run shows its history, and the diagram draws the parent state", async () => {
-  await world.cluster.create(runs, bashRun("short", "true"));
-  const page = await world.open("/ns/default/runs/short?show=Run");
+  await fixture.cluster.create(runs, bashRun("short", "true"));
+  const page = await fixture.open("/ns/default/runs/short?show=Run");
   await expectPhases(page, ["Pending", "Scheduled", "Running", "Succeeded"]);
   expect(await marked(page, ".sc-parent .sc-name")).toEqual(["serving"]);
   await page.context().close();

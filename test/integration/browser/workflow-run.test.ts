@@ -10,21 +10,21 @@ import { httpTransport } from "#kube/http-transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { proxyTo } from "./proxy.ts";
 import { ci, deploy, expression, job } from "./sample-workflows.ts";
-import { ConsoleWorld } from "./world.ts";
+import { ConsoleFixture } from "./world.ts";
 
-let world: ConsoleWorld;
+let fixture: ConsoleFixture;
 beforeAll(async () => {
-  world = await ConsoleWorld.start();
-  for (const workflow of [deploy, ci]) await world.cluster.create(workflows, workflow);
+  fixture = await ConsoleFixture.start();
+  for (const workflow of [deploy, ci]) await fixture.cluster.create(workflows, workflow);
   const spec = { workflowRef: { name: "ci" }, inputs: { branch: "main" } };
-  await world.cluster.create(workflowRuns, { metadata: { name: "ci-1", namespace }, spec });
-  await world.cluster.workflowFinished("ci-1", 100_000);
+  await fixture.cluster.create(workflowRuns, { metadata: { name: "ci-1", namespace }, spec });
+  await fixture.cluster.workflowFinished("ci-1", 100_000);
 });
-afterAll(() => world.stop());
-afterEach(() => expect(world.complaints.splice(0)).toEqual([]));
+afterAll(() => fixture.stop());
+afterEach(() => expect(fixture.pageErrors.splice(0)).toEqual([]));
 
 const laptop = { width: 1366, height: 768 };
 const phone = { width: 375, height: 700 };
@@ -33,14 +33,14 @@ const migrationError = 'psql: relation "users" already exists';
 const eventually = <T>(read: () => Promise<T>) => expect.poll(read, { timeout: 30_000 });
 
 async function open(path: string, viewport = laptop): Promise<Page> {
-  const page = await world.open(`/ns/default/workflowruns/${path}`, { viewport });
+  const page = await fixture.open(`/ns/default/workflowruns/${path}`, { viewport });
   onTestFinished(() => page.context().close());
   return page;
 }
 
 async function finished(name: string, jobs: Record<string, JobSpec>): Promise<void> {
-  await world.cluster.create(workflowRuns, workflowRun(name, jobs));
-  await world.cluster.workflowFinished(name);
+  await fixture.cluster.create(workflowRuns, workflowRun(name, jobs));
+  await fixture.cluster.workflowFinished(name);
 }
 
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
@@ -78,12 +78,12 @@ test("a long list of jobs starts with its failures, and a graph with four column
 });
 
 test("the log of a retried Run marks where each attempt starts", async () => {
-  await world.cluster.create(
+  await fixture.cluster.create(
     runs,
     bashRun("twice", "echo hi; exit 1", { retryPolicy: { maxAttempts: 2, backoff: "1ms" } }),
   );
-  await world.cluster.finished("twice");
-  const page = await world.open("/ns/default/runs/twice", { viewport: laptop });
+  await fixture.cluster.finished("twice");
+  const page = await fixture.open("/ns/default/runs/twice", { viewport: laptop });
   onTestFinished(() => page.context().close());
   await eventually(() => page.locator(".attempt-start").allTextContents()).toEqual(["Attempt 1", "Attempt 2"]);
 });
@@ -109,7 +109,7 @@ describe("a run with 35 jobs, a matrix, a called Workflow and two failures", () 
   );
 
   test("krt ends its summary with the same errors", async () => {
-    const { out } = await krtHere(world.cluster.cluster.kubeconfig, ["workflow", "watch", "ci-1"]);
+    const { out } = await krtInProcess(fixture.cluster.cluster.kubeconfig, ["workflow", "watch", "ci-1"]);
     expect(out.split("\n\n").at(-1)?.split("\n")).toEqual(
       expect.arrayContaining([
         `test.23/unit (os: windows, node: 22, shard: 4) failed: ${testError}`,
@@ -292,17 +292,17 @@ test("a summary cannot run scripts, load images or add forms", async () => {
 });
 
 test("a link to a line opens the same log after a Retry, and earlier attempts can be selected", async () => {
-  const counter = `${world.cluster.directory}/attempts`;
+  const counter = `${fixture.cluster.directory}/attempts`;
   const count = {
     name: "count",
     run: `echo >>${counter}; n=$(wc -l <${counter}); echo "output of attempt $n"; [ $n -gt 1 ]`,
   };
-  await world.cluster.create(actions, {
+  await fixture.cluster.create(actions, {
     metadata: { name: "counted", namespace },
     spec: { steps: [{ name: "first", run: "echo first" }, count] },
   });
   const jobs = { inner: job([], { name: "use", uses: "counted" }) };
-  await world.cluster.create(workflows, { metadata: { name: "flaky", namespace }, spec: { jobs } });
+  await fixture.cluster.create(workflows, { metadata: { name: "flaky", namespace }, spec: { jobs } });
   await finished("retried", { call: { uses: "flaky" } });
   const page = await open("retried/call%2Finner");
   await lineNumber(page, 1).click();
@@ -319,7 +319,7 @@ test("one job or all jobs can be re-run, and each attempt keeps its log", async 
   const say = job([], { name: "say", run: `echo "attempt ${expression("run.attempt")}"` });
   await finished("again", { a: say, b: say });
   const attemptsAfter = async (attempt: number) => {
-    const { status } = await world.cluster.until(
+    const { status } = await fixture.cluster.until(
       workflowRuns,
       "again",
       (run) => run.status?.attempt === attempt && run.status.phase === "Succeeded",
@@ -347,7 +347,7 @@ test("one job or all jobs can be re-run, and each attempt keeps its log", async 
 });
 
 test("each attempt of a retried step has a separate log", async () => {
-  const flag = `${world.cluster.directory}/tried`;
+  const flag = `${fixture.cluster.directory}/tried`;
   const run = `if [ -e ${flag} ]; then echo second try; else touch ${flag}; echo first try; exit 1; fi`;
   await finished("step-retry", { one: job([], { name: "flaky", run, retry: { attempts: 2, backoff: "10ms" } }) });
   const page = await open("step-retry");
@@ -360,8 +360,8 @@ test("each attempt of a retried step has a separate log", async () => {
 test("a gate in a called Workflow is visible on its parent on a phone, selects no answer, and can be rejected", async () => {
   const suspend = { message: "Drop the old table?", outputs: { drop: { options: ["yes", "no"] } } };
   const jobs = { cleanup: job([], { name: "ask", suspend }) };
-  await world.cluster.create(workflows, { metadata: { name: "asks", namespace }, spec: { jobs } });
-  await world.cluster.create(workflowRuns, workflowRun("parent", { prod: { uses: "asks" } }));
+  await fixture.cluster.create(workflows, { metadata: { name: "asks", namespace }, spec: { jobs } });
+  await fixture.cluster.create(workflowRuns, workflowRun("parent", { prod: { uses: "asks" } }));
   const page = await open("parent", phone);
   const gate = region(page, "Gate prod › cleanup › ask");
   expect(await gate.getByLabel("drop").inputValue()).toBe("");
@@ -373,27 +373,27 @@ test("a gate in a called Workflow is visible on its parent on a phone, selects n
   await gate.getByLabel("Reason").fill("still in use");
   await gate.getByRole("dialog").getByRole("button", { name: "Reject" }).click();
   await region(page, "Failures").getByText("still in use").waitFor();
-  expect((await world.cluster.workflowFinished("parent")).status?.phase).toBe("Failed");
+  expect((await fixture.cluster.workflowFinished("parent")).status?.phase).toBe("Failed");
 });
 
 test("while the cluster is unreachable, the page does not claim that a run is running or live, and it recovers", async () => {
-  const proxy = await proxyTo(world.cluster.cluster.url);
+  const proxy = await proxyTo(fixture.cluster.cluster.url);
   const ports = { clock: systemClock, random: systemRandom };
-  const credentials = async () => ({ headers: { authorization: `Bearer ${await world.cluster.token()}` } });
+  const credentials = async () => ({ headers: { authorization: `Bearer ${await fixture.cluster.token()}` } });
   const transport = httpTransport({ ...ports, server: proxy.url, credentials, logger: silentLogger });
   const served = await ownConsole(
     { ...ports, client: createClient(transport), server: proxy.url, namespace },
     0,
     false,
   );
-  const context = await world.browser.newContext();
+  const context = await fixture.browser.newContext();
   onTestFinished(async () => {
     await context.close();
     await served.close();
     await transport.close();
     proxy.close();
   });
-  await world.cluster.create(
+  await fixture.cluster.create(
     workflowRuns,
     workflowRun("outage", { one: job([], { name: "wait", run: "echo up; sleep 600" }) }),
   );

@@ -8,12 +8,12 @@ import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/su
 import { startChromium } from "./browser.ts";
 
 /** A cluster with a Runtime, a console, and a browser. */
-export class ConsoleWorld {
+export class ConsoleFixture {
   readonly cluster: TestCluster;
   readonly browser: Browser;
   console: OwnConsole;
   /** Script errors and Content Security Policy violations that pages reported. */
-  readonly complaints: string[] = [];
+  readonly pageErrors: string[] = [];
 
   private constructor(cluster: TestCluster, browser: Browser, running: OwnConsole) {
     this.cluster = cluster;
@@ -24,22 +24,22 @@ export class ConsoleWorld {
   static async start(
     options?: Parameters<typeof TestCluster.start>[0],
     runtime = bashRuntime(),
-  ): Promise<ConsoleWorld> {
+  ): Promise<ConsoleFixture> {
     const cluster = await TestCluster.start(options);
     await cluster.create(persistentVolumeClaims, claim);
     await cluster.create(runtimes, runtime);
     await cluster.ready("bash", 1);
-    return new ConsoleWorld(cluster, await startChromium(), await serve(cluster, 0));
+    return new ConsoleFixture(cluster, await startChromium(), await serve(cluster, 0));
   }
 
   /** Opens a new page and logs in with the link that `krt console` prints. */
   async open(path = "/", options: Parameters<Browser["newContext"]>[0] = {}): Promise<Page> {
     const context = await this.browser.newContext({ viewport: { width: 1280, height: 900 }, ...options });
     const page = await context.newPage();
-    page.on("pageerror", (error) => this.complaints.push(error.message));
+    page.on("pageerror", (error) => this.pageErrors.push(error.message));
     page.on("console", (message) => {
       const isOfNetwork = message.text().startsWith("Failed to load resource") || message.text().includes("WebSocket");
-      if (message.type() === "error" && !isOfNetwork) this.complaints.push(message.text());
+      if (message.type() === "error" && !isOfNetwork) this.pageErrors.push(message.text());
     });
     const url = new URL(path, this.console.link);
     url.hash = new URL(this.console.link).hash;

@@ -37,7 +37,7 @@ spec:
 `;
 
 /** Creates an action, waits for its result, and returns it. */
-async function ask(target: string, spec: string) {
+async function createAction(target: string, spec: string) {
   const name = (await kubectl("create -o name -f -", manifest(target, spec))).trim();
   await kubectl(`wait ${name} --for=condition=Finished --timeout=20s`);
   const output = await kubectl(["get", name, "-o", "jsonpath={.status.phase} {.status.reason}: {.status.message}"]);
@@ -52,19 +52,25 @@ async function begin(name: string, job: JobSpec, phase: "Running" | "Suspended")
 test("create and wait: every verb completes and has its effect on the run", async () => {
   await begin("ci", sleeping, "Running");
   const phase = () => kubectl(["get", "wfr/ci", "-o", "jsonpath={.status.phase} {.status.reason}"]);
-  expect((await ask("ci", "action: Suspend")).output).toBe("Succeeded ActionApplied: WorkflowRun ci is suspended");
+  expect((await createAction("ci", "action: Suspend")).output).toBe(
+    "Succeeded ActionApplied: WorkflowRun ci is suspended",
+  );
   expect(await phase()).toBe("Suspended ");
-  expect((await ask("ci", "action: Resume")).output).toBe("Succeeded ActionApplied: WorkflowRun ci was resumed");
+  expect((await createAction("ci", "action: Resume")).output).toBe(
+    "Succeeded ActionApplied: WorkflowRun ci was resumed",
+  );
   expect(await phase()).toBe("Running ");
-  expect((await ask("ci", "action: Stop\n  stop: {message: wrong branch}")).output).toContain("is stopped");
+  expect((await createAction("ci", "action: Stop\n  stop: {message: wrong branch}")).output).toContain("is stopped");
   await kubectl("wait wfr/ci --for=condition=Finished --timeout=20s");
   expect(await phase()).toBe("Failed Stopped");
-  expect((await ask("ci", "action: Retry")).output).toContain("WorkflowRun ci was restarted: 1 job will run again");
+  expect((await createAction("ci", "action: Retry")).output).toContain(
+    "WorkflowRun ci was restarted: 1 job will run again",
+  );
   expect(await phase()).toBe("Running ");
-  expect((await ask("ci", "action: Terminate")).output).toContain("is terminated");
+  expect((await createAction("ci", "action: Terminate")).output).toContain("is terminated");
   await kubectl("wait wfr/ci --for=condition=Finished --timeout=20s");
   expect(await phase()).toBe("Failed Terminated");
-  expect((await ask("ci", "action: Stop")).output).toBe(
+  expect((await createAction("ci", "action: Stop")).output).toBe(
     "Failed WorkflowCompleted: WorkflowRun ci has ended as Failed (Terminated)",
   );
 });
@@ -72,11 +78,11 @@ test("create and wait: every verb completes and has its effect on the run", asyn
 test("a gate is resumed with values that the other steps read", async () => {
   await begin("gate", gated, "Suspended");
   const selector = "nodeFieldSelector: name=a/approve";
-  const without = await ask("gate", `action: Resume\n  resume: {${selector}}`);
+  const without = await createAction("gate", `action: Resume\n  resume: {${selector}}`);
   expect(without.output).toContain(
     'Failed InvalidOutputParameters: gate a/approve requires a value for the output "who"',
   );
-  const opened = await ask("gate", `action: Resume\n  resume: {${selector}, outputParameters: {who: alice}}`);
+  const opened = await createAction("gate", `action: Resume\n  resume: {${selector}, outputParameters: {who: alice}}`);
   expect(opened.output).toContain("Succeeded ActionApplied: resumed a/approve");
   await kubectl("wait wfr/gate --for=condition=Succeeded --timeout=20s");
   expect(await kubectl("get wfr gate -o jsonpath={.status.jobs.a.steps[1].outputs.by}")).toBe("alice");
@@ -84,14 +90,14 @@ test("a gate is resumed with values that the other steps read", async () => {
 
 test("a Stop with a selector fails a gate with its message", async () => {
   await begin("declined", gated, "Suspended");
-  await ask("declined", "action: Stop\n  stop: {nodeFieldSelector: name=a/approve, message: not today}");
+  await createAction("declined", "action: Stop\n  stop: {nodeFieldSelector: name=a/approve, message: not today}");
   await kubectl("wait wfr/declined --for=condition=Succeeded=False --timeout=20s");
   expect(await kubectl("get wfr declined -o jsonpath={.status.jobs.a.steps[0].message}")).toBe("not today");
 });
 
 test("create and wait on a Resume with nothing suspended reports the error immediately", async () => {
   await begin("busy", sleeping, "Running");
-  expect((await ask("busy", "action: Resume")).output).toContain(
+  expect((await createAction("busy", "action: Resume")).output).toContain(
     "Failed NothingToResume: WorkflowRun busy is not suspended",
   );
   // A client that waits for success also learns the result immediately, from the condition.
@@ -100,7 +106,7 @@ test("create and wait on a Resume with nothing suspended reports the error immed
 });
 
 test("get wfa shows target, action, phase and age, and wide output adds the reason", async () => {
-  await ask("nobody", "action: Stop");
+  await createAction("nobody", "action: Stop");
   const table = async (args: string) =>
     (await kubectl(args))
       .trimEnd()
@@ -127,7 +133,7 @@ test("explain describes an action down to the parameters", async () => {
   expect(await kubectl("explain wfa.status.completionTime")).toContain("applied or rejected");
 });
 
-const refusals: Record<string, { spec: string; expectedMessage: string }> = {
+const rejections: Record<string, { spec: string; expectedMessage: string }> = {
   "parameters of two actions": {
     spec: "action: Stop\n  stop: {message: x}\n  resume: {nodeFieldSelector: type=Gate}",
     expectedMessage: 'spec.resume: Invalid value: "object": resume is only valid when action is Resume',
@@ -145,7 +151,7 @@ const refusals: Record<string, { spec: string; expectedMessage: string }> = {
   "a typo": { spec: "action: Stop\n  stop: {mesage: x}", expectedMessage: 'unknown field "spec.stop.mesage"' },
 };
 
-test.each(Object.entries(refusals))("create rejects %s", async (_, { spec, expectedMessage }) => {
+test.each(Object.entries(rejections))("create rejects %s", async (_, { spec, expectedMessage }) => {
   expect(await cluster.refused("create -f -", manifest("ci", spec === "{}" ? "" : spec))).toContain(expectedMessage);
 });
 
@@ -163,7 +169,7 @@ test("an action cannot be changed, but can be deleted", async () => {
 
 test("an action with an unknown value is created, because other versions may know it, and gets a result", async () => {
   await begin("skipped", sleeping, "Running");
-  expect((await ask("skipped", "action: Rewind")).output).toBe(
+  expect((await createAction("skipped", "action: Rewind")).output).toBe(
     "Failed UnsupportedAction: this controller does not support the action Rewind",
   );
 });

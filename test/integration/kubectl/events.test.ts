@@ -21,9 +21,9 @@ test("get events and describe show a Run's problems, and a successful Run has no
   await api.killPod(run.status?.assignedPod ?? "");
   await api.finished("lost");
 
-  const shown = () => cluster.kubectl("get events -o wide --field-selector involvedObject.name=lost");
+  const listEvents = () => cluster.kubectl("get events -o wide --field-selector involvedObject.name=lost");
   await expect.poll(async () => (await cluster.run(["get", "events"])).out, { timeout: 20_000 }).toContain("run/lost");
-  expect(await shown()).toMatch(/Warning +PodDeleted +run\/lost/);
+  expect(await listEvents()).toMatch(/Warning +PodDeleted +run\/lost/);
   expect(await cluster.kubectl("describe run lost")).toMatch(/Warning +PodDeleted/);
   expect(await cluster.kubectl("events --for run/lost")).toContain("PodDeleted");
   expect(await cluster.kubectl("describe run well")).toMatch(/^Events: +<none>$/m);

@@ -130,11 +130,11 @@ test("get -w of one object, with events and as JSON", async () => {
     await cluster.cluster.until(runs, "good", () => true);
     // Keep making changes until one is seen, because nothing signals that the watch has started.
     let n = 0;
-    const seen = watch.line(/"type": ?"MODIFIED"/);
+    const matchedLine = watch.line(/"type": ?"MODIFIED"/);
     const change = setInterval(() => {
       void cluster.kubectl(`annotate run good --overwrite n=${++n}`);
     }, 300);
-    await seen.finally(() => clearInterval(change));
+    await matchedLine.finally(() => clearInterval(change));
   } finally {
     await watch.stop();
   }
@@ -188,11 +188,11 @@ test("logs shows what the agent of a Pod printed", async () => {
   const follow = cluster.watch(`logs -f ${pod?.[0]} -c runtimed --tail=0`);
   try {
     let n = 0;
-    const seen = follow.line(/later words/);
+    const matchedLine = follow.line(/later words/);
     const run = setInterval(() => {
       void cluster.cluster.create(runs, bashRun(`later-${++n}`, "echo later words"));
     }, 500);
-    await seen.finally(() => clearInterval(run));
+    await matchedLine.finally(() => clearInterval(run));
   } finally {
     await follow.stop();
   }

@@ -39,18 +39,21 @@ test("wait --for=condition works for workflows and for many objects", async () =
 });
 
 test("wait --for=create and --for=delete follow objects that come and go", async () => {
-  const coming = kubectl("wait run/later --for=create --timeout=30s");
-  const made = bashRun("later", "true");
-  await cluster.cluster.create(runs, { ...made, metadata: { ...made.metadata, finalizers: ["example.com/held"] } });
-  expect(await coming).toContain("condition met");
+  const creation = kubectl("wait run/later --for=create --timeout=30s");
+  const manifest = bashRun("later", "true");
+  await cluster.cluster.create(runs, {
+    ...manifest,
+    metadata: { ...manifest.metadata, finalizers: ["example.com/held"] },
+  });
+  expect(await creation).toContain("condition met");
   await cluster.cluster.finished("later");
   await kubectl("delete run later --wait=false");
   const { counters } = cluster.cluster.cluster.api;
   const before = counters.count("watch", "runs.kruntimes.io");
-  const going = kubectl("wait run/later --for=delete --timeout=30s");
+  const deletion = kubectl("wait run/later --for=delete --timeout=30s");
   await expect.poll(() => counters.count("watch", "runs.kruntimes.io"), { timeout: 20_000 }).toBeGreaterThan(before);
   await cluster.cluster.client
     .of(runs)
     .patch({ name: "later", namespace: "default" }, { metadata: { finalizers: null } });
-  expect(await going).toContain("condition met");
+  expect(await deletion).toContain("condition met");
 });

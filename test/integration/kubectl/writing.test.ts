@@ -60,7 +60,7 @@ test("kubectl reports a kind that is not served", async () => {
 });
 
 test("a list that get prints can be applied unchanged", async () => {
-  const shown = await afterConflicts(async () => {
+  const printed = await afterConflicts(async () => {
     const list = await kubectl("get runtimes --field-selector metadata.name=bash -o yaml");
     expect(list).toMatch(/^kind: List$/m);
     // kubectl warns because the Runtime was not created with apply.
@@ -68,7 +68,7 @@ test("a list that get prints can be applied unchanged", async () => {
     expect({ code, out }).toEqual({ code: 0, out: expect.stringMatching(/^runtime.kruntimes.io\/bash configured$/m) });
     return list;
   });
-  const bad = shown.replace(/^( +)replicas: /m, "$1replicsa: ");
+  const bad = printed.replace(/^( +)replicas: /m, "$1replicsa: ");
   await expect(apply(bad)).rejects.toThrow(/unknown field "(spec\.)?replicsa"/);
 });
 
@@ -274,7 +274,7 @@ test("diff shows what apply would change", async () => {
   expect(changed.out).toMatch(/^- {2}replicas: 0\n\+ {2}replicas: 1$/m);
 });
 
-test("server-side apply says what to do instead", async () => {
+test("server-side apply suggests an alternative", async () => {
   const expected = await cluster.refused("apply --server-side -f -", runtime(0));
   expect(expected).toContain(
     "server-side apply is not supported by this API server: use kubectl apply without --server-side",
@@ -284,8 +284,11 @@ test("server-side apply says what to do instead", async () => {
 test("delete waits until objects are gone, by name, label, file and all at once", async () => {
   const api = cluster.cluster;
   for (const name of ["d1", "d2", "d3", "d4"]) {
-    const made = bashRun(name, "true");
-    await api.create(runs, { ...made, metadata: { ...made.metadata, labels: { group: name === "d1" ? "a" : "b" } } });
+    const newRun = bashRun(name, "true");
+    await api.create(runs, {
+      ...newRun,
+      metadata: { ...newRun.metadata, labels: { group: name === "d1" ? "a" : "b" } },
+    });
   }
   expect(await kubectl("delete run d1")).toBe('run.kruntimes.io "d1" deleted from default namespace\n');
   expect(await cluster.refused("delete run d1")).toContain('runs.kruntimes.io "d1" not found');

@@ -12,7 +12,7 @@ import { eventually } from "#system/testing/eventually.ts";
 import { pythonDependencies, thisMachine } from "#test/clients/machine.ts";
 import { Relay } from "#test/clients/relay.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "#test/integration/support/cluster.ts";
-import { krtHere } from "#test/integration/support/krt-in-process.ts";
+import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
 
 let cluster: TestCluster;
@@ -23,7 +23,7 @@ let uid = "";
 let batchName = "";
 
 async function krt(...args: string[]): Promise<string> {
-  const { out, err } = await krtHere(cluster.cluster.kubeconfig, args);
+  const { out, err } = await krtInProcess(cluster.cluster.kubeconfig, args);
   return out + err;
 }
 
@@ -93,7 +93,7 @@ test("krt workflow usage shows archived steps, and names the batch job that it o
 });
 
 test("a step that printed nothing is not reported as a missing log after its Pod is deleted", async () => {
-  const result = await krtHere(cluster.cluster.kubeconfig, ["logs", "workflowrun/items"]);
+  const result = await krtInProcess(cluster.cluster.kubeconfig, ["logs", "workflowrun/items"]);
   expect(result).toMatchObject({ code: 0, err: expect.not.stringContaining("no stored log") });
 });
 

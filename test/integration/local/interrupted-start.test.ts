@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { fakeEnvironment } from "#cli/testing/fake-environment.ts";
 import { systemProcesses } from "#runtime/executor/proc-scan.ts";
 import { systemClock } from "#system/clock.ts";
-import { krtHere } from "../support/krt-in-process.ts";
+import { krtInProcess } from "../support/krt-in-process.ts";
 
 /** Set `KRT_EVERY=1` to test every step. */
 const stride = Number(process.env.KRT_EVERY ?? 23);
@@ -20,7 +20,7 @@ function commandOf(pid: number): string {
 // Each timer that is set counts as a step. Every request, retry and wait in the cluster sets one.
 test.each(["a new directory", "what the one before has left"])(
   "krt local up exits and leaves no process when interrupted at any step of startup: on %s",
-  async (place) => {
+  async (location) => {
     const top = await mkdtemp("/tmp/up-");
     onTestFinished(() => rm(top, { recursive: true, force: true }));
     for (let at = 1, isReady = false; !isReady; at += stride) {
@@ -34,8 +34,8 @@ test.each(["a new directory", "what the one before has left"])(
         isReady = true;
         interrupt.abort(new Error("SIGINT"));
       };
-      const directory = `${top}/${place === "a new directory" ? at : 0}`;
-      const { code, err } = await krtHere("", ["local", "up", "--runtimes", "bash", "--state-dir", directory], {
+      const directory = `${top}/${location === "a new directory" ? at : 0}`;
+      const { code, err } = await krtInProcess("", ["local", "up", "--runtimes", "bash", "--state-dir", directory], {
         clock: { ...systemClock, after },
         interrupted: interrupt.signal,
         out: { ...fakeEnvironment().env.out, write },

@@ -10,7 +10,7 @@ import { noReserve } from "#apiserver/sqlite/testing/no-reserve.ts";
 import { runningCluster } from "#local/state/endpoint.ts";
 import { stateLayout } from "#local/state/layout.ts";
 import { root } from "../support/krt.ts";
-import { krtHere } from "../support/krt-in-process.ts";
+import { krtInProcess } from "../support/krt-in-process.ts";
 
 const count = 10_000;
 
@@ -32,7 +32,7 @@ beforeAll(async () => {
   storage.close();
 });
 afterAll(async () => {
-  await krtHere("", ["local", "down", "--state-dir", directory]);
+  await krtInProcess("", ["local", "down", "--state-dir", directory]);
   await rm(directory, { recursive: true, force: true });
 });
 
@@ -94,32 +94,33 @@ interface Cost {
 async function list(args: readonly string[]): Promise<Cost & { readonly out: string }> {
   const before = processorMs(serverPid());
   const command = [process.execPath, join(root, "bin/krt.mjs"), "list", ...args, "--kubeconfig"];
-  const began = performance.now();
+  const startedAt = performance.now();
   // Only the shell can report the CPU time of an exited process. It prints it on the last line.
   const { stdout, stderr } = await promisify(execFile)(
     "bash",
     ["-c", 'TIMEFORMAT="%U %S"; time "$0" "$@"', ...command, join(directory, "kubeconfig")],
     { maxBuffer: 64 * 1024 * 1024 },
   );
-  const wallMs = performance.now() - began;
+  const wallMs = performance.now() - startedAt;
   const [user = Number.NaN, system = Number.NaN] = stderr.trim().split("\n").at(-1)?.split(" ").map(Number) ?? [];
   return { out: stdout, wallMs, processorMs: (user + system) * 1000 + processorMs(serverPid()) - before };
 }
 
 test("a cluster with 10,000 Runs starts, lists them, and stays below 400 MiB", async () => {
-  const began = performance.now();
-  expect(await krtHere("", ["local", "up", "--detach", "--state-dir", directory])).toMatchObject({ code: 0 });
-  const start = { wallMs: performance.now() - began, processorMs: processorMs(serverPid()) };
+  const startedAt = performance.now();
+  expect(await krtInProcess("", ["local", "up", "--detach", "--state-dir", directory])).toMatchObject({ code: 0 });
+  const start = { wallMs: performance.now() - startedAt, processorMs: processorMs(serverPid()) };
   const listed = await list([]);
   expect(listed.out.split("\n")).toHaveLength(count + 2);
   const filtered = await list(["--phase", "Failed"]);
   expect(filtered.out).toBe("");
   const memory = /^VmHWM:\s+(\d+) kB$/m.exec(await readFile(`/proc/${serverPid()}/status`, "utf8"));
   const bytes = Number(memory?.[1]) * 1024;
-  expect(await krtHere("", ["local", "down", "--state-dir", directory])).toMatchObject({ code: 0 });
-  const shown = ({ wallMs, processorMs }: Cost) => `${Math.round(wallMs)} ms (processor ${Math.round(processorMs)} ms)`;
+  expect(await krtInProcess("", ["local", "down", "--state-dir", directory])).toMatchObject({ code: 0 });
+  const formatCost = ({ wallMs, processorMs }: Cost) =>
+    `${Math.round(wallMs)} ms (processor ${Math.round(processorMs)} ms)`;
   console.log(
-    `start ${shown(start)}; list ${shown(listed)}, by phase ${shown(filtered)}; server ${Math.round(bytes / 2 ** 20)} MiB at most`,
+    `start ${formatCost(start)}; list ${formatCost(listed)}, by phase ${formatCost(filtered)}; server ${Math.round(bytes / 2 ** 20)} MiB at most`,
   );
   expect(bytes).toBeLessThan(memoryBytes);
 });

@@ -8,7 +8,7 @@ import { isTerminal } from "#api/runs/spec.ts";
 import { executingAfterMs } from "#controllers/workflow-run/job/backlog.ts";
 import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "../support/control-plane.ts";
-import { Life } from "../support/life.ts";
+import { ControllerProcess } from "../support/life.ts";
 
 const namespace = "default";
 const count = 300;
@@ -30,17 +30,17 @@ beforeEach(async () => {
     metadata: { name: "bash", namespace },
     spec: { template: { spec: { containers: [{ name: "runtime", image: "x" }] } } },
   });
-  const life = new Life(plane);
-  const begun = process.cpuUsage();
+  const controllerProcess = new ControllerProcess(plane);
+  const startedAt = process.cpuUsage();
   await plane.create(workflowRuns, {
     metadata: { name: "ci", namespace },
     spec: { jobs: { a: fan, b: fan, z: { "runs-on": "bash", needs: ["a", "b"], steps } } },
   });
   await untilRunning(count);
-  startMs = processorMs(begun);
+  startMs = processorMs(startedAt);
   await finish("Failed", count);
   await plane.until(async () => (await phase()) === "Failed");
-  life.end();
+  controllerProcess.end();
   await plane.settle();
 });
 afterEach(() => plane.stop());
@@ -54,7 +54,7 @@ function processorMs(since: NodeJS.CpuUsage): number {
 const children = async () => (await plane.client.of(runs).list({ namespace })).items;
 const open = async () => (await children()).filter(({ status }) => !isTerminal(status?.phase));
 const phase = async () => (await plane.find(workflowRuns, "ci"))?.status?.phase;
-const ask = () =>
+const createAction = () =>
   plane.create(workflowActions, {
     metadata: { name: "again", namespace },
     spec: { workflowRef: { name: "ci" }, action: "Retry" },
@@ -86,49 +86,49 @@ async function finish(phase: "Succeeded" | "Failed", many: number): Promise<void
 
 test("300 failed jobs run again, and the Retry has its result after two status writes", async () => {
   const { counters } = plane.api;
-  const life = new Life(plane);
+  const controllerProcess = new ControllerProcess(plane);
   await plane.settle();
   counters.reset();
-  const begun = process.cpuUsage();
+  const startedAt = process.cpuUsage();
   const virtual = plane.clock.now();
-  await ask();
+  await createAction();
   await plane.until(isAnswered);
-  const answered = processorMs(begun);
+  const responseMs = processorMs(startedAt);
   const statusWrites = counters.count("update", "workflowruns.kruntimes.io", "status");
   await untilRunning(count);
-  const all = processorMs(begun);
+  const all = processorMs(startedAt);
   const waited = plane.clock.now() - virtual;
   console.log(
-    `Retry of ${count} jobs: answered after ${answered.toFixed(0)} ms of processor, all Runs there after ${all.toFixed(0)} ms ` +
+    `Retry of ${count} jobs: answered after ${responseMs.toFixed(0)} ms of processor, all Runs there after ${all.toFixed(0)} ms ` +
       `(at the start ${startMs.toFixed(0)} ms), ${waited} ms of waiting, ${counters.count("create", "runs.kruntimes.io")} Runs and ${counters.count("create", "persistentworkspaces.kruntimes.io")} workspaces created`,
   );
   // One write for the Retry, and one for the pass that starts the first jobs.
   expect(statusWrites).toBeLessThanOrEqual(2);
   expect(waited).toBeLessThan(2000);
   expect(counters.count("create", "runs.kruntimes.io")).toBe(count);
-  life.end();
+  controllerProcess.end();
 });
 
 test.each([2, 60, 310, 590])(
   "after a crash at %i writes, each job has one new Run and one new workspace, and no old Run is running",
   async (writes) => {
-    await ask();
-    const first = new Life(plane, writes);
+    await createAction();
+    const first = new ControllerProcess(plane, writes);
     await plane.until(() => claim().then(() => first.isOver));
-    const second = new Life(plane);
+    const second = new ControllerProcess(plane);
     await plane.until(isAnswered);
     await untilRunning(count);
     await plane.elapse(5000);
-    const made = await children();
+    const created = await children();
     const attempts = (objects: readonly { metadata: Run["metadata"] }[]) =>
       objects.map(({ metadata }) => `${metadata.labels?.[labels.job]} ${metadata.labels?.[labels.attempt]}`).sort();
     const wanted = ["a", "b"]
       .flatMap((id) => Array.from({ length: half }, (_, n) => [`${id}.${n} 1`, `${id}.${n} 2`]))
       .flat()
       .sort();
-    expect(attempts(made)).toEqual(wanted);
+    expect(attempts(created)).toEqual(wanted);
     expect(attempts((await plane.client.of(persistentWorkspaces).list({ namespace })).items)).toEqual(wanted);
-    for (const { metadata, status } of made)
+    for (const { metadata, status } of created)
       expect(isTerminal(status?.phase), metadata.name).toBe(metadata.labels?.[labels.attempt] === "1");
     await finish("Succeeded", count);
     await finish("Succeeded", 1);

@@ -36,8 +36,8 @@ const options = (name = bucket, values = keys) => ({
   clock,
   secret: secretOf(values),
 });
-const put = (...given: Parameters<typeof options>) =>
-  createS3Store(options(...given)).put({ runUid: "u", name: "a" }, stream("x"), { maxBytes: 1 });
+const put = (...args: Parameters<typeof options>) =>
+  createS3Store(options(...args)).put({ runUid: "u", name: "a" }, stream("x"), { maxBytes: 1 });
 
 test("the server's errors are understood", async () => {
   await expect(put("missing")).rejects.toThrow("bucket missing does not exist");

@@ -7,7 +7,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { orNothing } from "#kube/or-nothing.ts";
-import { AgentWorld } from "../support/agent-world.ts";
+import { AgentFixture } from "../support/agent-world.ts";
 
 /** Called before and after each system call with which the agent changes or opens something. */
 const system = vi.hoisted(() => ({ watcher: (_name: string, _when: "before" | "after") => {} }));
@@ -22,10 +22,10 @@ vi.mock("node:fs/promises", async (original) => {
       const result = await call(...args);
       try {
         system.watcher(name, "after");
-      } catch (death) {
+      } catch (crashPoint) {
         // A process's open files are closed when it dies.
         if (name === "open" || name === "opendir") await (result as { close(): Promise<void> }).close();
-        throw death;
+        throw crashPoint;
       }
       return result;
     };
@@ -34,53 +34,53 @@ vi.mock("node:fs/promises", async (original) => {
 
 const namespace = "default";
 let base = "";
-let world: AgentWorld | undefined;
+let fixture: AgentFixture | undefined;
 afterEach(async () => {
   system.watcher = () => {};
   await end();
 });
 
 async function end(): Promise<void> {
-  world?.crash();
-  world?.api.close();
-  world = undefined;
+  fixture?.crash();
+  fixture?.api.close();
+  fixture = undefined;
   if (base !== "") await rm(base, { recursive: true, force: true });
 }
 
 /** Creates a volume with the workspace `doomed`, a second workspace and a Run's files, plus data outside the volume. */
-async function arrange(depth: number): Promise<{ world: AgentWorld; root: string }> {
+async function arrange(depth: number): Promise<{ fixture: AgentFixture; root: string }> {
   base = await mkdtemp(join(tmpdir(), "krt-removal-"));
   const root = join(base, "workspace");
-  const doomed = join(root, "persistent/doomed");
+  const removedPath = join(root, "persistent/doomed");
   await mkdir(root);
-  const made = new AgentWorld({ files: await openSystemFiles(root) });
-  world = made;
+  const newFixture = new AgentFixture({ files: await openSystemFiles(root) });
+  fixture = newFixture;
   // Pods may share a volume. This Run is running in another Pod.
-  const { metadata } = await made.createRun("elsewhere");
+  const { metadata } = await newFixture.createRun("elsewhere");
   for (const name of ["outside", "workspace/persistent/beside/.kruntimes", `workspace/runs/${metadata.uid}/src`]) {
     await mkdir(join(base, name), { recursive: true });
     await writeFile(join(base, name, "file"), name);
   }
-  await mkdir(join(doomed, ".kruntimes"), { recursive: true });
-  await mkdir(join(doomed, "empty"));
-  await mkdir(join(doomed, "full/locked"), { recursive: true });
-  await writeFile(join(doomed, "full/locked/file"), "x", { mode: 0o400 });
-  await link(join(base, "outside/file"), join(doomed, "full/hard"));
-  await symlink("../../../outside", join(doomed, "full/out"));
-  await symlink("../beside", join(doomed, "beside"));
-  await symlink("nowhere", join(doomed, "dangling"));
+  await mkdir(join(removedPath, ".kruntimes"), { recursive: true });
+  await mkdir(join(removedPath, "empty"));
+  await mkdir(join(removedPath, "full/locked"), { recursive: true });
+  await writeFile(join(removedPath, "full/locked/file"), "x", { mode: 0o400 });
+  await link(join(base, "outside/file"), join(removedPath, "full/hard"));
+  await symlink("../../../outside", join(removedPath, "full/out"));
+  await symlink("../beside", join(removedPath, "beside"));
+  await symlink("nowhere", join(removedPath, "dangling"));
   if (depth > 0) {
     const deep = Array.from({ length: depth }, () => "d").join("/");
-    await mkdir(join(doomed, deep), { recursive: true });
-    await writeFile(join(doomed, deep, "bottom"), "x");
+    await mkdir(join(removedPath, deep), { recursive: true });
+    await writeFile(join(removedPath, deep, "bottom"), "x");
   }
-  await chmod(join(doomed, "full/locked"), 0o500);
-  for (const name of ["beside", "doomed"]) await made.createWorkspace(name);
-  return { world: made, root };
+  await chmod(join(removedPath, "full/locked"), 0o500);
+  for (const name of ["beside", "doomed"]) await newFixture.createWorkspace(name);
+  return { fixture: newFixture, root };
 }
 
 const workspace = (name: string): Promise<PersistentWorkspace | undefined> =>
-  orNothing((world as AgentWorld).client.of(persistentWorkspaces).get({ name, namespace }));
+  orNothing((fixture as AgentFixture).client.of(persistentWorkspaces).get({ name, namespace }));
 
 /** Lists the path, type, mode and content of everything under a directory, except the doomed workspace. */
 async function contentOf(directory: string, from = directory): Promise<string[]> {
@@ -89,14 +89,14 @@ async function contentOf(directory: string, from = directory): Promise<string[]>
     const path = join(directory, name);
     if (path.endsWith("persistent/doomed")) continue;
     const info = await lstat(path);
-    const shown = `${relative(from, path)} ${(info.mode & 0o7777).toString(8)}`;
-    if (info.isDirectory()) found.push(`${shown} /`, ...(await contentOf(path, from)));
-    else found.push(`${shown} ${await readFile(path, "utf8")}`);
+    const description = `${relative(from, path)} ${(info.mode & 0o7777).toString(8)}`;
+    if (info.isDirectory()) found.push(`${description} /`, ...(await contentOf(path, from)));
+    else found.push(`${description} ${await readFile(path, "utf8")}`);
   }
   return found;
 }
 
-interface Death {
+interface CrashPoint {
   /** The zero-based index among the calls whose names match. */
   readonly target: number;
   readonly among?: RegExp;
@@ -106,38 +106,38 @@ interface Death {
 }
 
 /** Kills the agent at the given call, and lets another agent continue. Returns which call it was, if there was one. */
-async function killAt({ target, among = /./, when, depth = 0 }: Death): Promise<string | undefined> {
-  const { world: made, root } = await arrange(depth);
+async function killAt({ target, among = /./, when, depth = 0 }: CrashPoint): Promise<string | undefined> {
+  const { fixture: newFixture, root } = await arrange(depth);
   const before = await contentOf(base);
   const { uid } = (await workspace("beside"))?.metadata ?? {};
-  let seen = 0;
+  let callCount = 0;
   let killedAt: string | undefined;
   let removing = false;
   const point = (name: string, where: "before" | "after") => {
-    if (!removing || killedAt !== undefined || where !== when || !among.test(name) || seen++ !== target) return;
+    if (!removing || killedAt !== undefined || where !== when || !among.test(name) || callCount++ !== target) return;
     killedAt = name;
-    made.crash();
+    newFixture.crash();
     // A dead process neither makes its next call nor sees the result of its last one.
     throw new Error("the agent is dead");
   };
   system.watcher = (name, where) => point(`system ${name}`, where);
-  made.watcher = (name, where) => {
+  newFixture.watcher = (name, where) => {
     if (!/^(api|files)/.test(name)) return;
     try {
       point(name, where);
     } catch {
-      // The world ends the agent's calls itself.
+      // The fixture ends the agent's calls itself.
     }
   };
-  made.start();
-  await made.until(() => made.agent?.ready === true);
+  newFixture.start();
+  await newFixture.until(() => newFixture.agent?.ready === true);
   removing = true;
-  await made.client.of(persistentWorkspaces).delete({ name: "doomed", namespace });
-  await made.until(async () => killedAt !== undefined || (await workspace("doomed")) === undefined);
+  await newFixture.client.of(persistentWorkspaces).delete({ name: "doomed", namespace });
+  await newFixture.until(async () => killedAt !== undefined || (await workspace("doomed")) === undefined);
   system.watcher = () => {};
   if (killedAt !== undefined) {
-    made.start();
-    await made.until(async () => (await workspace("doomed")) === undefined);
+    newFixture.start();
+    await newFixture.until(async () => (await workspace("doomed")) === undefined);
   }
   const label = `killed ${when} call ${target}, ${killedAt}`;
   expect([label, await readdir(join(root, "persistent"))]).toEqual([label, ["beside"]]);

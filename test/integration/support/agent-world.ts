@@ -47,7 +47,7 @@ export type Watcher = (point: string, when: "before" | "after") => void;
  * One Pod with a real agent on the embedded API server, in virtual time. The executor is simulated, and files and artifacts are
  * in memory unless volumes are given. All of them outlive the agent, as in a Pod.
  */
-export class AgentWorld {
+export class AgentFixture {
   readonly clock = new VirtualClock();
   readonly random = seededRandom(7);
   readonly api: ApiServer;
@@ -218,12 +218,12 @@ export class AgentWorld {
 
   /** A workspace that is bound to this Pod. */
   async createWorkspace(name: string): Promise<PersistentWorkspace> {
-    const made = await this.client.of(persistentWorkspaces).create({
+    const created = await this.client.of(persistentWorkspaces).create({
       metadata: { name, namespace, finalizers: ["kruntimes.io/persistent-workspace-cleanup"] },
       spec: { runtime: "bash" },
     });
     const status = { phase: "Bound" as const, boundPod: pod.name, boundPodUID: pod.uid };
-    return this.client.of(persistentWorkspaces).update({ ...made, status }, "status");
+    return this.client.of(persistentWorkspaces).update({ ...created, status }, "status");
   }
 
   /** Advances time one timer at a time until `holds` is true. Fails after the given virtual milliseconds. */

@@ -86,8 +86,8 @@ export class ControlPlane {
     object: New<NoInfer<T>>,
     ...statuses: readonly NonNullable<T["status"]>[]
   ): Promise<T> {
-    let made = await this.client.of(resource).create(object);
-    for (const status of statuses) made = await this.client.of(resource).update({ ...made, status }, "status");
-    return made;
+    let created = await this.client.of(resource).create(object);
+    for (const status of statuses) created = await this.client.of(resource).update({ ...created, status }, "status");
+    return created;
   }
 }

@@ -96,15 +96,15 @@ function serve(base: string, request: IncomingMessage, response: ServerResponse)
   const chunks: Buffer[] = [];
   backend.stdout.on("data", (chunk: Buffer) => chunks.push(chunk));
   backend.once("close", () => {
-    const answer = Buffer.concat(chunks);
-    const end = answer.indexOf("\r\n\r\n");
-    const headers = answer.subarray(0, end).toString().split("\r\n");
+    const backendOutput = Buffer.concat(chunks);
+    const end = backendOutput.indexOf("\r\n\r\n");
+    const headers = backendOutput.subarray(0, end).toString().split("\r\n");
     let status = 200;
     for (const [name = "", value = ""] of headers.map((line) => line.split(/: (.*)/s))) {
       if (name.toLowerCase() === "status") status = Number.parseInt(value, 10);
       else response.setHeader(name, value);
     }
-    response.writeHead(status).end(answer.subarray(end + 4));
+    response.writeHead(status).end(backendOutput.subarray(end + 4));
   });
 }
 

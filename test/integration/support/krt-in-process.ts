@@ -11,7 +11,7 @@ import { systemClock, systemRandom } from "#system/adapters.ts";
 import { componentEntry, programOf } from "./entry.ts";
 
 /** A command's exit code and output. */
-export interface Ended {
+export interface KrtResult {
   readonly code: number;
   readonly out: string;
   readonly err: string;
@@ -22,11 +22,11 @@ export interface Ended {
  *
  * @param change overrides for the environment, such as input, answers and interrupts
  */
-export async function krtHere(
+export async function krtInProcess(
   kubeconfig: string,
   args: readonly string[],
   change: Partial<Environment> = {},
-): Promise<Ended> {
+): Promise<KrtResult> {
   const { env, out, err } = fakeEnvironment();
   const code = await runCommand([...args], {
     ...env,

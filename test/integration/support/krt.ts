@@ -7,7 +7,7 @@ import { programOf } from "./entry.ts";
 export const root = resolve(import.meta.dirname, "../../..");
 
 /** A command's exit status and complete output. */
-export interface Ended {
+export interface KrtResult {
   readonly code: number | null;
   readonly out: string;
   readonly err: string;
@@ -24,7 +24,7 @@ interface Options {
 /** A separate `krt` process with a dedicated temporary directory. */
 export class Krt {
   readonly child: ChildProcess;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<KrtResult>;
   /** The directory that holds its state directories. */
   readonly temporary: string;
   #out = "";
@@ -32,7 +32,7 @@ export class Krt {
   readonly #listeners = new Set<() => void>();
 
   private constructor(temporary: string, args: readonly string[], { cwd, input, env: own }: Required<Options>) {
-    const begun = performance.now();
+    const startedAt = performance.now();
     this.temporary = temporary;
     const env = { ...process.env, ...own, TMPDIR: temporary, NO_COLOR: "1", LC_ALL: "C" };
     this.child = spawn(process.execPath, [programOf("krt"), ...args], { cwd, env });
@@ -45,7 +45,9 @@ export class Krt {
       this.#err += text;
     });
     this.ended = new Promise((done) => {
-      this.child.once("close", (code) => done({ code, out: this.#out, err: this.#err, ms: performance.now() - begun }));
+      this.child.once("close", (code) =>
+        done({ code, out: this.#out, err: this.#err, ms: performance.now() - startedAt }),
+      );
     });
   }
 

@@ -9,7 +9,7 @@ import { seededRandom } from "#system/testing/seeded-random.ts";
 import type { ControlPlane } from "./control-plane.ts";
 
 /** One lifetime of the controllers, which ends at a write. Only stored state survives it. */
-export class Life {
+export class ControllerProcess {
   readonly #ending = new AbortController();
   #writesLeft: number;
 
@@ -24,21 +24,26 @@ export class Life {
     recorder?: ControllerDeps["recorder"],
   ) {
     this.#writesLeft = writes;
-    const line = memoryTransport(plane.api, plane.clock);
+    const transport = memoryTransport(plane.api, plane.clock);
     const dead = () => new TransportError("the process is dead");
-    const dying: Transport = {
-      ...line,
+    const crashingTransport: Transport = {
+      ...transport,
       request: async (request) => {
         if (this.#ending.signal.aborted) throw dead();
         if (request.method !== "GET" && this.#writesLeft-- <= 0) {
           this.#ending.abort();
           throw dead();
         }
-        return line.request(request);
+        return transport.request(request);
       },
-      stream: line.stream.bind(line),
+      stream: transport.stream.bind(transport),
     } as Transport;
-    const common = { client: createClient(dying), clock: plane.clock, random: seededRandom(7), logger: silentLogger };
+    const common = {
+      client: createClient(crashingTransport),
+      clock: plane.clock,
+      random: seededRandom(7),
+      logger: silentLogger,
+    };
     const deps = { ...common, ...(recorder !== undefined && { recorder }) };
     const informers = createInformers(deps);
     const controllers = [

@@ -19,7 +19,7 @@ const crds = readdirSync("crds").map((file) => parse(readFileSync(`crds/${file}`
 export const namespace = "default";
 
 /** The scheduler and the embedded API server in virtual time, with pool objects as the controllers would create them. */
-export class World {
+export class SchedulerFixture {
   readonly clock = new VirtualClock();
   readonly random = seededRandom(1);
   readonly server = createApiServer({ crds, clock: this.clock, random: this.random });
@@ -44,7 +44,7 @@ export class World {
 
   /** Runs all work that is ready without advancing time. A Run's sources pass through several promises. */
   async settle(): Promise<void> {
-    for (let turn = 0; turn < 20; turn++) await this.clock.elapse(0);
+    for (let tick = 0; tick < 20; tick++) await this.clock.elapse(0);
   }
 
   async elapse(ms: number): Promise<void> {
@@ -97,9 +97,9 @@ export class World {
   /** A Runtime with ready Pods `p1`, `p2`, ... */
   async pool(count: number, runsPerPod = 2): Promise<Pod[]> {
     const set = await this.replicaSet(await this.runtime("bash", runsPerPod));
-    const made: Pod[] = [];
-    for (let i = 1; i <= count; i++) made.push(await this.pod(set, `p${i}`, runsPerPod));
-    return made;
+    const created: Pod[] = [];
+    for (let i = 1; i <= count; i++) created.push(await this.pod(set, `p${i}`, runsPerPod));
+    return created;
   }
 
   async run(name: string, spec: Partial<RunSpec> = {}, own: Record<string, string> = {}): Promise<Run> {
@@ -110,10 +110,10 @@ export class World {
   }
 
   async boundWorkspace(name: string, pod: Pod): Promise<PersistentWorkspace> {
-    const made = await this.client
+    const created = await this.client
       .of(persistentWorkspaces)
       .create({ metadata: { name, namespace }, spec: { runtime: "bash" } });
-    return this.setWorkspace(made, {
+    return this.setWorkspace(created, {
       phase: "Bound",
       runtime: "bash",
       boundPod: pod.metadata.name,

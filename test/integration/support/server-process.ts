@@ -47,9 +47,9 @@ export class ServerProcess {
   }
 
   async usage(): Promise<Usage> {
-    const answer = once(this.#child, "message");
+    const response = once(this.#child, "message");
     this.#child.send("usage");
-    return ((await answer)[0] as { usage: Usage }).usage;
+    return ((await response)[0] as { usage: Usage }).usage;
   }
 
   /** Ends the process with `kill -9` or a graceful stop. */

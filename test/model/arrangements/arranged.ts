@@ -5,7 +5,7 @@ export interface Event {
 }
 
 /** The objects around a statechart's subject on the embedded API server, with the real components running. */
-export interface Stage {
+export interface Fixture {
   /** Advances time one timer at a time until the condition holds. Fails after the given virtual milliseconds. */
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void>;
   /** Returns the subject's state in the API server, or undefined if the statechart is not stored. */
@@ -14,12 +14,12 @@ export interface Stage {
 }
 
 /** One environment in which the paths of a statechart are played. */
-export interface Scene<S extends Stage = Stage, E extends Event = Event> {
-  /** Describes the scene in test names. */
+export interface Scenario<S extends Fixture = Fixture, E extends Event = Event> {
+  /** Describes the scenario in test names. */
   readonly name: string;
   /** The subject before the first event. */
   readonly start: AnyMachineSnapshot;
-  /** Set if the scene has other subjects of the same statechart, whose transitions are also recorded. */
+  /** Set if the scenario has other subjects of the same statechart, whose transitions are also recorded. */
   readonly hasNeighbours?: true;
   /** Returns the events that can be triggered in this snapshot. */
   events(snapshot: AnyMachineSnapshot): readonly E[];
@@ -32,30 +32,33 @@ export interface Scene<S extends Stage = Stage, E extends Event = Event> {
  * Describes how to make the real components fire each event of a statechart, by changing the objects that they watch instead of
  * calling them. An event without an arrangement is a compile error.
  */
-export interface Arrangements<S extends Stage, E extends Event> {
-  readonly scenes: readonly Scene<S, E>[];
+export interface Arrangements<S extends Fixture, E extends Event> {
+  readonly scenarios: readonly Scenario<S, E>[];
   /** Creates the condition that the observer turns into the event. Does nothing if the event follows automatically. */
-  readonly arrange: { readonly [T in E["type"]]: (stage: S, event: Extract<E, { type: T }>) => Promise<void> | void };
+  readonly arrange: { readonly [T in E["type"]]: (fixture: S, event: Extract<E, { type: T }>) => Promise<void> | void };
 }
 
 /** The {@link Arrangements} of any statechart. */
 export interface AnyArrangements {
   readonly events: readonly string[];
-  readonly scenes: readonly Scene[];
-  perform(stage: Stage, event: Event): Promise<void>;
+  readonly scenarios: readonly Scenario[];
+  perform(fixture: Fixture, event: Event): Promise<void>;
 }
 
 /** Erases a statechart's types, so that code can loop over all statecharts. */
-export function arranged<S extends Stage, E extends Event>({ scenes, arrange }: Arrangements<S, E>): AnyArrangements {
-  const by = arrange as unknown as Readonly<Record<string, (stage: S, event: E) => Promise<void> | void>>;
+export function arranged<S extends Fixture, E extends Event>({
+  scenarios,
+  arrange,
+}: Arrangements<S, E>): AnyArrangements {
+  const by = arrange as unknown as Readonly<Record<string, (fixture: S, event: E) => Promise<void> | void>>;
   return {
     events: Object.keys(arrange),
-    scenes: scenes as readonly Scene[],
-    async perform(stage, event) {
+    scenarios: scenarios as readonly Scenario[],
+    async perform(fixture, event) {
       const arrangement = by[event.type];
       if (arrangement === undefined) throw new RangeError(`${event.type} has no arrangement`);
-      // A statechart's scenes build the stages that its arrangements expect.
-      await arrangement(stage as S, event as E);
+      // A statechart's scenarios build the fixtures that its arrangements expect.
+      await arrangement(fixture as S, event as E);
     },
   };
 }

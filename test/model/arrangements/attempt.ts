@@ -7,10 +7,10 @@ import { runLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { type AttemptEvent, newAttempt } from "#machines/attempt/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-world.ts";
 import { timestamp } from "#util/time.ts";
 import { artifact } from "../samples/samples.ts";
-import { arranged, type Scene, type Stage } from "./arranged.ts";
+import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
 import { until } from "./until.ts";
@@ -18,7 +18,7 @@ import { until } from "./until.ts";
 const name = "subject";
 const message = "text for people";
 /** A third-party finalizer that keeps a deleted Run visible. */
-const keeper = "test.example.com/keep";
+const keepFinalizer = "test.example.com/keep";
 
 /** The gate for each state of an attempt. The attempt stays in the state while the gate is closed. */
 const gateOf: Readonly<Record<string, string>> = {
@@ -37,15 +37,15 @@ const gateOf: Readonly<Record<string, string>> = {
 };
 
 /** One agent with one Run. The attempt stays in each state until the next arrangement. */
-class AttemptStage implements Stage {
-  readonly world = new AgentWorld();
+class AttemptFixture implements Fixture {
+  readonly agentFixture = new AgentFixture();
   readonly gates = new Gates();
   #run: Run | undefined;
 
   constructor() {
-    this.world.hold = (point) => this.gates.pass(point);
+    this.agentFixture.hold = (point) => this.gates.pass(point);
     // As in a cluster, the response to a write arrives before its watch event.
-    this.world.api.faults.onWatchEvent = () => ({ delayMs: 5 });
+    this.agentFixture.api.faults.onWatchEvent = () => ({ delayMs: 5 });
   }
 
   get uid(): string {
@@ -54,21 +54,23 @@ class AttemptStage implements Stage {
 
   /** Creates a Run with an input to stage, on a ready agent that has not seen it yet. */
   async start(exitCode: number, spec: Partial<RunSpec> = {}): Promise<void> {
-    const { world } = this;
-    const stored = await world.store.put({ runUid: "producer", name: "input" }, bytes("data"), { maxBytes: 100 });
+    const { agentFixture } = this;
+    const stored = await agentFixture.store.put({ runUid: "producer", name: "input" }, bytes("data"), {
+      maxBytes: 100,
+    });
     const ref: ArtifactRef = { name: "input", driver: "Filesystem", type: "File", ...stored };
-    world.programs.set(name, () => ({ durationMs: 10, exitCode }));
-    world.start();
-    await this.until(() => world.agent?.ready === true);
+    agentFixture.programs.set(name, () => ({ durationMs: 10, exitCode }));
+    agentFixture.start();
+    await this.until(() => agentFixture.agent?.ready === true);
     this.gates.close(gateOf.Assigned ?? "");
-    await world.createRun(name, { timeout: "1m", artifactInputs: [{ ref, path: "in" }], ...spec });
-    await this.patch({ metadata: { finalizers: [keeper] } });
-    this.#run = await world.assign(name);
+    await agentFixture.createRun(name, { timeout: "1m", artifactInputs: [{ ref, path: "in" }], ...spec });
+    await this.patch({ metadata: { finalizers: [keepFinalizer] } });
+    this.#run = await agentFixture.assign(name);
     await this.until(() => this.gates.waiting("executor.health") > 0);
   }
 
   /** Advances the attempt from one state to another, and holds it there. */
-  goOn(from: string, to: string): void {
+  advance(from: string, to: string): void {
     this.hold(to);
     if (this.#gateOf(from) !== this.#gateOf(to)) this.gates.open(this.#gateOf(from));
   }
@@ -84,45 +86,45 @@ class AttemptStage implements Stage {
   }
 
   /** Kills only the agent, at the start of the given state. */
-  async dieIn(state: string): Promise<void> {
+  async crashIn(state: string): Promise<void> {
     const order = ["Claiming", "Preparing", "Staging", "Starting", "Executing"];
     let before = "Assigned";
     for (const next of order.slice(0, order.indexOf(state) + 1)) {
-      this.goOn(before, next);
+      this.advance(before, next);
       const gate = gateOf[next] ?? "";
       await this.until(() => this.gates.waiting(gate) > 0);
       before = next;
     }
-    this.world.crash();
+    this.agentFixture.crash();
     this.gates.open(gateOf[state] ?? "");
   }
 
   patch(change: object): Promise<Run> {
-    return this.world.client.of(runs).patch({ name, namespace }, change);
+    return this.agentFixture.client.of(runs).patch({ name, namespace }, change);
   }
 
   /** Deletes the Run, or updates it again if it is already being deleted. */
   async remove(): Promise<void> {
-    const { deletionTimestamp } = (await this.world.run(name)).metadata;
-    if (deletionTimestamp === undefined) await this.world.client.of(runs).delete({ name, namespace });
+    const { deletionTimestamp } = (await this.agentFixture.run(name)).metadata;
+    if (deletionTimestamp === undefined) await this.agentFixture.client.of(runs).delete({ name, namespace });
     else await this.patch({ metadata: { labels: { "test.example.com/touched": "yes" } } });
   }
 
   /** The attempt's files, accessed without the gates. */
   get layout() {
     const workspace = this.#run?.spec.workspace?.name;
-    return runLayout(this.world.files.root, { runUid: this.uid, attempt: 1, ...(workspace && { workspace }) });
+    return runLayout(this.agentFixture.files.root, { runUid: this.uid, attempt: 1, ...(workspace && { workspace }) });
   }
 
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
-    return until(this.world.clock, holds, ms);
+    return until(this.agentFixture.clock, holds, ms);
   }
 
   async state(): Promise<undefined> {}
 
   stop(): void {
-    this.world.crash();
-    this.world.api.close();
+    this.agentFixture.crash();
+    this.agentFixture.api.close();
   }
 }
 
@@ -179,39 +181,39 @@ function eventsIn(snapshot: AnyMachineSnapshot, exitCode: number): AttemptEvent[
   ];
 }
 
-function scene(sceneName: string, exitCode: number): Scene<AttemptStage, AttemptEvent> {
+function scenario(scenarioName: string, exitCode: number): Scenario<AttemptFixture, AttemptEvent> {
   return {
-    name: sceneName,
+    name: scenarioName,
     start: newAttempt(),
     events: (snapshot) => eventsIn(snapshot, exitCode),
     async build() {
-      const stage = new AttemptStage();
-      await stage.start(exitCode);
-      return stage;
+      const fixture = new AttemptFixture();
+      await fixture.start(exitCode);
+      return fixture;
     },
   };
 }
 
 /** The agent died after the claim, and the new agent learns the state from the executor. */
-function afterRestart(execution: "Known" | "NeverStarted" | "Lost"): Scene<AttemptStage, AttemptEvent> {
+function afterRestart(execution: "Known" | "NeverStarted" | "Lost"): Scenario<AttemptFixture, AttemptEvent> {
   return {
     name: `after a restart of the agent, with an execution that is ${execution}`,
     start: newAttempt(),
     events: (snapshot) => (snapshot.value === "Assigned" ? [{ type: "RESUME", execution }] : eventsIn(snapshot, 0)),
     async build() {
-      const stage = new AttemptStage();
-      await stage.start(0);
-      await stage.dieIn(execution === "NeverStarted" ? "Preparing" : "Executing");
+      const fixture = new AttemptFixture();
+      await fixture.start(0);
+      await fixture.crashIn(execution === "NeverStarted" ? "Preparing" : "Executing");
       if (execution === "Lost") {
-        stage.world.clock.advance(1000);
-        stage.world.executor.boot();
+        fixture.agentFixture.clock.advance(1000);
+        fixture.agentFixture.executor.boot();
       }
-      return stage;
+      return fixture;
     },
   };
 }
 
-const pausedSession: Scene<AttemptStage, AttemptEvent> = {
+const pausedSession: Scenario<AttemptFixture, AttemptEvent> = {
   name: "a session that is paused",
   start: newAttempt(),
   events: ({ value }) =>
@@ -219,13 +221,13 @@ const pausedSession: Scene<AttemptStage, AttemptEvent> = {
       ? [{ type: "SAVED", snapshot: artifact("files.tar", "snapshot-1") }]
       : (success[String(value)] ?? []).slice(0, 1),
   async build() {
-    const stage = new AttemptStage();
-    await stage.start(0, { mode: { session: {} } });
-    return stage;
+    const fixture = new AttemptFixture();
+    await fixture.start(0, { mode: { session: {} } });
+    return fixture;
   },
 };
 
-const outlastedDrain = (exitCode: number): Scene<AttemptStage, AttemptEvent> => ({
+const outlastedDrain = (exitCode: number): Scenario<AttemptFixture, AttemptEvent> => ({
   name: `a Run whose workspace must be saved, with exit code ${exitCode}`,
   start: newAttempt(),
   events: ({ value, context }) => [
@@ -237,16 +239,16 @@ const outlastedDrain = (exitCode: number): Scene<AttemptStage, AttemptEvent> => 
     ...(interruptible.includes(String(value)) ? [{ type: "INTERRUPT", reason: "PodDeleted", message } as const] : []),
   ],
   async build() {
-    const stage = new AttemptStage();
-    stage.world.savesWorkspaces = true;
-    await stage.world.createWorkspace(name);
-    await stage.start(exitCode, { workspace: { name } });
-    return stage;
+    const fixture = new AttemptFixture();
+    fixture.agentFixture.savesWorkspaces = true;
+    await fixture.agentFixture.createWorkspace(name);
+    await fixture.start(exitCode, { workspace: { name } });
+    return fixture;
   },
 });
 
 /** Requests a save, and deletes the Pod with too little time for the Run to continue. */
-async function deletePod({ client, clock, identity, agent }: AgentWorld): Promise<void> {
+async function deletePod({ client, clock, identity, agent }: AgentFixture): Promise<void> {
   const workspace = await client.of(persistentWorkspaces).get({ name, namespace });
   const save = { reason: "PodDeletion", request: "last", time: timestamp(clock.now()) } as const;
   await client
@@ -260,10 +262,10 @@ async function deletePod({ client, clock, identity, agent }: AgentWorld): Promis
   void agent?.drain(60_000);
 }
 
-export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
-  scenes: [
-    scene("a program that ends well", 0),
-    scene("a program that ends badly", 3),
+export const attemptArrangements = arranged<AttemptFixture, AttemptEvent>({
+  scenarios: [
+    scenario("a program that ends well", 0),
+    scenario("a program that ends badly", 3),
     pausedSession,
     outlastedDrain(0),
     outlastedDrain(3),
@@ -272,81 +274,82 @@ export const attemptArrangements = arranged<AttemptStage, AttemptEvent>({
     afterRestart("Lost"),
   ],
   arrange: {
-    ADMIT: (stage) => stage.goOn("Assigned", "Claiming"),
-    REFUSE(stage) {
-      stage.world.executor.setHealth({ healthy: false, message });
-      stage.goOn("Assigned", "Reporting");
+    ADMIT: (fixture) => fixture.advance("Assigned", "Claiming"),
+    REFUSE(fixture) {
+      fixture.agentFixture.executor.setHealth({ healthy: false, message });
+      fixture.advance("Assigned", "Reporting");
     },
-    RESUME(stage, { execution }) {
-      stage.hold(execution === "Known" ? "Executing" : execution === "Lost" ? "Killing" : "Preparing");
-      stage.world.start();
+    RESUME(fixture, { execution }) {
+      fixture.hold(execution === "Known" ? "Executing" : execution === "Lost" ? "Killing" : "Preparing");
+      fixture.agentFixture.start();
     },
-    CLAIMED: (stage) => stage.goOn("Claiming", "Preparing"),
-    PREPARED: (stage) => stage.goOn("Preparing", "Staging"),
-    STAGED: (stage) => stage.goOn("Staging", "Starting"),
-    STARTED: (stage) => stage.goOn("Starting", "Executing"),
-    EXIT: (stage, { exitCode }) => stage.goOn("Executing", exitCode === 0 ? "Collecting" : "Salvaging"),
-    async SAVED(stage) {
-      stage.hold("Killing");
-      await stage.patch({ spec: { paused: true } });
+    CLAIMED: (fixture) => fixture.advance("Claiming", "Preparing"),
+    PREPARED: (fixture) => fixture.advance("Preparing", "Staging"),
+    STAGED: (fixture) => fixture.advance("Staging", "Starting"),
+    STARTED: (fixture) => fixture.advance("Starting", "Executing"),
+    EXIT: (fixture, { exitCode }) => fixture.advance("Executing", exitCode === 0 ? "Collecting" : "Salvaging"),
+    async SAVED(fixture) {
+      fixture.hold("Killing");
+      await fixture.patch({ spec: { paused: true } });
     },
-    async COLLECTED(stage, { artifacts }) {
-      if (artifacts > 0) await stage.world.files.writeFile(`${stage.layout.artifacts}/file`, Buffer.from("text"));
-      else await stage.world.files.remove(`${stage.layout.artifacts}/file`);
-      stage.goOn("Collecting", artifacts > 0 ? "Uploading" : "Reporting");
+    async COLLECTED(fixture, { artifacts }) {
+      if (artifacts > 0)
+        await fixture.agentFixture.files.writeFile(`${fixture.layout.artifacts}/file`, Buffer.from("text"));
+      else await fixture.agentFixture.files.remove(`${fixture.layout.artifacts}/file`);
+      fixture.advance("Collecting", artifacts > 0 ? "Uploading" : "Reporting");
     },
-    UPLOADED: (stage) => stage.goOn("Uploading", "Reporting"),
-    FAILED: (stage, { reason }) => fail(stage, reason),
-    async TIMEOUT(stage) {
-      stage.hold("Killing");
+    UPLOADED: (fixture) => fixture.advance("Uploading", "Reporting"),
+    FAILED: (fixture, { reason }) => fail(fixture, reason),
+    async TIMEOUT(fixture) {
+      fixture.hold("Killing");
     },
-    async INTERRUPT(stage) {
-      stage.hold("Killing");
-      await deletePod(stage.world);
+    async INTERRUPT(fixture) {
+      fixture.hold("Killing");
+      await deletePod(fixture.agentFixture);
     },
-    async CANCEL(stage) {
-      stage.hold("Killing");
-      stage.hold("Reporting");
-      await stage.patch({ spec: { termination: { mode: "Immediate", message } } });
+    async CANCEL(fixture) {
+      fixture.hold("Killing");
+      fixture.hold("Reporting");
+      await fixture.patch({ spec: { termination: { mode: "Immediate", message } } });
     },
-    async FENCED(stage) {
-      stage.hold("Killing");
-      await stage.remove();
+    async FENCED(fixture) {
+      fixture.hold("Killing");
+      await fixture.remove();
     },
-    GONE(stage) {
-      stage.hold("Reporting");
-      stage.hold("Salvaging");
+    GONE(fixture) {
+      fixture.hold("Reporting");
+      fixture.hold("Salvaging");
       // Calls that were in progress when the agent was killed also end.
       for (const gate of Object.values(gateOf)) {
-        if (gate === gateOf.Salvaging) stage.gates.letOn(gate);
-        else if (gate !== gateOf.Reporting) stage.gates.open(gate);
+        if (gate === gateOf.Salvaging) fixture.gates.releaseWaiting(gate);
+        else if (gate !== gateOf.Reporting) fixture.gates.open(gate);
       }
     },
-    REPORTED: (stage) => stage.gates.open(gateOf.Reporting ?? ""),
+    REPORTED: (fixture) => fixture.gates.open(gateOf.Reporting ?? ""),
   },
 });
 
 /** Removes something that the current effect needs, so that it fails. */
-async function fail(stage: AttemptStage, reason: RunFailureReason): Promise<void> {
-  const { world, gates, layout } = stage;
+async function fail(fixture: AttemptFixture, reason: RunFailureReason): Promise<void> {
+  const { agentFixture, gates, layout } = fixture;
   switch (reason) {
     case "StartFailed":
-      stage.hold("Reporting");
+      fixture.hold("Reporting");
       return gates.fail("files.makeDirectory", new Error("the disk is full"));
     case "ArtifactInputFailed":
-      stage.hold("Reporting");
-      await world.volume.remove("/artifacts/runs/producer/artifacts/input");
+      fixture.hold("Reporting");
+      await agentFixture.volume.remove("/artifacts/runs/producer/artifacts/input");
       return gates.open("store.open");
     case "AttemptLost":
-      stage.hold("Killing");
-      world.executor.boot();
+      fixture.hold("Killing");
+      agentFixture.executor.boot();
       return gates.open("executor.execute", "executor.watch");
     case "OutputsInvalid":
-      stage.hold("Reporting");
-      await world.files.writeFile(layout.outputs, Buffer.from("nonsense\n"));
+      fixture.hold("Reporting");
+      await agentFixture.files.writeFile(layout.outputs, Buffer.from("nonsense\n"));
       return gates.open("files.readFile");
     case "ArtifactInvalid":
-      stage.hold("Reporting");
+      fixture.hold("Reporting");
       return gates.fail("store.put", new ArtifactInvalidError("it is too large"));
     default:
       throw new RangeError(`no way is known to a failure with ${reason}`);

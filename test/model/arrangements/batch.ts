@@ -6,7 +6,7 @@ import { isTerminal } from "#api/runs/spec.ts";
 import { createBatchController } from "#controllers/batch/controller.ts";
 import { type BatchEvent, type BatchSnapshot, restoreBatch } from "#machines/batch/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { arranged, type Stage } from "./arranged.ts";
+import { arranged, type Fixture } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 
 const ref = { name: "squares", namespace };
@@ -16,7 +16,7 @@ const message = "text for people";
 const completions = 400;
 
 /** The real controller with two chunks. The test has the role of the scheduler and the agents. */
-class BatchStage implements Stage {
+class BatchFixture implements Fixture {
   readonly #plane = new ControlPlane();
   readonly #batches = this.#plane.client.of(batches);
   readonly #runs = this.#plane.client.of(runs);
@@ -130,8 +130,8 @@ const events: Readonly<Record<string, readonly BatchEvent[]>> = {
   Cancelled: [retry],
 };
 
-export const batchArrangements = arranged<BatchStage, BatchEvent>({
-  scenes: [
+export const batchArrangements = arranged<BatchFixture, BatchEvent>({
+  scenarios: [
     {
       name: "a Batch with two chunks",
       start: restoreBatch(undefined),
@@ -139,24 +139,24 @@ export const batchArrangements = arranged<BatchStage, BatchEvent>({
         const { value, context } = snapshot as BatchSnapshot;
         return (context.status.attempt ?? 0) > 1 ? [] : (events[value] ?? []);
       },
-      build: async () => new BatchStage(),
+      build: async () => new BatchFixture(),
     },
     {
       name: "a Batch that allows no failed item",
       start: restoreBatch(undefined),
       events: ({ value }) =>
         ({ Pending: [create], Running: [suspend, tooMany], Suspended: [tooMany] })[String(value)] ?? [],
-      build: async () => new BatchStage({ maxFailedIndexes: 0 }),
+      build: async () => new BatchFixture({ maxFailedIndexes: 0 }),
     },
   ],
   arrange: {
-    CREATED: (stage) => stage.start(),
-    ITEMS_SEEN: (stage, { failed, activeChunks }) =>
-      activeChunks > 0 ? undefined : stage.finish(failed > 0 ? "failed" : "succeeded"),
-    CANCELLED: (stage) => stage.change({ cancel: true }),
-    STORE_CHANGED: (stage) => stage.setStore("second"),
-    CHUNKS_FAILED: (stage) => stage.failOneChunk(),
-    FAILURES_SEEN: (stage) => stage.finish("failed", 1),
-    SPEC_SEEN: (stage, event) => (event === retry ? stage.retry() : stage.change({ suspend: event.suspend })),
+    CREATED: (fixture) => fixture.start(),
+    ITEMS_SEEN: (fixture, { failed, activeChunks }) =>
+      activeChunks > 0 ? undefined : fixture.finish(failed > 0 ? "failed" : "succeeded"),
+    CANCELLED: (fixture) => fixture.change({ cancel: true }),
+    STORE_CHANGED: (fixture) => fixture.setStore("second"),
+    CHUNKS_FAILED: (fixture) => fixture.failOneChunk(),
+    FAILURES_SEEN: (fixture) => fixture.finish("failed", 1),
+    SPEC_SEEN: (fixture, event) => (event === retry ? fixture.retry() : fixture.change({ suspend: event.suspend })),
   },
 });

@@ -4,7 +4,7 @@ import type { ConcurrencyEvent } from "#machines/concurrency/machine.ts";
 import { lifecycle } from "#machines/index.ts";
 import { timestamp } from "#util/time.ts";
 import { afterDeletion, alone, behind, behindQueue, inCycle, pending, queued } from "../samples/concurrency.ts";
-import { arranged, type Scene } from "./arranged.ts";
+import { arranged, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
@@ -16,11 +16,11 @@ const inGroup = (cancels: boolean) => ({
 });
 
 /** Creates another run in the group, a second later. */
-async function other(stage: WorkflowStage, name: string, cancels = false): Promise<void> {
-  const { plane } = stage;
+async function other(fixture: WorkflowStage, name: string, cancels = false): Promise<void> {
+  const { plane } = fixture;
   const later = plane.clock.now() + 1000;
   plane.clock.after(1000, () => {});
-  await stage.until(() => plane.clock.now() >= later);
+  await fixture.until(() => plane.clock.now() >= later);
   await plane.create(workflowRuns, { metadata: { name, namespace }, spec: inGroup(cancels) });
 }
 
@@ -35,7 +35,7 @@ function rejected(
   event: ConcurrencyEvent,
   concurrency: unknown,
   members: ConcurrencyStatus[] = [],
-): Scene<WorkflowStage, ConcurrencyEvent> {
+): Scenario<WorkflowStage, ConcurrencyEvent> {
   return {
     name,
     start: queued,
@@ -43,10 +43,10 @@ function rejected(
     events: ({ value }) => (value === "Pending" ? [event] : []),
     async build() {
       const ci = { concurrency: "parent", jobs: { build: job([step("test")], { concurrency }) } };
-      const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, ({ status }) =>
+      const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, ({ status }) =>
         status?.phase === "Failed" ? "Cancelled" : "Pending",
       );
-      await stage.plane.create(
+      await fixture.plane.create(
         workflowRuns,
         { metadata: { name: "many", namespace }, spec: { workflowRef: { name: "deleted" } } },
         {
@@ -55,14 +55,14 @@ function rejected(
           concurrency: members,
         },
       );
-      await stage.start();
-      return stage;
+      await fixture.start();
+      return fixture;
     },
   };
 }
 
 /** Two runs whose jobs each need the group of the other run. */
-const deadlocked: Scene<WorkflowStage, ConcurrencyEvent> = {
+const deadlocked: Scenario<WorkflowStage, ConcurrencyEvent> = {
   name: "a job that closes a cycle",
   start: queued,
   hasNeighbours: true,
@@ -76,20 +76,20 @@ const deadlocked: Scene<WorkflowStage, ConcurrencyEvent> = {
       },
     });
     const workflows = { ci: nested("a", "b", "2s"), other: nested("b", "a", "1s") };
-    const stage = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows }, ({ status }) =>
+    const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows }, ({ status }) =>
       status?.reason === "ConcurrencyDeadlock" ? "Cancelled" : "Pending",
     );
-    await stage.start();
-    await stage.plane.create(workflowRuns, {
+    await fixture.start();
+    await fixture.plane.create(workflowRuns, {
       metadata: { name: "other", namespace },
       spec: { workflowRef: { name: "other" } },
     });
-    return stage;
+    return fixture;
   },
 };
 
 export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>({
-  scenes: [
+  scenarios: [
     {
       name: "a job behind another one of its group",
       start: lifecycle("concurrency").initial(),
@@ -102,15 +102,15 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
       },
       follows: (_, event) => (event === afterDeletion ? { ...afterDeletion } : undefined),
       async build() {
-        const stage = new WorkflowStage({ spec: inGroup(false) }, ({ status }) =>
+        const fixture = new WorkflowStage({ spec: inGroup(false) }, ({ status }) =>
           status?.reason === "Superseded" ? "Cancelled" : (status?.concurrency?.[0]?.phase ?? "Pending"),
         );
-        await stage.start();
-        await other(stage, "before");
-        await stage.until(
-          async () => (await stage.plane.find(workflowRuns, "before"))?.status?.jobs?.build?.phase === "Running",
+        await fixture.start();
+        await other(fixture, "before");
+        await fixture.until(
+          async () => (await fixture.plane.find(workflowRuns, "before"))?.status?.jobs?.build?.phase === "Running",
         );
-        return stage;
+        return fixture;
       },
     },
     rejected("a group without a name", { type: "SETTINGS_INVALID", message }, "${{ '' }}"),
@@ -124,12 +124,12 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
     deadlocked,
   ],
   arrange: {
-    SETTINGS_INVALID: (stage) => stage.exists(),
-    async GROUP_SEEN(stage, event) {
-      if (event === alone) await finishBefore(stage);
-      else if (event === afterDeletion) await stage.deleteChild(workflowRuns, "before");
-      else if (event === replaced) await other(stage, "later", (await stage.state()) === "InProgress");
-      else await stage.exists();
+    SETTINGS_INVALID: (fixture) => fixture.exists(),
+    async GROUP_SEEN(fixture, event) {
+      if (event === alone) await finishBefore(fixture);
+      else if (event === afterDeletion) await fixture.deleteChild(workflowRuns, "before");
+      else if (event === replaced) await other(fixture, "later", (await fixture.state()) === "InProgress");
+      else await fixture.exists();
     },
   },
 });

@@ -7,15 +7,15 @@ import { createFunctionController } from "#controllers/function/index.ts";
 import { type FunctionEvent, restoreFunction } from "#machines/function/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { afterFailedReplica } from "../samples/function.ts";
-import { arranged, type Stage } from "./arranged.ts";
+import { arranged, type Fixture } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 
 const ref = { name: "greet", namespace };
 /** A third-party finalizer that keeps the object visible after its deletion. */
-const keeper = "test.example.com/keep";
+const keepFinalizer = "test.example.com/keep";
 
 /** The real controller, with the test in the role of the scheduler and the agents. */
-class FunctionStage implements Stage {
+class FunctionFixture implements Fixture {
   readonly #plane = new ControlPlane();
   readonly #functions = this.#plane.client.of(functions);
   readonly #runs = this.#plane.client.of(runs);
@@ -77,7 +77,7 @@ class FunctionStage implements Stage {
   }
 
   async #create(): Promise<void> {
-    const metadata = { ...ref, finalizers: [keeper, functionFinalizer] };
+    const metadata = { ...ref, finalizers: [keepFinalizer, functionFinalizer] };
     await this.#functions.create({ metadata, spec: { template: this.#nextTemplate() } });
   }
 
@@ -105,14 +105,14 @@ function follows({ value }: AnyMachineSnapshot, event: FunctionEvent): FunctionE
   return event.type === "DELETED" ? { type: "FINALIZER_LEFT", unfinished: 0 } : undefined;
 }
 
-export const functionArrangements = arranged<FunctionStage, FunctionEvent>({
-  scenes: [
+export const functionArrangements = arranged<FunctionFixture, FunctionEvent>({
+  scenarios: [
     {
       name: "a Function with one replica",
       start: restoreFunction(undefined),
       events: (snapshot) => [...edits(snapshot), ...(snapshot.value === "Progressing" ? [complete] : [])],
       follows,
-      build: async () => new FunctionStage(),
+      build: async () => new FunctionFixture(),
     },
     {
       name: "a Function whose first replica fails",
@@ -123,23 +123,23 @@ export const functionArrangements = arranged<FunctionStage, FunctionEvent>({
       },
       follows,
       async build() {
-        const stage = new FunctionStage();
-        await stage.revise();
-        await stage.until(async () => (await stage.state()) === "Progressing");
-        return stage;
+        const fixture = new FunctionFixture();
+        await fixture.revise();
+        await fixture.until(async () => (await fixture.state()) === "Progressing");
+        return fixture;
       },
     },
   ],
   arrange: {
-    TEMPLATE_SEEN: (stage) => stage.revise(),
-    async REPLICAS_SEEN(stage, { ready }) {
+    TEMPLATE_SEEN: (fixture) => fixture.revise(),
+    async REPLICAS_SEEN(fixture, { ready }) {
       if (ready.length === 0)
-        return stage.startReplica({ phase: "Failed", reason: "StartFailed", message: "syntax error" });
+        return fixture.startReplica({ phase: "Failed", reason: "StartFailed", message: "syntax error" });
       // After a recovery, the replica has already loaded.
-      if (!stage.hasLoaded) await stage.startReplica({ phase: "Ready" });
-      await stage.endRetired();
+      if (!fixture.hasLoaded) await fixture.startReplica({ phase: "Ready" });
+      await fixture.endRetired();
     },
-    DELETED: (stage) => stage.delete(),
-    FINALIZER_LEFT: (stage) => stage.endRetired(),
+    DELETED: (fixture) => fixture.delete(),
+    FINALIZER_LEFT: (fixture) => fixture.endRetired(),
   },
 });

@@ -21,7 +21,7 @@ export class Gates {
   }
 
   /** Releases the waiting calls, but keeps blocking future calls. */
-  letOn(prefix: string): void {
+  releaseWaiting(prefix: string): void {
     this.#closed.delete(prefix);
     this.#release((held) => held.pass());
     this.#closed.add(prefix);

@@ -36,11 +36,11 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
 };
 
 /** Returns the arrangements that make the real components fire a statechart's events. Missing arrangements fail the run. */
-export function arrangementsOf(chart: string): AnyArrangements {
-  const found = arrangements[chart];
-  if (found === undefined) throw new RangeError(`test/model/arrangements has nothing for the ${chart} chart`);
+export function arrangementsOf(statechart: string): AnyArrangements {
+  const found = arrangements[statechart];
+  if (found === undefined) throw new RangeError(`test/model/arrangements has nothing for the ${statechart} chart`);
   return found;
 }
 
 /** Names of the statecharts that have arrangements, used to find obsolete arrangements. */
-export const arrangedCharts: readonly string[] = Object.keys(arrangements);
+export const arrangedStatecharts: readonly string[] = Object.keys(arrangements);

@@ -5,9 +5,9 @@ import type { JobStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
 import { timestamp } from "#util/time.ts";
-import { arranged, noAction, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeNeeds, arrangeQueue, jobScenes } from "./turns.ts";
+import { arrangeNeeds, arrangeQueue, jobScenarios } from "./turns.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -18,13 +18,13 @@ const workflowRunName = "ci-build-1a2b3c4d";
 const ready: JobWorkflowEvent = { type: "INPUTS_RESOLVED", now };
 const start: JobWorkflowEvent = { type: "DUE", workflowRunName, now };
 const cannotStart: JobWorkflowEvent = { type: "CANNOT_START", reason: "ExpressionFailed", message, now };
-const seen: JobWorkflowEvent = { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" };
+const childSeen: JobWorkflowEvent = { type: "CHILD_SEEN", startTime: "2025-07-06T12:00:03.000000Z" };
 const succeeded: JobWorkflowEvent = { type: "CHILD_SUCCEEDED", now };
 const failed: JobWorkflowEvent = { type: "CHILD_FAILED", reason: "JobFailed", message, now };
 const ended: JobWorkflowEvent = { type: "CHILD_ENDED", now };
 const missing: JobWorkflowEvent = { type: "CHILD_MISSING", now };
 const taken: JobWorkflowEvent = { type: "NAME_TAKEN", workflowRunName: "ci-build-5e6f7a8b", message, now };
-const refused: JobWorkflowEvent = { type: "CHILD_REFUSED", message, now };
+const childRefused: JobWorkflowEvent = { type: "CHILD_REFUSED", message, now };
 const cancel: JobWorkflowEvent = { type: "CANCEL", reason: "TimedOut", message, now };
 const retry: JobWorkflowEvent = { ...failed, retry: { attempts: 2, backoffMs: 0 } };
 
@@ -36,7 +36,7 @@ function events(snapshot: AnyMachineSnapshot): JobWorkflowEvent[] {
     case "Waiting":
       return [ready];
     case "Running":
-      return [...(isSeen ? [] : [seen, refused]), succeeded, failed, missing, taken, cancel];
+      return [...(isSeen ? [] : [childSeen, childRefused]), succeeded, failed, missing, taken, cancel];
     case "Stopping":
       return [ended, missing];
     default:
@@ -47,16 +47,16 @@ function events(snapshot: AnyMachineSnapshot): JobWorkflowEvent[] {
 const follows = (_: AnyMachineSnapshot, event: JobWorkflowEvent) =>
   event.type === "INPUTS_RESOLVED" ? start : undefined;
 
-interface Setting {
+interface ScenarioOptions {
   readonly name: string;
   readonly spec: WorkflowRunSpec;
-  readonly usedUp?: JobStatus;
+  readonly namesExhausted?: JobStatus;
   readonly events: (snapshot: AnyMachineSnapshot) => JobWorkflowEvent[];
   readonly follows?: (snapshot: AnyMachineSnapshot, event: JobWorkflowEvent) => JobWorkflowEvent | undefined;
 }
 
-/** A stage that tracks the child WorkflowRun, whose job `inner` has one step, `test`. */
-class CallStage extends WorkflowStage {
+/** A fixture that tracks the child WorkflowRun, whose job `inner` has one step, `test`. */
+class CallFixture extends WorkflowStage {
   async childName(): Promise<string> {
     await this.until(async () => {
       const name = (await this.job(subject)).workflowRunName;
@@ -78,24 +78,29 @@ class CallStage extends WorkflowStage {
   }
 }
 
-function scene({ name, spec, usedUp, ...setting }: Setting): Scene<CallStage, JobWorkflowEvent> {
+function scenario({
+  name,
+  spec,
+  namesExhausted,
+  ...settings
+}: ScenarioOptions): Scenario<CallFixture, JobWorkflowEvent> {
   return {
     name,
-    start: restoreJobWorkflow(usedUp),
-    events: setting.events,
-    follows: setting.follows ?? follows,
+    start: restoreJobWorkflow(namesExhausted),
+    events: settings.events,
+    follows: settings.follows ?? follows,
     async build() {
       const inner = { inputs: { x: {} }, jobs: { inner: job([step("test")]) } };
-      const stage = new CallStage({ spec, workflows: { inner } }, ({ status }) => {
+      const fixture = new CallFixture({ spec, workflows: { inner } }, ({ status }) => {
         return status?.jobs?.[subject]?.phase ?? "Waiting";
       });
-      await stage.start();
-      if (usedUp !== undefined) {
-        await stage.exists();
-        await stage.childName();
-        await stage.useUpNames(subject);
+      await fixture.start();
+      if (namesExhausted !== undefined) {
+        await fixture.exists();
+        await fixture.childName();
+        await fixture.exhaustNames(subject);
       }
-      return stage;
+      return fixture;
     },
   };
 }
@@ -104,14 +109,14 @@ const timeout = "1m";
 const call = (more: Partial<JobSpec> = {}): JobSpec => ({ uses: "inner", ...more });
 const first = job([step("test")]);
 
-const shared = jobScenes(CallStage, restoreJobWorkflow, call());
+const shared = jobScenarios(CallFixture, restoreJobWorkflow, call());
 
-export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
-  scenes: [
+export const jobWorkflowArrangements = arranged<CallFixture, JobWorkflowEvent>({
+  scenarios: [
     ...shared.needs,
     ...shared.queue(),
     {
-      ...scene({
+      ...scenario({
         name: "a job that continues its child",
         spec: { jobs: { build: call() } },
         events: ({ value }) => (value === "Queued" ? [{ ...start, startTime: timestamp(now) }] : []),
@@ -119,14 +124,14 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
       start: restoreJobWorkflow({ phase: "Queued" }),
       hasNeighbours: true,
     },
-    scene({ name: "a job that is a Workflow", spec: { jobs: { build: call() }, timeout }, events }),
-    scene({
+    scenario({ name: "a job that is a Workflow", spec: { jobs: { build: call() }, timeout }, events }),
+    scenario({
       name: "a job that is a Workflow, without another name",
       spec: { jobs: { build: call() } },
-      usedUp: { phase: "Running", attempt: 1, collision: 100, workflowRunName },
+      namesExhausted: { phase: "Running", attempt: 1, collision: 100, workflowRunName },
       events: ({ value }) => (value === "Running" ? [taken] : []),
     }),
-    scene({
+    scenario({
       name: "a job that is a Workflow and may be tried again",
       spec: { jobs: { build: call({ retry: { attempts: 2 } }) } },
       events: (snapshot) =>
@@ -137,25 +142,25 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
             : [],
       follows: (_, event) => (event.type === "INPUTS_RESOLVED" || event === retry ? start : undefined),
     }),
-    scene({
+    scenario({
       name: "a job whose run times out between two attempts",
       spec: { jobs: { build: call({ retry: { attempts: 2, backoff: "1m" } }) }, timeout: "30s" },
       events: (snapshot) =>
         snapshot.value === "Queued" ? [cancel] : snapshot.value === "Running" ? [retry] : events(snapshot),
     }),
-    scene({
+    scenario({
       name: "a job with a batch whose Runtime does not exist",
       spec: { jobs: { build: { "runs-on": "missing", batch: { completions: 1, run: "true" } } } },
       events: ({ value }) => (value === "Waiting" ? [ready] : [{ type: "RUNTIME_MISSING", message }]),
       follows: (_, event) => (event.type === "INPUTS_RESOLVED" ? { type: "RUNTIME_MISSING", message } : undefined),
     }),
-    scene({
+    scenario({
       name: "a job behind another one",
       spec: { jobs: { first, build: call() }, parallelism: 1, timeout },
       events: ({ value }) => (value === "Waiting" ? [ready] : value === "Queued" ? [cancel] : []),
       follows: () => undefined,
     }),
-    scene({
+    scenario({
       name: "a job that needs another one, and a value that is none",
       spec: { jobs: { first, build: call({ needs: ["first"], with: { x: "${{ fromJSON('{') }}" } }) } },
       events: ({ value }) => (value === "Waiting" ? [cannotStart] : []),
@@ -164,33 +169,33 @@ export const jobWorkflowArrangements = arranged<CallStage, JobWorkflowEvent>({
   arrange: {
     ...arrangeNeeds,
     ...arrangeQueue,
-    INPUTS_RESOLVED: (stage) => stage.exists(),
-    async CANNOT_START(stage) {
-      await stage.exists();
-      await stage.succeed("first", "test");
+    INPUTS_RESOLVED: (fixture) => fixture.exists(),
+    async CANNOT_START(fixture) {
+      await fixture.exists();
+      await fixture.succeed("first", "test");
     },
     RUNTIME_MISSING: noAction,
-    async DUE(stage, { startTime }) {
+    async DUE(fixture, { startTime }) {
       if (startTime === undefined) return;
-      await stage.exists();
-      await stage.setInner({ phase: "Failed", reason: "ExitNonZero", message });
-      await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
-      await stage.ask("Retry");
+      await fixture.exists();
+      await fixture.setInner({ phase: "Failed", reason: "ExitNonZero", message });
+      await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
+      await fixture.ask("Retry");
     },
     CHILD_SEEN: noAction, // after a while
-    CHILD_SUCCEEDED: (stage) => stage.setInner({ phase: "Succeeded" }),
-    CHILD_FAILED: (stage) => stage.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
-    CHILD_ENDED: (stage) => stage.setInner({ phase: "Cancelled", reason: "Cancelled", message }),
-    async CHILD_MISSING(stage) {
-      await stage.deleteChild(workflowRuns, await stage.childName());
+    CHILD_SUCCEEDED: (fixture) => fixture.setInner({ phase: "Succeeded" }),
+    CHILD_FAILED: (fixture) => fixture.setInner({ phase: "Failed", reason: "ExitNonZero", message }),
+    CHILD_ENDED: (fixture) => fixture.setInner({ phase: "Cancelled", reason: "Cancelled", message }),
+    async CHILD_MISSING(fixture) {
+      await fixture.deleteChild(workflowRuns, await fixture.childName());
     },
-    async NAME_TAKEN(stage) {
-      await stage.usurp(workflowRuns, await stage.childName(), { workflowRef: { name: "none" } });
+    async NAME_TAKEN(fixture) {
+      await fixture.occupyName(workflowRuns, await fixture.childName(), { workflowRef: { name: "none" } });
     },
-    async CHILD_REFUSED(stage) {
-      const name = await stage.childName();
-      stage.refuses = workflowRuns.kind;
-      await stage.deleteChild(workflowRuns, name);
+    async CHILD_REFUSED(fixture) {
+      const name = await fixture.childName();
+      fixture.refuses = workflowRuns.kind;
+      await fixture.deleteChild(workflowRuns, name);
     },
   },
 });

@@ -3,9 +3,9 @@ import type { JobStatus, StepStatus, WorkflowRunSpec } from "#api/kinds/workflow
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type JobEvent, restoreJob } from "#machines/job/machine.ts";
 import { archiveOf } from "../samples/samples.ts";
-import { arranged, noAction, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenes, suspensionEvents } from "./turns.ts";
+import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenarios, suspensionEvents } from "./turns.ts";
 import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -45,7 +45,7 @@ const retry = { attempts: 2, backoffMs: 0 };
 const replace: JobEvent = { type: "EMPTY_WORKSPACE_LOST", message, now };
 const taken: JobEvent = { type: "NAME_TAKEN", message, now };
 const missing: JobEvent = { type: "WORKSPACE_MISSING" };
-const refused: JobEvent = { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now };
+const workspaceRefused: JobEvent = { type: "WORKSPACE_REFUSED", reason: "ChildRefused", message, now };
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreJob>).context.status;
 const phasesOf = (snapshot: AnyMachineSnapshot) => statusOf(snapshot).steps?.map(({ phase }) => phase) ?? [];
@@ -84,7 +84,7 @@ function events(snapshot: AnyMachineSnapshot): JobEvent[] {
         steps("Succeeded", "Running"),
         steps("Failed", "Skipped"),
         steps("Succeeded", "Waiting"),
-        ...[replace, missing, taken, refused, cancel],
+        ...[replace, missing, taken, workspaceRefused, cancel],
       ];
     case "Stopping":
       // If the job could run cleanup, a non-cleanup step is skipped when its turn comes.
@@ -95,37 +95,37 @@ function events(snapshot: AnyMachineSnapshot): JobEvent[] {
   }
 }
 
-interface Setting {
+interface ScenarioOptions {
   readonly name: string;
   readonly spec: WorkflowRunSpec;
   readonly hasRuntime?: false;
   /** The job's starting status when no workspace names are left. Defaults to the initial status. */
-  readonly usedUp?: JobStatus;
+  readonly namesExhausted?: JobStatus;
   readonly hasNeighbours?: true;
   readonly events: (snapshot: AnyMachineSnapshot) => JobEvent[];
   readonly follows?: (snapshot: AnyMachineSnapshot, event: JobEvent) => JobEvent | undefined;
 }
 
-function scene(setting: Setting): Scene<WorkflowStage, JobEvent> {
-  const { name, spec, hasRuntime = true, usedUp, hasNeighbours } = setting;
+function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, JobEvent> {
+  const { name, spec, hasRuntime = true, namesExhausted, hasNeighbours } = settings;
   return {
     name,
-    start: restoreJob(usedUp),
+    start: restoreJob(namesExhausted),
     ...(hasNeighbours && { hasNeighbours }),
-    events: setting.events,
-    follows: setting.follows ?? follows,
+    events: settings.events,
+    follows: settings.follows ?? follows,
     async build() {
       const stateOf: ConstructorParameters<typeof WorkflowStage>[1] = ({ status }) =>
         status?.jobs?.[subject]?.phase ?? "Waiting";
-      const stage = new WorkflowStage({ spec, hasRuntime }, stateOf);
-      await stage.start();
-      if (usedUp !== undefined) {
-        await stage.exists();
-        await stage.hasWorkspace(subject);
-        await stage.useUpNames(subject);
-        await stage.hasWorkspace(subject);
+      const fixture = new WorkflowStage({ spec, hasRuntime }, stateOf);
+      await fixture.start();
+      if (namesExhausted !== undefined) {
+        await fixture.exists();
+        await fixture.hasWorkspace(subject);
+        await fixture.exhaustNames(subject);
+        await fixture.hasWorkspace(subject);
       }
-      return stage;
+      return fixture;
     },
   };
 }
@@ -204,23 +204,23 @@ function followsTwice(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent |
   return isEnd ? { ...next, retry } : next;
 }
 
-const continued: Scene<WorkflowStage, JobEvent> = {
+const continued: Scenario<WorkflowStage, JobEvent> = {
   name: "a job that a Retry continues from its failed step",
   start: restoreJob({ phase: "Waiting", attempt: 2, steps: stepsAt(["Succeeded", "Waiting"]) }),
   events: ({ value }) => (value === "Waiting" ? [ready] : []),
   follows: (_, { type }) => (type === "INPUTS_RESOLVED" ? start : undefined),
   async build() {
-    const stage = new WorkflowStage({ spec: alone }, ({ status }) => status?.jobs?.[subject]?.phase);
-    await stage.start();
-    await stage.exists();
-    await stage.setWorkspace(subject, { phase: "Bound", boundPod: "p", boundPodUID: "u" });
-    await stage.succeed(subject, "test");
-    await stage.fail(subject, "package");
-    await stage.until(async () => (await stage.state()) === "Failed");
+    const fixture = new WorkflowStage({ spec: alone }, ({ status }) => status?.jobs?.[subject]?.phase);
+    await fixture.start();
+    await fixture.exists();
+    await fixture.setWorkspace(subject, { phase: "Bound", boundPod: "p", boundPodUID: "u" });
+    await fixture.succeed(subject, "test");
+    await fixture.fail(subject, "package");
+    await fixture.until(async () => (await fixture.state()) === "Failed");
     // The Suspend keeps the job in Waiting until its path begins.
-    await Promise.all([stage.ask("Retry", { retry: { fromFailedStep: true } }), stage.ask("Suspend")]);
-    await stage.until(async () => (await stage.subject()).status?.phase === "Suspended");
-    return stage;
+    await Promise.all([fixture.ask("Retry", { retry: { fromFailedStep: true } }), fixture.ask("Suspend")]);
+    await fixture.until(async () => (await fixture.subject()).status?.phase === "Suspended");
+    return fixture;
   },
 };
 
@@ -241,7 +241,7 @@ const leaveQueue: JobEvent = { type: "QUEUE_SEEN", waitsFor: "Nothing", since: n
 const reachGate = steps("Succeeded", "Suspended", "Waiting");
 
 /** A job whose first step waits behind other work, until it starts, finishes unseen, or is cancelled. */
-const behindOtherWork: Setting = {
+const behindOtherWork: ScenarioOptions = {
   name: "a job that waits for capacity",
   spec: { jobs: { build: gatedLater }, timeout },
   events(snapshot) {
@@ -256,17 +256,17 @@ const behindOtherWork: Setting = {
   },
 };
 
-const shared = jobScenes(WorkflowStage, restoreJob, build);
+const shared = jobScenarios(WorkflowStage, restoreJob, build);
 
 export const jobArrangements = arranged<WorkflowStage, JobEvent>({
-  scenes: [
+  scenarios: [
     ...shared.needs,
     ...shared.queue(),
     shared.suspended,
     shared.backlog,
     continued,
-    scene(behindOtherWork),
-    scene({
+    scenario(behindOtherWork),
+    scenario({
       name: "a job whose Pod must go",
       spec: { jobs: { build: cleaning } },
       events: (snapshot) => {
@@ -276,7 +276,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       },
       follows: followsMove,
     }),
-    scene({
+    scenario({
       name: "a job that waits long at a gate",
       spec: { jobs: { build: gated } },
       events: (snapshot) => {
@@ -287,56 +287,60 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       },
       follows: followsGate,
     }),
-    scene({ name: "a job by itself", spec: alone, events }),
-    scene({
+    scenario({ name: "a job by itself", spec: alone, events }),
+    scenario({
       name: "a job without a Runtime",
       spec: alone,
       hasRuntime: false,
       events: ({ value }) =>
-        value === "Waiting" ? [ready] : value === "Running" ? [replace, missing, taken, refused, cancel] : [],
+        value === "Waiting" ? [ready] : value === "Running" ? [replace, missing, taken, workspaceRefused, cancel] : [],
       follows: followsNothing,
     }),
-    scene({
+    scenario({
       name: "a job without a Runtime and without another name",
       spec: alone,
       hasRuntime: false,
-      usedUp: exhausted("Running", "Waiting", "Waiting"),
+      namesExhausted: exhausted("Running", "Waiting", "Waiting"),
       events: ({ value }) => (value === "Running" ? [replace, taken] : []),
       follows: nothing,
     }),
-    scene({
-      name: "a job at work without another name",
+    scenario({
+      name: "a running job without another name",
       spec: alone,
-      usedUp: exhausted("Running", "Running", "Waiting"),
+      namesExhausted: exhausted("Running", "Running", "Waiting"),
       events: ({ value }) => (value === "Running" ? [replace, taken] : []),
     }),
-    scene({
+    scenario({
       name: "a job behind another one",
       spec: queued,
       hasNeighbours: true,
       events: ({ value }) =>
-        value === "Waiting" ? [ready] : value === "Queued" ? [start, cancel, replace, missing, taken, refused] : [],
+        value === "Waiting"
+          ? [ready]
+          : value === "Queued"
+            ? [start, cancel, replace, missing, taken, workspaceRefused]
+            : [],
       follows: (snapshot, event) => (event.type === "INPUTS_RESOLVED" ? undefined : follows(snapshot, event)),
     }),
-    scene({
+    scenario({
       name: "a job behind another one, without another name",
       spec: queued,
       hasNeighbours: true,
-      usedUp: exhausted("Queued", "Waiting", "Waiting"),
+      namesExhausted: exhausted("Queued", "Waiting", "Waiting"),
       events: ({ value }) => (value === "Queued" ? [replace, taken] : []),
     }),
-    scene({
+    scenario({
       name: "a job that needs another one",
       spec: needing,
       hasNeighbours: true,
       events: ({ value }) => (value === "Waiting" ? [ready, cannotStart] : []),
     }),
-    scene({
+    scenario({
       name: "a job with a time limit",
       spec: hasLimit,
       events: (snapshot) => (snapshot.value === "Running" ? [timeOut] : events(snapshot)),
     }),
-    scene({
+    scenario({
       name: "a job that is suspended while it cleans up",
       spec: hasLimit,
       events: (snapshot) =>
@@ -346,7 +350,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
             ? [timeOut]
             : events(snapshot),
     }),
-    scene({
+    scenario({
       name: "a job whose run times out between two attempts",
       spec: { jobs: { build: { ...build, retry: { attempts: 2, backoff: "1m" } } }, timeout: "30s" },
       events: (snapshot) =>
@@ -357,14 +361,14 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
             : events(snapshot),
       follows: (snapshot, event) => (event.type === "STEPS_FINISHED" ? undefined : followsTwice(snapshot, event)),
     }),
-    scene({
+    scenario({
       name: "a job with a time limit and without a Runtime",
       spec: hasLimit,
       hasRuntime: false,
       events: ({ value }) => (value === "Waiting" ? [ready] : value === "Running" ? [timeOut] : []),
       follows: followsNothing,
     }),
-    scene({
+    scenario({
       name: "a job that cleans up when its time is over",
       spec: { jobs: { build: cleaning } },
       events: (snapshot) => {
@@ -375,19 +379,19 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       },
       follows: followsCleaning,
     }),
-    scene({
+    scenario({
       name: "a job with a gate",
       spec: { jobs: { build: gated }, timeout },
       events: ({ value }) => (value === "Waiting" ? [ready] : value === "Suspended" ? [resumed, cancel] : []),
       follows: followsGate,
     }),
-    scene({
+    scenario({
       name: "a job with a gate and a time limit",
       spec: { jobs: { build: { ...gated, timeout: "30s" } } },
       events: ({ value }) => (value === "Waiting" ? [ready] : value === "Suspended" ? [timeOut] : []),
       follows: followsGate,
     }),
-    scene({
+    scenario({
       name: "a job whose files go while it waits at a gate",
       spec: { jobs: { build: gatedLater }, timeout },
       events: ({ value }) => {
@@ -400,7 +404,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       },
       follows: followsLoss,
     }),
-    scene({
+    scenario({
       name: "a job that may be tried again",
       spec: canRetry,
       events: (snapshot) =>
@@ -409,7 +413,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
           : events(snapshot),
       follows: followsTwice,
     }),
-    scene({
+    scenario({
       name: "a job with an output that its steps do not give",
       spec: { jobs: { build: withOutputs }, timeout },
       events: (snapshot) => events(snapshot).filter(({ type }) => type === "INPUTS_RESOLVED" || type === "STEPS"),
@@ -422,87 +426,87 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
   arrange: {
     ...arrangeNeeds,
     ...arrangeQueue,
-    BACKLOG_SEEN: (stage) => stage.exists(),
-    async QUEUE_SEEN(stage, event) {
+    BACKLOG_SEEN: (fixture) => fixture.exists(),
+    async QUEUE_SEEN(fixture, event) {
       if (event === joinQueue)
-        return stage.setRun(subject, "test", { phase: "Pending", reason: "InsufficientCapacity" });
-      if ((await stage.state()) !== "Suspended") await stage.claim(subject, "test");
+        return fixture.setRun(subject, "test", { phase: "Pending", reason: "InsufficientCapacity" });
+      if ((await fixture.state()) !== "Suspended") await fixture.claim(subject, "test");
     },
     STEPS_FINISHED: noAction,
-    async INPUTS_RESOLVED(stage) {
-      await stage.exists();
-      if ((await stage.subject()).status?.suspended) await stage.ask("Resume");
-      if (hasFirst(stage) && stage.fixture.spec.parallelism === undefined) {
-        await stage.succeed("first", "test", { artifactRefs: [artifact("dist")] });
+    async INPUTS_RESOLVED(fixture) {
+      await fixture.exists();
+      if ((await fixture.subject()).status?.suspended) await fixture.ask("Resume");
+      if (hasFirst(fixture) && fixture.options.spec.parallelism === undefined) {
+        await fixture.succeed("first", "test", { artifactRefs: [artifact("dist")] });
       }
     },
-    async CANNOT_START(stage) {
-      await stage.exists();
-      await stage.succeed("first", "test");
+    async CANNOT_START(fixture) {
+      await fixture.exists();
+      await fixture.succeed("first", "test");
     },
-    async DUE(stage) {
-      if (stage.fixture.spec.parallelism !== undefined) await stage.succeed("first", "test");
+    async DUE(fixture) {
+      if (fixture.options.spec.parallelism !== undefined) await fixture.succeed("first", "test");
     },
-    async STEPS(stage, event) {
-      if (event === resumed) return stage.ask("Resume");
-      if (stage.fixture.spec.jobs?.build?.steps?.[0]?.suspend !== undefined) return; // by itself
+    async STEPS(fixture, event) {
+      if (event === resumed) return fixture.ask("Resume");
+      if (fixture.options.spec.jobs?.build?.steps?.[0]?.suspend !== undefined) return; // follows automatically
       switch (event.steps.map(({ phase }) => phase).join(" ")) {
         case "Succeeded Running":
         case "Succeeded Suspended Waiting":
-          return stage.succeed(subject, "test");
+          return fixture.succeed(subject, "test");
         case "Succeeded Succeeded":
-          return stage.succeed(subject, "package");
+          return fixture.succeed(subject, "package");
         case "Failed Skipped":
-          return stage.fail(subject, "test");
+          return fixture.fail(subject, "test");
         case "Cancelled Waiting":
         case "Cancelled Skipped":
         case "Cancelled Running":
-          return stage.cancelled(subject, "test");
+          return fixture.cancelled(subject, "test");
         case "Cancelled Succeeded":
-          return stage.succeed(subject, "package");
+          return fixture.succeed(subject, "package");
         case "Succeeded Waiting":
           // The files are lost while the first step is running, so the second step cannot start.
-          await stage.claim(subject, "test");
-          await stage.loseWorkspace(subject);
-          return stage.succeed(subject, "test");
+          await fixture.claim(subject, "test");
+          await fixture.loseWorkspace(subject);
+          return fixture.succeed(subject, "test");
         default:
-          return; // by itself
+          return; // follows automatically
       }
     },
     STEPS_ENDED: noAction,
-    async WORKSPACE_LOST(stage, event) {
-      if (event === lostAtGate) await stage.loseWorkspace(subject);
+    async WORKSPACE_LOST(fixture, event) {
+      if (event === lostAtGate) await fixture.loseWorkspace(subject);
     },
-    EMPTY_WORKSPACE_LOST: (stage) => stage.loseWorkspace(subject),
-    async WORKSPACE_MISSING(stage) {
-      await stage.hasWorkspace(subject);
-      await stage.deleteChild(persistentWorkspaces, await stage.workspaceName(subject));
+    EMPTY_WORKSPACE_LOST: (fixture) => fixture.loseWorkspace(subject),
+    async WORKSPACE_MISSING(fixture) {
+      await fixture.hasWorkspace(subject);
+      await fixture.deleteChild(persistentWorkspaces, await fixture.workspaceName(subject));
     },
-    async NAME_TAKEN(stage) {
-      await stage.hasWorkspace(subject);
-      await stage.usurp(persistentWorkspaces, await stage.workspaceName(subject));
+    async NAME_TAKEN(fixture) {
+      await fixture.hasWorkspace(subject);
+      await fixture.occupyName(persistentWorkspaces, await fixture.workspaceName(subject));
     },
-    async WORKSPACE_REFUSED(stage) {
-      await stage.hasWorkspace(subject);
-      stage.refuses = persistentWorkspaces.kind;
-      await stage.deleteChild(persistentWorkspaces, await stage.workspaceName(subject));
+    async WORKSPACE_REFUSED(fixture) {
+      await fixture.hasWorkspace(subject);
+      fixture.refuses = persistentWorkspaces.kind;
+      await fixture.deleteChild(persistentWorkspaces, await fixture.workspaceName(subject));
     },
-    WORKSPACE_SAVED: (stage, { archive }) =>
-      stage.setWorkspace(subject, { ...bound, save: { ...save, request: "save", archive } }),
-    SAVE_PROBLEM: (stage) => stage.setWorkspace(subject, { ...bound, save: { ...save, error: message } }),
-    async RESTORE_DUE(stage) {
-      const key = { namespace, name: await stage.workspaceName(subject) };
-      await stage.plane.client.of(persistentWorkspaces).patch(key, { metadata: { finalizers: null } });
+    WORKSPACE_SAVED: (fixture, { archive }) =>
+      fixture.setWorkspace(subject, { ...bound, save: { ...save, request: "save", archive } }),
+    SAVE_PROBLEM: (fixture) => fixture.setWorkspace(subject, { ...bound, save: { ...save, error: message } }),
+    async RESTORE_DUE(fixture) {
+      const key = { namespace, name: await fixture.workspaceName(subject) };
+      await fixture.plane.client.of(persistentWorkspaces).patch(key, { metadata: { finalizers: null } });
     },
     RESTORE_STARTED: noAction,
-    async GATE_WAITING(stage) {
-      await stage.pool.enableSaving();
-      await stage.setWorkspace(subject, bound);
-      await stage.plane.elapse(599_000);
+    async GATE_WAITING(fixture) {
+      await fixture.pool.enableSaving();
+      await fixture.setWorkspace(subject, bound);
+      await fixture.plane.elapse(599_000);
     },
     TIME_OUT: noAction,
     SUSPENSION_SEEN: arrangeSuspension,
   },
 });
 
-const hasFirst = ({ fixture }: WorkflowStage): boolean => fixture.spec.jobs?.first !== undefined;
+const hasFirst = ({ options }: WorkflowStage): boolean => options.spec.jobs?.first !== undefined;

@@ -10,18 +10,18 @@ import { type PersistentWorkspaceEvent, restorePersistentWorkspace } from "#mach
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
 import { archiveOf } from "../samples/samples.ts";
-import { arranged, noAction, type Scene, type Stage } from "./arranged.ts";
+import { arranged, type Fixture, noAction, type Scenario } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 
 const name = "ws";
 const message = "text for people";
 const podName = "runtime-bash-1-0";
 /** A third-party finalizer that keeps the object visible after its deletion. */
-const keeper = "test.example.com/keep";
+const keepFinalizer = "test.example.com/keep";
 
 type Sample<T extends PersistentWorkspaceEvent["type"]> = Extract<PersistentWorkspaceEvent, { type: T }>;
 
-interface WorkspaceFixture {
+interface WorkspaceFixtureOptions {
   readonly ttlSeconds?: number;
   readonly spec?: Pick<PersistentWorkspaceSpec, "mode" | "bindingMode" | "pod" | "restoreFrom">;
   readonly finalizers?: readonly string[];
@@ -29,16 +29,16 @@ interface WorkspaceFixture {
   readonly loses?: (request: FaultRequest) => boolean;
 }
 
-class WorkspaceStage implements Stage {
+class WorkspaceFixture implements Fixture {
   readonly plane = new ControlPlane();
   readonly pool = new Pool(this.plane.client);
-  readonly #fixture: WorkspaceFixture;
+  readonly #options: WorkspaceFixtureOptions;
   #users: string[] = [];
-  #made = 0;
+  #created = 0;
 
-  constructor(fixture: WorkspaceFixture) {
-    this.#fixture = fixture;
-    let { loses } = fixture;
+  constructor(options: WorkspaceFixtureOptions) {
+    this.#options = options;
+    let { loses } = options;
     this.plane.api.faults.onRequest = (request) => {
       if (!loses?.(request)) return undefined;
       loses = undefined;
@@ -53,9 +53,9 @@ class WorkspaceStage implements Stage {
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.plane.find(persistentWorkspaces, name)) !== undefined) return;
-    const { ttlSeconds, finalizers = [], spec } = this.#fixture;
+    const { ttlSeconds, finalizers = [], spec } = this.#options;
     await this.plane.create(persistentWorkspaces, {
-      metadata: { name, namespace, finalizers: [keeper, ...finalizers] },
+      metadata: { name, namespace, finalizers: [keepFinalizer, ...finalizers] },
       spec: { runtime: "bash", ...spec, ...(ttlSeconds !== undefined && { ttlSecondsAfterUnused: ttlSeconds }) },
     });
   }
@@ -63,7 +63,7 @@ class WorkspaceStage implements Stage {
   /** Sets the number of unfinished Runs that refer to the workspace. */
   async setUsers(count: number): Promise<void> {
     while (this.#users.length < count) {
-      const user = `run-${this.#made++}`;
+      const user = `run-${this.#created++}`;
       const spec = { runtime: "bash", source: { inline: "exit" }, workspace: { name } };
       await this.plane.create(runs, { metadata: { name: user, namespace }, spec });
       this.#users.push(user);
@@ -207,21 +207,21 @@ function usage(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   return [use(activeRuns === 1 ? 2 : 1), ...(activeRuns > 0 ? [unused] : [])];
 }
 
-function scene(
-  sceneName: string,
-  fixture: WorkspaceFixture,
+function scenario(
+  scenarioName: string,
+  options: WorkspaceFixtureOptions,
   events: Partial<Record<string, (snapshot: AnyMachineSnapshot) => PersistentWorkspaceEvent[]>>,
-  follows?: Scene<WorkspaceStage, PersistentWorkspaceEvent>["follows"],
-): Scene<WorkspaceStage, PersistentWorkspaceEvent> {
+  follows?: Scenario<WorkspaceFixture, PersistentWorkspaceEvent>["follows"],
+): Scenario<WorkspaceFixture, PersistentWorkspaceEvent> {
   return {
-    name: sceneName,
+    name: scenarioName,
     start,
     events: (snapshot) => events[String(snapshot.value)]?.(snapshot) ?? [],
     ...(follows !== undefined && { follows }),
     async build() {
-      const stage = new WorkspaceStage(fixture);
-      await stage.start();
-      return stage;
+      const fixture = new WorkspaceFixture(options);
+      await fixture.start();
+      return fixture;
     },
   };
 }
@@ -235,9 +235,9 @@ const isStripping = ({ verb, resource, body }: FaultRequest): boolean => {
   );
 };
 
-export const persistentWorkspaceArrangements = arranged<WorkspaceStage, PersistentWorkspaceEvent>({
-  scenes: [
-    scene(
+export const persistentWorkspaceArrangements = arranged<WorkspaceFixture, PersistentWorkspaceEvent>({
+  scenarios: [
+    scenario(
       "a workspace as people make them",
       {},
       {
@@ -255,7 +255,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       },
       (_, event) => (event.type === "BIND" && !event.finalizer ? bindTo(true) : undefined),
     ),
-    scene(
+    scenario(
       "a workspace with a TTL",
       { ttlSeconds: 60, finalizers: [workspaceFinalizer] },
       {
@@ -263,12 +263,12 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
         Bound: () => [expiry],
       },
     ),
-    scene(
+    scenario(
       "a workspace with a TTL whose Pod goes",
       { ttlSeconds: 60, finalizers: [workspaceFinalizer] },
       { Pending: () => [bindTo(true)], Bound: () => [loss], Lost: () => [expiry] },
     ),
-    scene(
+    scenario(
       "a workspace whose first Run never comes",
       { ttlSeconds: 60, spec: { bindingMode: "WaitForFirstRun" } },
       {
@@ -278,7 +278,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
             : [expiry],
       },
     ),
-    scene(
+    scenario(
       "the workspace of a finished job on a full disk",
       { finalizers: [workspaceFinalizer] },
       {
@@ -286,12 +286,12 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
         Bound: () => [{ type: "EVICTION_REQUESTED", isEvictable: true, activeRuns: 0, message, now }],
       },
     ),
-    scene(
+    scenario(
       "a workspace that is saved",
       { finalizers: [workspaceFinalizer] },
       { Pending: () => [bindTo(true)], Bound: saving, Lost: saveResults },
     ),
-    scene(
+    scenario(
       "a workspace that is restored",
       { finalizers: [workspaceFinalizer], spec: { restoreFrom: { name: "old", archive: archiveOf("old") } } },
       {
@@ -300,18 +300,18 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
       },
       (_, { type }) => (type === "BIND" ? { type: "RESTORE_NEEDED", now } : undefined),
     ),
-    scene(
+    scenario(
       "a workspace whose image is not allowed",
       { spec: { mode: "DedicatedPod", pod: { image: "node:22" } } },
       { Pending: () => [{ type: "POD_FAILED", problems: [{ kind: "NotAllowedByRuntime", message }], now }] },
     ),
-    scene(
+    scenario(
       "a deletion that is lost on its way",
       { ttlSeconds: 60, finalizers: [workspaceFinalizer], loses: ({ verb }) => verb === "delete" },
       { Pending: () => [bindTo(true)], Bound: () => [expiry] },
       (_, event) => (event === expiry ? { type: "NOT_DELETED" } : undefined),
     ),
-    scene(
+    scenario(
       "a finalizer whose removal is lost on its way",
       { finalizers: [workspaceFinalizer], loses: isStripping },
       { Pending: () => [bindTo(true), deletion], Bound: () => [loss] },
@@ -319,47 +319,47 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceStage, Persiste
     ),
   ],
   arrange: {
-    async WAIT(stage, { reason }) {
-      if (reason === "NoReadyRuntimePods") await stage.pool.ensureRuntime();
-      await stage.exists();
+    async WAIT(fixture, { reason }) {
+      if (reason === "NoReadyRuntimePods") await fixture.pool.ensureRuntime();
+      await fixture.exists();
     },
-    async BIND(stage) {
-      await stage.pool.ensurePod(podName);
-      await stage.exists();
+    async BIND(fixture) {
+      await fixture.pool.ensurePod(podName);
+      await fixture.exists();
     },
-    async POD_FAILED(stage) {
-      await stage.pool.ensureRuntime();
-      await stage.exists();
+    async POD_FAILED(fixture) {
+      await fixture.pool.ensureRuntime();
+      await fixture.exists();
     },
-    async LOSE(stage, event) {
-      await stage.pool.deletePod(podName, event === termination ? 300 : 0);
+    async LOSE(fixture, event) {
+      await fixture.pool.deletePod(podName, event === termination ? 300 : 0);
     },
-    async SAVE_NEEDED(stage) {
-      await stage.pool.enableSaving();
-      await stage.plane.settle();
-      await stage.patch({ spec: { save: true } });
+    async SAVE_NEEDED(fixture) {
+      await fixture.pool.enableSaving();
+      await fixture.plane.settle();
+      await fixture.patch({ spec: { save: true } });
     },
-    SAVE_UNSUPPORTED: (stage) => stage.patch({ spec: { save: true } }),
-    SAVE_UNNEEDED: (stage) => stage.patch({ spec: { save: false } }),
-    SAVED: (stage) => stage.report(),
-    SAVE_FAILED: (stage) => stage.report(message),
-    TRANSFER_DELAYED: (stage) => stage.reportDelay(message),
+    SAVE_UNSUPPORTED: (fixture) => fixture.patch({ spec: { save: true } }),
+    SAVE_UNNEEDED: (fixture) => fixture.patch({ spec: { save: false } }),
+    SAVED: (fixture) => fixture.report(),
+    SAVE_FAILED: (fixture) => fixture.report(message),
+    TRANSFER_DELAYED: (fixture) => fixture.reportDelay(message),
     RESTORE_NEEDED: noAction,
-    RESTORED: (stage) => stage.report(),
-    RESTORE_FAILED: (stage) => stage.report(message),
+    RESTORED: (fixture) => fixture.report(),
+    RESTORE_FAILED: (fixture) => fixture.report(message),
     TTL_SEEN: noAction,
-    EVICTION_REQUESTED: (stage) => stage.requestEviction(),
-    async DELETED(stage) {
-      await stage.exists();
-      await stage.deleteSubject();
+    EVICTION_REQUESTED: (fixture) => fixture.requestEviction(),
+    async DELETED(fixture) {
+      await fixture.exists();
+      await fixture.deleteSubject();
     },
-    USE: (stage, { activeRuns }) => stage.setUsers(activeRuns),
-    UNUSED: (stage) => stage.setUsers(0),
-    async POD_READY(stage) {
-      await stage.pool.setReady(podName, true);
+    USE: (fixture, { activeRuns }) => fixture.setUsers(activeRuns),
+    UNUSED: (fixture) => fixture.setUsers(0),
+    async POD_READY(fixture) {
+      await fixture.pool.setReady(podName, true);
     },
-    async POD_NOT_READY(stage) {
-      await stage.pool.setReady(podName, false);
+    async POD_NOT_READY(fixture) {
+      await fixture.pool.setReady(podName, false);
     },
     NOT_DELETED: noAction,
     FINALIZER_LEFT: noAction,

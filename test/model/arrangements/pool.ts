@@ -14,7 +14,7 @@ const labelled = { [labels.runtime]: "bash" };
 /** The objects of the `bash` Runtime, as the pool controller and the kubelets would create them. */
 export class Pool {
   readonly #client: Client;
-  #made = 0;
+  #created = 0;
 
   constructor(client: Client) {
     this.#client = client;
@@ -58,9 +58,9 @@ export class Pool {
   }
 
   /** Creates another ready Pod. */
-  async createPod(name = `runtime-bash-1-${this.#made++}`): Promise<Pod> {
+  async createPod(name = `runtime-bash-1-${this.#created++}`): Promise<Pod> {
     const set = await this.#client.of(replicaSets).get({ name: "runtime-bash-1", namespace });
-    const made = await this.#client.of(pods).create({
+    const created = await this.#client.of(pods).create({
       metadata: {
         name,
         namespace,
@@ -73,7 +73,7 @@ export class Pool {
       },
       spec: { containers, nodeName: "node" },
     });
-    return this.setReady(made.metadata.name, true);
+    return this.setReady(created.metadata.name, true);
   }
 
   setReady(name: string, ready: boolean): Promise<Pod> {

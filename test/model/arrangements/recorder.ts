@@ -3,7 +3,7 @@ import { lifecycles } from "#machines/index.ts";
 
 /** An event that a component sent to a statechart, and its outcome. */
 export interface Recorded {
-  readonly chart: string;
+  readonly statechart: string;
   readonly before: AnyMachineSnapshot;
   readonly event: { readonly type: string };
   readonly after: AnyMachineSnapshot;
@@ -37,7 +37,7 @@ export class Recorder {
         if (this.records.length >= maxRecords) throw new Error("the components do not come to rest");
         const effects: string[] = [];
         const after = old.call(machine, before, event, { ...scope, actionExecutor: listen(scope, effects) });
-        this.records.push({ chart: name, before, event: event as { type: string }, after, effects });
+        this.records.push({ statechart: name, before, event: event as { type: string }, after, effects });
         return after;
       }),
     );

@@ -10,12 +10,12 @@ import { isNotFound } from "#kube/transport.ts";
 import { type RunEvent, restoreRun } from "#machines/run/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { silentLogger } from "#system/silent-logger.ts";
-import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-world.ts";
 import { simulateInstall } from "#test/integration/support/simulated-install.ts";
 import { itemWorker } from "#test/simulation/item-worker.ts";
 import { chunk } from "../samples/run.ts";
 import { artifact } from "../samples/samples.ts";
-import { arranged, type Scene, type Stage } from "./arranged.ts";
+import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace, Pool } from "./pool.ts";
 import { beginCommand } from "./session-client.ts";
@@ -29,9 +29,9 @@ const timeout = "1m";
 const once: Retry = { maxAttempts: 1, backoffMs: 1000, reasons: [] };
 
 /** Runs the scheduler, recovery, and one agent at a time on the Pod that the Run was last assigned to. */
-class RunStage implements Stage {
-  readonly world = new AgentWorld();
-  readonly pool = new Pool(this.world.client);
+class RunFixture implements Fixture {
+  readonly agentFixture = new AgentFixture();
+  readonly pool = new Pool(this.agentFixture.client);
   readonly gates = new Gates();
   readonly #spec: Partial<RunSpec>;
   readonly #ending = new AbortController();
@@ -40,12 +40,12 @@ class RunStage implements Stage {
 
   constructor(spec: Partial<RunSpec>) {
     this.#spec = spec;
-    this.world.hold = (point) => this.gates.pass(point);
-    this.world.serviceEndpoint = this.#endpoint.promise;
+    this.agentFixture.hold = (point) => this.gates.pass(point);
+    this.agentFixture.serviceEndpoint = this.#endpoint.promise;
   }
 
   async start(): Promise<void> {
-    const { client, clock, random } = this.world;
+    const { client, clock, random } = this.agentFixture;
     const deps = { client, clock, random, logger: silentLogger };
     await this.pool.ensureRuntime();
     const informers = createInformers(deps);
@@ -64,12 +64,12 @@ class RunStage implements Stage {
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.state()) !== undefined) return;
-    const { client } = this.world;
+    const { client } = this.agentFixture;
     if (this.#spec.install !== undefined) {
-      const { spec } = await simulateInstall(this.world, minute / 6);
-      return void (await this.world.createRun(name, spec));
+      const { spec } = await simulateInstall(this.agentFixture, minute / 6);
+      return void (await this.agentFixture.createRun(name, spec));
     }
-    if (this.#spec.mode?.task?.chunk === undefined) return void (await this.world.createRun(name, this.#spec));
+    if (this.#spec.mode?.task?.chunk === undefined) return void (await this.agentFixture.createRun(name, this.#spec));
     const metadata = { name, namespace };
     const owner = await client
       .of(batches)
@@ -81,7 +81,7 @@ class RunStage implements Stage {
   }
 
   /** Replaces the previous Pod with a new one. */
-  async givePod(): Promise<void> {
+  async providePod(): Promise<void> {
     this.#pod = await this.pool.createPod();
   }
 
@@ -98,28 +98,30 @@ class RunStage implements Stage {
 
   startAgent(): void {
     const { name: podName, uid } = this.pod.metadata;
-    this.world.identity = { name: podName, uid };
-    this.world.start();
+    this.agentFixture.identity = { name: podName, uid };
+    this.agentFixture.start();
   }
 
   terminate(mode: "Immediate" | "Drain" = "Immediate"): Promise<unknown> {
     const termination = { mode, message };
-    return this.world.client.of(runs).patch({ name, namespace }, { spec: { termination } });
+    return this.agentFixture.client.of(runs).patch({ name, namespace }, { spec: { termination } });
   }
 
   setPaused(paused: boolean): Promise<unknown> {
-    return this.world.client.of(runs).patch({ name, namespace }, { spec: { paused } });
+    return this.agentFixture.client.of(runs).patch({ name, namespace }, { spec: { paused } });
   }
 
   /** Runs this program for the attempt that is waiting to start. */
   async runProgram(program: { durationMs: number; exitCode?: number }): Promise<void> {
-    this.world.programs.set(name, () => program);
+    this.agentFixture.programs.set(name, () => program);
     this.gates.open("executor.execute");
   }
 
   /** Runs a worker whose second item is slow. */
   runSlowItem(): void {
-    this.world.programs.set(name, (_, request) => itemWorker(request, "__krt_run 0 '10'\n__krt_run 1 '60000'", 500));
+    this.agentFixture.programs.set(name, (_, request) =>
+      itemWorker(request, "__krt_run 0 '10'\n__krt_run 1 '60000'", 500),
+    );
     this.gates.open("executor.execute");
   }
 
@@ -130,26 +132,26 @@ class RunStage implements Stage {
 
   /** Restarts the agent with a different address. */
   async moveService(url: string): Promise<void> {
-    this.world.crash();
-    this.world.serviceEndpoint = Promise.resolve({ protocol: "HTTP", url });
+    this.agentFixture.crash();
+    this.agentFixture.serviceEndpoint = Promise.resolve({ protocol: "HTTP", url });
     this.startAgent();
   }
 
   /** Starts a session command that stays in progress until {@link runProgram}. */
   async command(): Promise<void> {
-    const { metadata } = await this.world.run(name);
-    const service = beginCommand(this.world, metadata.uid);
+    const { metadata } = await this.agentFixture.run(name);
+    const service = beginCommand(this.agentFixture, metadata.uid);
     await this.until(() => service.busy > 0);
   }
 
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
-    const { clock, settle } = this.world;
+    const { clock, settle } = this.agentFixture;
     return until(clock, settle ? () => settle().then(holds) : holds, ms);
   }
 
   async state(): Promise<string | undefined> {
     try {
-      return (await this.world.run(name)).status?.phase ?? "Pending";
+      return (await this.agentFixture.run(name)).status?.phase ?? "Pending";
     } catch (error) {
       if (isNotFound(error)) return undefined;
       throw error;
@@ -157,9 +159,9 @@ class RunStage implements Stage {
   }
 
   stop(): void {
-    this.world.crash();
+    this.agentFixture.crash();
     this.#ending.abort();
-    this.world.api.close();
+    this.agentFixture.api.close();
   }
 }
 
@@ -262,106 +264,111 @@ function installEvents(snapshot: AnyMachineSnapshot): RunEvent[] {
   return installedTime === undefined ? [{ type: reason === undefined ? "INSTALL" : "INSTALLED", now }] : [];
 }
 
-function scene(sceneName: string, spec: Partial<RunSpec>, of: Scene["events"]): Scene<RunStage, RunEvent> {
+function scenario(
+  scenarioName: string,
+  spec: Partial<RunSpec>,
+  of: Scenario["events"],
+): Scenario<RunFixture, RunEvent> {
   return {
-    name: sceneName,
+    name: scenarioName,
     start,
     events: of as (snapshot: AnyMachineSnapshot) => RunEvent[],
     async build() {
-      const stage = new RunStage(spec);
-      await stage.start();
-      return stage;
+      const fixture = new RunFixture(spec);
+      await fixture.start();
+      return fixture;
     },
   };
 }
 
-export const runArrangements = arranged<RunStage, RunEvent>({
-  scenes: [
-    scene("a Run with one attempt", { timeout }, (snapshot) => events(once, snapshot)),
-    scene("a Run with two attempts", { timeout, retryPolicy: { maxAttempts: 2 } }, (snapshot) =>
+export const runArrangements = arranged<RunFixture, RunEvent>({
+  scenarios: [
+    scenario("a Run with one attempt", { timeout }, (snapshot) => events(once, snapshot)),
+    scenario("a Run with two attempts", { timeout, retryPolicy: { maxAttempts: 2 } }, (snapshot) =>
       events({ ...once, maxAttempts: 2 }, snapshot),
     ),
-    scene("the first Run of a workspace", { workspace: { name } }, () => [{ type: "NOMINATE", podUID: "uid" }]),
-    scene("a session", { timeout, mode: { session: {} } }, sessionEvents),
-    scene("a session that is paused", { mode: { session: {} } }, pauseEvents),
-    scene("a Run with dependencies", { install: { language: "python" } }, installEvents),
-    scene("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
-    scene("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
+    scenario("the first Run of a workspace", { workspace: { name } }, () => [{ type: "NOMINATE", podUID: "uid" }]),
+    scenario("a session", { timeout, mode: { session: {} } }, sessionEvents),
+    scenario("a session that is paused", { mode: { session: {} } }, pauseEvents),
+    scenario("a Run with dependencies", { install: { language: "python" } }, installEvents),
+    scenario("a chunk of a Batch", { mode: chunkMode }, chunkEvents),
+    scenario("a Run that asks for half a place", { resources: { requests: { runs: "500m" } } }, ({ value }) =>
       value === "Pending" ? [{ type: "INVALID", reason: "InvalidResources", message, now } satisfies RunEvent] : [],
     ),
   ],
   arrange: {
-    SERVE: async (stage, { endpoint }) =>
-      (await stage.state()) === "Ready" ? stage.moveService(endpoint.url) : stage.announce(endpoint.url),
-    async FINALIZE(stage) {
-      await stage.command();
-      await stage.terminate("Drain");
+    SERVE: async (fixture, { endpoint }) =>
+      (await fixture.state()) === "Ready" ? fixture.moveService(endpoint.url) : fixture.announce(endpoint.url),
+    async FINALIZE(fixture) {
+      await fixture.command();
+      await fixture.terminate("Drain");
     },
-    async PAUSE(stage) {
-      await stage.setPaused(true);
+    async PAUSE(fixture) {
+      await fixture.setPaused(true);
     },
-    async PAUSE_FAILED(stage) {
-      stage.gates.close("store.put");
-      await stage.setPaused(true);
-      await stage.until(() => stage.gates.waiting("store.put") > 0);
-      stage.gates.fail("store.put", new ArtifactInvalidError(message));
+    async PAUSE_FAILED(fixture) {
+      fixture.gates.close("store.put");
+      await fixture.setPaused(true);
+      await fixture.until(() => fixture.gates.waiting("store.put") > 0);
+      fixture.gates.fail("store.put", new ArtifactInvalidError(message));
     },
-    async RESUME(stage) {
-      await stage.until(async () => (await stage.state()) === "Paused");
-      stage.world.crash();
-      stage.gates.close("store.open");
-      await stage.setPaused(false);
+    async RESUME(fixture) {
+      await fixture.until(async () => (await fixture.state()) === "Paused");
+      fixture.agentFixture.crash();
+      fixture.gates.close("store.open");
+      await fixture.setPaused(false);
     },
-    WAIT: (stage) => stage.exists(),
-    async ASSIGN(stage) {
-      await stage.givePod();
-      await stage.exists();
+    WAIT: (fixture) => fixture.exists(),
+    async ASSIGN(fixture) {
+      await fixture.providePod();
+      await fixture.exists();
     },
-    async NOMINATE(stage) {
-      await stage.givePod();
-      await stage.world.client
+    async NOMINATE(fixture) {
+      await fixture.providePod();
+      await fixture.agentFixture.client
         .of(persistentWorkspaces)
         .create({ metadata: { name, namespace }, spec: { runtime: "bash", bindingMode: "WaitForFirstRun" } });
-      await stage.exists();
+      await fixture.exists();
     },
-    INVALID: (stage) => stage.exists(),
-    async RUNTIME_DELETED(stage) {
-      await stage.pool.deleteRuntime();
+    INVALID: (fixture) => fixture.exists(),
+    async RUNTIME_DELETED(fixture) {
+      await fixture.pool.deleteRuntime();
     },
-    async CLAIM(stage) {
-      await stage.hidePod();
-      stage.gates.close("executor.execute");
-      stage.startAgent();
+    async CLAIM(fixture) {
+      await fixture.hidePod();
+      fixture.gates.close("executor.execute");
+      fixture.startAgent();
     },
     // No agent claims the Run, and no other Pod takes it afterwards.
-    TAKE_BACK: (stage) => stage.hidePod(),
-    async HAND_BACK(stage) {
-      await stage.hidePod();
-      stage.world.executor.setHealth({ healthy: false, message: "out of order" });
-      stage.startAgent();
+    TAKE_BACK: (fixture) => fixture.hidePod(),
+    async HAND_BACK(fixture) {
+      await fixture.hidePod();
+      fixture.agentFixture.executor.setHealth({ healthy: false, message: "out of order" });
+      fixture.startAgent();
     },
-    async POD_LOST(stage) {
-      stage.world.crash();
-      await stage.pool.deletePod(stage.pod.metadata.name);
+    async POD_LOST(fixture) {
+      fixture.agentFixture.crash();
+      await fixture.pool.deletePod(fixture.pod.metadata.name);
     },
-    async CANCEL(stage) {
-      await stage.exists();
-      await stage.terminate();
-      const phase = await stage.state();
-      if (phase === "Scheduled") stage.startAgent();
-      if (phase === "Running") await stage.runProgram({ durationMs: minute / 2 });
+    async CANCEL(fixture) {
+      await fixture.exists();
+      await fixture.terminate();
+      const phase = await fixture.state();
+      if (phase === "Scheduled") fixture.startAgent();
+      if (phase === "Running") await fixture.runProgram({ durationMs: minute / 2 });
     },
-    INSTALL: (stage) => stage.runProgram({ durationMs: 60 * minute }),
-    INSTALLED: (stage) => stage.until(async () => (await stage.world.run(name)).status?.installedTime !== undefined),
-    CHECKPOINT: (stage) => stage.runSlowItem(),
-    SUCCEED: (stage) => stage.runProgram({ durationMs: 10 }),
-    FAIL: async (stage, { reason, exitCode = 0 }) => {
-      if (reason === "AttemptLost") stage.world.executor.boot();
+    INSTALL: (fixture) => fixture.runProgram({ durationMs: 60 * minute }),
+    INSTALLED: (fixture) =>
+      fixture.until(async () => (await fixture.agentFixture.run(name)).status?.installedTime !== undefined),
+    CHECKPOINT: (fixture) => fixture.runSlowItem(),
+    SUCCEED: (fixture) => fixture.runProgram({ durationMs: 10 }),
+    FAIL: async (fixture, { reason, exitCode = 0 }) => {
+      if (reason === "AttemptLost") fixture.agentFixture.executor.boot();
       else if (reason === "ArtifactInputFailed") {
-        await stage.until(() => stage.gates.waiting("store.open") > 0);
-        stage.gates.fail("store.open", new ArtifactInvalidError(message));
-      } else if ((await stage.state()) === "Running")
-        await stage.runProgram({ durationMs: reason === "Timeout" ? 10 * minute : 10, exitCode });
+        await fixture.until(() => fixture.gates.waiting("store.open") > 0);
+        fixture.gates.fail("store.open", new ArtifactInvalidError(message));
+      } else if ((await fixture.state()) === "Running")
+        await fixture.runProgram({ durationMs: reason === "Timeout" ? 10 * minute : 10, exitCode });
     },
   },
 });

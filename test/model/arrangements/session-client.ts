@@ -1,9 +1,9 @@
 import { encodeMessage } from "#api/sessions/api.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
-import type { AgentWorld } from "#test/integration/support/agent-world.ts";
+import type { AgentFixture } from "#test/integration/support/agent-world.ts";
 
 /** Sends a command to a Run's session from a client that then disconnects. */
-export function beginCommand({ agent }: AgentWorld, runUid: string): Service {
+export function beginCommand({ agent }: AgentFixture, runUid: string): Service {
   const service = agent?.service(runUid);
   if (service === undefined) throw new Error("there is no session");
   const sent = encodeMessage({ type: "send", id: "command", operation: { command: { argv: ["work"] } } });

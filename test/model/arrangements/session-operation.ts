@@ -2,7 +2,7 @@ import type { SessionOperation } from "#api/sessions/api.ts";
 import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation/machine.ts";
 import { InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
-import { arranged, type Scene, type Stage } from "./arranged.ts";
+import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { until } from "./until.ts";
 
@@ -12,7 +12,7 @@ const id = "subject";
 const program = { durationMs: 10_000 };
 
 /** A session with one client. The executor's calls wait at gates, so that the operation can stay in every state. */
-class OperationStage implements Stage {
+class OperationFixture implements Fixture {
   readonly pod = new SessionStage();
   readonly gates = new Gates();
   readonly request: SessionOperation;
@@ -86,12 +86,12 @@ const laterEvents: Readonly<Record<string, readonly Event[]>> = {
   Done: [{ type: "FORGET" }],
 };
 
-function scene(
+function scenario(
   name: string,
   first: Event,
   request: SessionOperation,
-  prepare?: (stage: OperationStage) => Promise<void>,
-): Scene<OperationStage, Event> {
+  prepare?: (fixture: OperationFixture) => Promise<void>,
+): Scenario<OperationFixture, Event> {
   return {
     name,
     start: newSessionOperation(),
@@ -99,32 +99,32 @@ function scene(
     // An interrupted file operation ends immediately.
     follows: ({ value }) => (value === "Stopping" && request.command === undefined ? end : undefined),
     async build() {
-      const stage = new OperationStage(request);
-      await prepare?.(stage);
-      return stage;
+      const fixture = new OperationFixture(request);
+      await prepare?.(fixture);
+      return fixture;
     },
   };
 }
 
-export const sessionOperationArrangements = arranged<OperationStage, Event>({
-  scenes: [
+export const sessionOperationArrangements = arranged<OperationFixture, Event>({
+  scenarios: [
     {
-      ...scene("a command in the queue", { type: "QUEUE" }, commandOf(program), (stage) => stage.block()),
+      ...scenario("a command in the queue", { type: "QUEUE" }, commandOf(program), (fixture) => fixture.block()),
       hasNeighbours: true,
     },
-    scene("a background command", { type: "START" }, commandOf(program, { background: true })),
-    scene("an upload", { type: "TRANSFER" }, { writeFile: { path: "file" } }),
-    scene("a restarted agent", { type: "RESUME" }, commandOf(program), (stage) => stage.restart()),
+    scenario("a background command", { type: "START" }, commandOf(program, { background: true })),
+    scenario("an upload", { type: "TRANSFER" }, { writeFile: { path: "file" } }),
+    scenario("a restarted agent", { type: "RESUME" }, commandOf(program), (fixture) => fixture.restart()),
   ],
   arrange: {
-    QUEUE: (stage) => stage.send(),
-    START: async (stage) =>
-      void (await (stage.isSent ? stage.client.sendMessage({ type: "cancel", id: "blocker" }) : stage.send())),
-    TRANSFER: (stage) => stage.send(),
-    RESUME: (stage) => stage.session.open(),
-    STARTED: (stage) => stage.gates.open("execute"),
-    STOP: async (stage) => void (await stage.client.sendMessage({ type: "cancel", id })),
-    END: (stage) => stage.end(),
-    FORGET: async (stage) => void (await stage.client.sendMessage({ type: "acknowledge", id, seq: 1000 })),
+    QUEUE: (fixture) => fixture.send(),
+    START: async (fixture) =>
+      void (await (fixture.isSent ? fixture.client.sendMessage({ type: "cancel", id: "blocker" }) : fixture.send())),
+    TRANSFER: (fixture) => fixture.send(),
+    RESUME: (fixture) => fixture.session.open(),
+    STARTED: (fixture) => fixture.gates.open("execute"),
+    STOP: async (fixture) => void (await fixture.client.sendMessage({ type: "cancel", id })),
+    END: (fixture) => fixture.end(),
+    FORGET: async (fixture) => void (await fixture.client.sendMessage({ type: "acknowledge", id, seq: 1000 })),
   },
 });

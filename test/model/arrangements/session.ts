@@ -2,9 +2,9 @@ import type { RunEndpoint } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { newSession, type SessionEvent } from "#machines/session/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { AgentWorld } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-world.ts";
 import { artifact } from "../samples/samples.ts";
-import { arranged, noAction, type Stage } from "./arranged.ts";
+import { arranged, type Fixture, noAction } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { namespace } from "./pool.ts";
 import { beginCommand } from "./session-client.ts";
@@ -14,43 +14,43 @@ const name = "subject";
 const message = "text for people";
 
 /** One agent with one session, whose commands wait at a gate. */
-class SessionStage implements Stage {
-  readonly world = new AgentWorld();
+class SessionFixture implements Fixture {
+  readonly agentFixture = new AgentFixture();
   readonly gates = new Gates();
   readonly endpoint = Promise.withResolvers<RunEndpoint>();
 
   constructor() {
-    this.world.hold = (point) => this.gates.pass(point);
-    this.world.serviceEndpoint = this.endpoint.promise;
+    this.agentFixture.hold = (point) => this.gates.pass(point);
+    this.agentFixture.serviceEndpoint = this.endpoint.promise;
   }
 
   async start(): Promise<void> {
     this.gates.close("executor.execute");
-    this.world.start();
-    await this.until(() => this.world.agent?.ready === true);
-    await this.world.createRun(name, { mode: { session: { idleTimeoutSeconds: 60 } } });
-    await this.world.assign(name);
-    await this.until(async () => (await this.world.status(name)).phase === "Running");
+    this.agentFixture.start();
+    await this.until(() => this.agentFixture.agent?.ready === true);
+    await this.agentFixture.createRun(name, { mode: { session: { idleTimeoutSeconds: 60 } } });
+    await this.agentFixture.assign(name);
+    await this.until(async () => (await this.agentFixture.status(name)).phase === "Running");
   }
 
   /** Requests a graceful end while a command is in progress. */
   async drain(): Promise<void> {
-    const { metadata } = await this.world.run(name);
-    const service = beginCommand(this.world, metadata.uid);
+    const { metadata } = await this.agentFixture.run(name);
+    const service = beginCommand(this.agentFixture, metadata.uid);
     await this.until(() => service.busy > 0);
     const termination = { mode: "Drain", message };
-    await this.world.client.of(runs).patch({ name, namespace }, { spec: { termination } });
+    await this.agentFixture.client.of(runs).patch({ name, namespace }, { spec: { termination } });
   }
 
   until(holds: () => boolean | Promise<boolean>, ms?: number): Promise<void> {
-    return until(this.world.clock, holds, ms);
+    return until(this.agentFixture.clock, holds, ms);
   }
 
   async state(): Promise<undefined> {}
 
   stop(): void {
-    this.world.crash();
-    this.world.api.close();
+    this.agentFixture.crash();
+    this.agentFixture.api.close();
   }
 }
 
@@ -61,33 +61,33 @@ const events: Readonly<Record<string, readonly SessionEvent[]>> = {
   Draining: [{ type: "FINISHED" }],
 };
 
-export const sessionArrangements = arranged<SessionStage, SessionEvent>({
-  scenes: [
+export const sessionArrangements = arranged<SessionFixture, SessionEvent>({
+  scenarios: [
     {
       name: "a session with an idle timeout",
       start: newSession(),
       events: ({ value }) => events[String(value)] ?? [],
       async build() {
-        const stage = new SessionStage();
-        await stage.start();
-        return stage;
+        const fixture = new SessionFixture();
+        await fixture.start();
+        return fixture;
       },
     },
   ],
   arrange: {
-    ANNOUNCED: (stage) => stage.endpoint.resolve({ protocol: "HTTP", url: "unix:/services" }),
-    DRAIN: (stage) => stage.drain(),
-    async PAUSE({ gates, world }) {
+    ANNOUNCED: (fixture) => fixture.endpoint.resolve({ protocol: "HTTP", url: "unix:/services" }),
+    DRAIN: (fixture) => fixture.drain(),
+    async PAUSE({ gates, agentFixture }) {
       gates.close("store.put");
-      await world.client.of(runs).patch({ name, namespace }, { spec: { paused: true } });
+      await agentFixture.client.of(runs).patch({ name, namespace }, { spec: { paused: true } });
     },
-    SAVED: (stage) => stage.gates.open("store.put"),
-    async SAVE_FAILED(stage) {
-      await stage.until(() => stage.gates.waiting("store.put") > 0);
-      stage.gates.fail("store.put", new ArtifactInvalidError(message));
+    SAVED: (fixture) => fixture.gates.open("store.put"),
+    async SAVE_FAILED(fixture) {
+      await fixture.until(() => fixture.gates.waiting("store.put") > 0);
+      fixture.gates.fail("store.put", new ArtifactInvalidError(message));
     },
     // The session receives no requests.
     EXPIRE: noAction,
-    FINISHED: (stage) => stage.gates.open("executor.execute"),
+    FINISHED: (fixture) => fixture.gates.open("executor.execute"),
   },
 });

@@ -4,8 +4,8 @@ import type { ActionSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { restoreStepAction, type StepActionEvent, type StepActionSnapshot } from "#machines/step-action/machine.ts";
-import { arranged, noAction, type Scene } from "./arranged.ts";
-import { arrangeSuspension, arrangeTurn, lateCleanupScene, stepScenes, suspensionEvents } from "./turns.ts";
+import { arranged, noAction, type Scenario } from "./arranged.ts";
+import { arrangeSuspension, arrangeTurn, lateCleanupScenario, stepScenarios, suspensionEvents } from "./turns.ts";
 import { step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -60,7 +60,7 @@ function events(snapshot: AnyMachineSnapshot): StepActionEvent[] {
   }
 }
 
-interface Setting {
+interface ScenarioOptions {
   readonly name: string;
   readonly step?: Partial<StepSpec>;
   readonly action?: Partial<ActionSpec>;
@@ -70,37 +70,37 @@ interface Setting {
   readonly follows?: (snapshot: AnyMachineSnapshot, event: StepActionEvent) => StepActionEvent | undefined;
 }
 
-function scene(setting: Setting): Scene<WorkflowStage, StepActionEvent> {
-  const action: ActionSpec = { steps: [step("test"), step("package")], ...setting.action };
-  const use = { name: subject, uses: "build", ...setting.step };
-  const spec: WorkflowRunSpec = { jobs: { build: { "runs-on": "bash", steps: [use] } }, ...setting.run };
+function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, StepActionEvent> {
+  const action: ActionSpec = { steps: [step("test"), step("package")], ...settings.action };
+  const use = { name: subject, uses: "build", ...settings.step };
+  const spec: WorkflowRunSpec = { jobs: { build: { "runs-on": "bash", steps: [use] } }, ...settings.run };
   return {
-    name: setting.name,
+    name: settings.name,
     start: restoreStepAction(newStep(subject)),
-    events: setting.events ?? events,
-    follows: setting.follows ?? follows,
+    events: settings.events ?? events,
+    follows: settings.follows ?? follows,
     async build() {
-      const fixture = {
+      const options = {
         spec,
         actions: { build: action },
-        ...(setting.hasRuntime === false && { hasRuntime: false }),
+        ...(settings.hasRuntime === false && { hasRuntime: false }),
       };
-      const stage = new WorkflowStage(fixture, ({ status }) => {
+      const fixture = new WorkflowStage(options, ({ status }) => {
         const found = status?.jobs?.build?.steps?.find(({ name }) => name === subject);
         return found?.phase ?? "Waiting";
       });
-      await stage.start();
-      return stage;
+      await fixture.start();
+      return fixture;
     },
   };
 }
 
 export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
-  scenes: [
-    ...stepScenes(WorkflowStage, restoreStepAction, { uses: "build" }),
-    lateCleanupScene(WorkflowStage, restoreStepAction, { uses: "build" }),
-    scene({ name: "a step that uses an Action" }),
-    scene({
+  scenarios: [
+    ...stepScenarios(WorkflowStage, restoreStepAction, { uses: "build" }),
+    lateCleanupScenario(WorkflowStage, restoreStepAction, { uses: "build" }),
+    scenario({ name: "a step that uses an Action" }),
+    scenario({
       name: "a step with an output that has no value",
       action: { outputs: { x: { value: "${{ fromJSON('{') }}" } } },
       events: (snapshot) =>
@@ -112,19 +112,19 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
         return next?.type === "STEPS_FINISHED" ? outputsFailed : next;
       },
     }),
-    scene({
+    scenario({
       name: "a step with a time limit",
       step: { timeout: "30s" },
       events: (snapshot) => (snapshot.value === "Running" ? [timeOut] : events(snapshot)),
     }),
-    scene({
+    scenario({
       name: "a step with a time limit and without a Runtime",
       step: { timeout: "30s" },
       hasRuntime: false,
       events: ({ value }) => (value === "Waiting" ? [start] : value === "Running" ? [timeOut] : []),
       follows: (_, { type }) => (type === "TIME_OUT" ? { type: "STEPS_ENDED", now } : undefined),
     }),
-    scene({
+    scenario({
       name: "a step that is suspended while it cleans up",
       step: { timeout: "30s" },
       events: (snapshot) =>
@@ -134,43 +134,43 @@ export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
             ? [timeOut]
             : events(snapshot),
     }),
-    scene({
+    scenario({
       name: "a step of a run that is out of time",
       run: { timeout: "1m" },
       events: (snapshot) => (snapshot.value === "Running" ? [{ type: "CANCEL" }] : events(snapshot)),
     }),
   ],
   arrange: {
-    JOB_RETRIED: (stage) => stage.fail("build", "first"),
+    JOB_RETRIED: (fixture) => fixture.fail("build", "first"),
     TURN_SEEN: arrangeTurn,
     STEPS_FINISHED: noAction,
-    DUE: (stage) => stage.exists(),
-    async STEPS(stage, event) {
+    DUE: (fixture) => fixture.exists(),
+    async STEPS(fixture, event) {
       switch (event.steps.map(({ phase }) => phase).join(" ")) {
         case "Succeeded Running":
-          return stage.succeed("build", "use/test");
+          return fixture.succeed("build", "use/test");
         case "Succeeded Succeeded":
-          return stage.succeed("build", "use/package");
+          return fixture.succeed("build", "use/package");
         case "Failed Skipped":
-          return stage.fail("build", "use/test");
+          return fixture.fail("build", "use/test");
         case "Cancelled Waiting":
         case "Cancelled Skipped":
-          return stage.cancelled("build", "use/test");
+          return fixture.cancelled("build", "use/test");
         case "Succeeded Waiting":
           // The files are lost while the first step is running, so the second step cannot start.
-          await stage.claim("build", "use/test");
-          await stage.loseWorkspace("build");
-          return stage.succeed("build", "use/test");
+          await fixture.claim("build", "use/test");
+          await fixture.loseWorkspace("build");
+          return fixture.succeed("build", "use/test");
         case "Stopping Waiting":
-          return stage.hasChild("build", "use/test");
+          return fixture.hasChild("build", "use/test");
         default:
-          return; // by itself
+          return; // follows automatically
       }
     },
     WORKSPACE_LOST: noAction,
     TIME_OUT: noAction,
     SUSPENSION_SEEN: arrangeSuspension,
     STEPS_ENDED: noAction,
-    CANCEL: (stage) => stage.exists(),
+    CANCEL: (fixture) => fixture.exists(),
   },
 });

@@ -1,8 +1,8 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { restoreStepGate, type StepGateEvent } from "#machines/step-gate/machine.ts";
-import { arranged, noAction, type Scene } from "./arranged.ts";
-import { arrangeTurn, stepScenes } from "./turns.ts";
+import { arranged, noAction, type Scenario } from "./arranged.ts";
+import { arrangeTurn, stepScenarios } from "./turns.ts";
 import { job, step, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
@@ -12,30 +12,30 @@ const start: StepGateEvent = { type: "DUE", now };
 const elapsed = { type: "DEADLINE_PASSED", message, now } as const;
 
 /** The gate `test`, before another step. */
-function scene(
+function scenario(
   name: string,
   gate: Partial<StepSpec>,
   events: Readonly<Record<string, readonly StepGateEvent[]>>,
-): Scene<WorkflowStage, StepGateEvent> {
+): Scenario<WorkflowStage, StepGateEvent> {
   return {
     name,
     start: restoreStepGate(newStep("test")),
     events: ({ value }) => events[String(value)] ?? [],
     async build() {
       const build = job([{ name: "test", suspend: {}, ...gate }, step("package")]);
-      const stage = new WorkflowStage({ spec: { jobs: { build }, timeout: "1m" } }, ({ status }) => {
+      const fixture = new WorkflowStage({ spec: { jobs: { build }, timeout: "1m" } }, ({ status }) => {
         return status?.jobs?.build?.steps?.[0]?.phase ?? "Waiting";
       });
-      await stage.start();
-      return stage;
+      await fixture.start();
+      return fixture;
     },
   };
 }
 
 export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
-  scenes: [
-    ...stepScenes(WorkflowStage, restoreStepGate, { suspend: {} }),
-    scene(
+  scenarios: [
+    ...stepScenarios(WorkflowStage, restoreStepGate, { suspend: {} }),
+    scenario(
       "a gate",
       { suspend: { outputs: { ok: { default: "yes" } } } },
       {
@@ -47,17 +47,17 @@ export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
         ],
       },
     ),
-    scene(
+    scenario(
       "a gate with a time, and with an output that has no value then",
       { suspend: { duration: "10s", outputs: { ok: {} } } },
       { Waiting: [start], Suspended: [elapsed] },
     ),
-    scene(
+    scenario(
       "a gate whose message has no value",
       { suspend: { message: "${{ fromJSON('{') }}" } },
       { Waiting: [{ type: "CANNOT_START", reason: "ExpressionFailed", message, now }] },
     ),
-    scene(
+    scenario(
       "a gate with approvers",
       { suspend: { duration: "10s", approvers: { users: ["ann"] } } },
       {
@@ -65,25 +65,25 @@ export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
         Suspended: [{ ...elapsed, outputs: {} }],
       },
     ),
-    scene(
+    scenario(
       "a gate that excludes an unknown submitter",
       { suspend: { approvers: { excludeSubmitter: true } } },
       { Waiting: [{ ...start, restriction: { excludesSubmitter: true, authorsAreKnown: false } }] },
     ),
-    scene(
+    scenario(
       "a gate with a duration",
       { suspend: { duration: "10s" } },
       { Waiting: [start], Suspended: [{ ...elapsed, outputs: {} }] },
     ),
   ],
   arrange: {
-    JOB_RETRIED: (stage) => stage.fail("build", "first"),
+    JOB_RETRIED: (fixture) => fixture.fail("build", "first"),
     TURN_SEEN: arrangeTurn,
     DEADLINE_PASSED: noAction,
-    FAIL: (stage) => stage.ask("Stop", { stop: { nodeFieldSelector: "name=build/test" } }),
-    DUE: (stage) => stage.exists(),
-    CANNOT_START: (stage) => stage.exists(),
-    RESUME: (stage) => stage.ask("Resume"),
+    FAIL: (fixture) => fixture.ask("Stop", { stop: { nodeFieldSelector: "name=build/test" } }),
+    DUE: (fixture) => fixture.exists(),
+    CANNOT_START: (fixture) => fixture.exists(),
+    RESUME: (fixture) => fixture.ask("Resume"),
     CANCEL: noAction,
   },
 });

@@ -3,10 +3,10 @@ import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step/machine.ts";
 import { resultOutput } from "#workflows/runner-protocol.ts";
-import { arranged, noAction, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeTurn, lateCleanupScene, stepScenes } from "./turns.ts";
-import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
+import { arrangeTurn, lateCleanupScenario, stepScenarios } from "./turns.ts";
+import { job, step, type WorkflowFixtureOptions, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -20,9 +20,9 @@ const runCancelled: StepEvent = { type: "CHILD_CANCELLED", message, now };
 const skipped: StepEvent = { type: "CHILD_SKIPPED", message, now };
 const missing: StepEvent = { type: "CHILD_MISSING", now };
 const taken: StepEvent = { type: "NAME_TAKEN", runName: "ci-build-test-5e6f7a8b", message, now };
-const refused: StepEvent = { type: "CHILD_REFUSED", message, now };
+const childRefused: StepEvent = { type: "CHILD_REFUSED", message, now };
 const replace: StepEvent = { type: "EMPTY_WORKSPACE_LOST", runName: "ci-build-test-9c0d1e2f", message, now };
-const seen: StepEvent = { type: "CHILD_SEEN", startTime };
+const childSeen: StepEvent = { type: "CHILD_SEEN", startTime };
 const waits: StepEvent = { type: "CHILD_SEEN", startTime, reason: "InsufficientCapacity", message };
 const cancel: StepEvent = { type: "CANCEL" };
 
@@ -35,10 +35,10 @@ function events(snapshot: AnyMachineSnapshot): StepEvent[] {
       return [start];
     case "Running": {
       const { reason, startTime: known } = statusOf(snapshot);
-      const progress = reason === undefined ? [...(known === undefined ? [seen] : []), waits] : [];
+      const progress = reason === undefined ? [...(known === undefined ? [childSeen] : []), waits] : [];
       // A Run that already existed cannot have been rejected.
-      const refusal = known === undefined ? [refused] : [];
-      return [...progress, ...refusal, succeeded, failed, runCancelled, missing, taken, replace, cancel];
+      const rejection = known === undefined ? [childRefused] : [];
+      return [...progress, ...rejection, succeeded, failed, runCancelled, missing, taken, replace, cancel];
     }
     case "Stopping":
       return [succeeded, failed, runCancelled, missing];
@@ -47,18 +47,18 @@ function events(snapshot: AnyMachineSnapshot): StepEvent[] {
   }
 }
 
-interface Setting extends WorkflowFixture {
+interface ScenarioOptions extends WorkflowFixtureOptions {
   readonly name: string;
   /** Name of the subject in job `build`. */
   readonly step: string;
   /** The step's starting status when no Run names are left. Defaults to the initial status. */
-  readonly usedUp?: StepStatus;
+  readonly namesExhausted?: StepStatus;
   readonly hasNeighbours?: true;
   readonly events: (snapshot: AnyMachineSnapshot) => StepEvent[];
   readonly follows?: (snapshot: AnyMachineSnapshot, event: StepEvent) => StepEvent | undefined;
 }
 
-class StepStage extends WorkflowStage {
+class StepFixture extends WorkflowStage {
   subjectStep = "subject";
 
   /** Name of the child Run of the subject, once it exists. */
@@ -68,27 +68,27 @@ class StepStage extends WorkflowStage {
   }
 }
 
-function scene(setting: Setting): Scene<StepStage, StepEvent> {
-  const { usedUp, hasNeighbours, follows } = setting;
+function scenario(settings: ScenarioOptions): Scenario<StepFixture, StepEvent> {
+  const { namesExhausted, hasNeighbours, follows } = settings;
   return {
-    name: setting.name,
-    start: restoreStep(usedUp ?? newStep(setting.step)),
+    name: settings.name,
+    start: restoreStep(namesExhausted ?? newStep(settings.step)),
     ...(hasNeighbours && { hasNeighbours }),
-    events: setting.events,
+    events: settings.events,
     ...(follows && { follows }),
     async build() {
-      const stage = new StepStage(
-        setting,
-        ({ status }) => status?.jobs?.build?.steps?.find(({ name }) => name === setting.step)?.phase ?? "Waiting",
+      const fixture = new StepFixture(
+        settings,
+        ({ status }) => status?.jobs?.build?.steps?.find(({ name }) => name === settings.step)?.phase ?? "Waiting",
       );
-      stage.subjectStep = setting.step;
-      await stage.start();
-      if (usedUp !== undefined) {
-        await stage.exists();
-        await stage.runName();
-        await stage.useUpNames("build", setting.step);
+      fixture.subjectStep = settings.step;
+      await fixture.start();
+      if (namesExhausted !== undefined) {
+        await fixture.exists();
+        await fixture.runName();
+        await fixture.exhaustNames("build", settings.step);
       }
-      return stage;
+      return fixture;
     },
   };
 }
@@ -100,26 +100,26 @@ const two: WorkflowRunSpec = {
   timeout,
 };
 
-export const stepArrangements = arranged<StepStage, StepEvent>({
-  scenes: [
-    ...stepScenes(StepStage, restoreStep, step("test")),
-    lateCleanupScene(StepStage, restoreStep, step("test")),
-    scene({
+export const stepArrangements = arranged<StepFixture, StepEvent>({
+  scenarios: [
+    ...stepScenarios(StepFixture, restoreStep, step("test")),
+    lateCleanupScenario(StepFixture, restoreStep, step("test")),
+    scenario({
       name: "a step without a Runtime",
       step: "test",
       spec: alone,
       hasRuntime: false,
       events: ({ value }) => (value === "Waiting" ? [{ type: "PARENT_ENDED", reason: "TimedOut", message, now }] : []),
     }),
-    scene({ name: "a step by itself", step: "test", spec: alone, events }),
-    scene({
+    scenario({ name: "a step by itself", step: "test", spec: alone, events }),
+    scenario({
       name: "a step without another name for its Run",
       step: "test",
       spec: alone,
-      usedUp: { name: "test", phase: "Running", attempt: 1, collision: 100, runName },
+      namesExhausted: { name: "test", phase: "Running", attempt: 1, collision: 100, runName },
       events: ({ value }) => (value === "Running" ? [taken, replace] : []),
     }),
-    scene({
+    scenario({
       name: "a step whose first request to its Run to end is lost",
       step: "test",
       spec: alone,
@@ -128,7 +128,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       follows: (snapshot, event) =>
         event === cancel && snapshot.value === "Stopping" ? { type: "TERMINATION_MISSING" } : undefined,
     }),
-    scene({
+    scenario({
       name: "a GitHub step that its Run skips",
       step: "set-up-job",
       spec: { workflowRef: { name: "github" }, timeout },
@@ -142,7 +142,7 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
       events: ({ value }) =>
         ({ Waiting: [start], Running: [skipped, cancel], Stopping: [skipped] })[String(value)] ?? [],
     }),
-    scene({
+    scenario({
       name: "a step after another one",
       step: "package",
       spec: two,
@@ -156,61 +156,61 @@ export const stepArrangements = arranged<StepStage, StepEvent>({
     }),
   ],
   arrange: {
-    JOB_RETRIED: (stage) => stage.fail("build", "first"),
+    JOB_RETRIED: (fixture) => fixture.fail("build", "first"),
     TURN_SEEN: arrangeTurn,
-    PARENT_ENDED: (stage) => stage.exists(),
-    WORKSPACE_LOST: (stage) => stage.loseWorkspace("build"),
+    PARENT_ENDED: (fixture) => fixture.exists(),
+    WORKSPACE_LOST: (fixture) => fixture.loseWorkspace("build"),
     TERMINATION_MISSING: noAction,
-    async DUE(stage) {
-      await stage.exists();
-      if (stage.subjectStep === "package") await stage.succeed("build", "test", { outputs: { tag: "v1" } });
+    async DUE(fixture) {
+      await fixture.exists();
+      if (fixture.subjectStep === "package") await fixture.succeed("build", "test", { outputs: { tag: "v1" } });
     },
-    async CANNOT_START(stage) {
-      await stage.exists();
-      await stage.succeed("build", "test");
+    async CANNOT_START(fixture) {
+      await fixture.exists();
+      await fixture.succeed("build", "test");
     },
-    async CHILD_SEEN(stage, { reason, message: childMessage }) {
-      const name = await stage.runName();
+    async CHILD_SEEN(fixture, { reason, message: childMessage }) {
+      const name = await fixture.runName();
       // Either the Run is observed again, or it still exists after a while.
-      if (reason === undefined) await touch(stage, name);
+      if (reason === undefined) await touch(fixture, name);
       else
-        await stage.setRun("build", stage.subjectStep, {
+        await fixture.setRun("build", fixture.subjectStep, {
           phase: "Pending",
           reason,
           ...(childMessage && { message: childMessage }),
         });
     },
-    CHILD_SUCCEEDED: (stage) => stage.succeed("build", stage.subjectStep),
-    CHILD_SKIPPED: (stage) =>
-      stage.succeed("build", stage.subjectStep, { outputs: { [resultOutput]: '{"skipped":true}' } }),
-    CHILD_FAILED: (stage) => stage.fail("build", stage.subjectStep),
-    CHILD_CANCELLED: (stage) => stage.cancelled("build", stage.subjectStep),
-    async CHILD_MISSING(stage) {
-      await stage.deleteChild(runs, await stage.runName());
+    CHILD_SUCCEEDED: (fixture) => fixture.succeed("build", fixture.subjectStep),
+    CHILD_SKIPPED: (fixture) =>
+      fixture.succeed("build", fixture.subjectStep, { outputs: { [resultOutput]: '{"skipped":true}' } }),
+    CHILD_FAILED: (fixture) => fixture.fail("build", fixture.subjectStep),
+    CHILD_CANCELLED: (fixture) => fixture.cancelled("build", fixture.subjectStep),
+    async CHILD_MISSING(fixture) {
+      await fixture.deleteChild(runs, await fixture.runName());
     },
-    async NAME_TAKEN(stage) {
-      await stage.usurp(runs, await stage.runName());
+    async NAME_TAKEN(fixture) {
+      await fixture.occupyName(runs, await fixture.runName());
     },
-    async CHILD_REFUSED(stage) {
-      const name = await stage.runName();
-      stage.refuses = runs.kind;
-      await stage.deleteChild(runs, name);
+    async CHILD_REFUSED(fixture) {
+      const name = await fixture.runName();
+      fixture.refuses = runs.kind;
+      await fixture.deleteChild(runs, name);
     },
-    EMPTY_WORKSPACE_LOST: (stage) => stage.loseWorkspace("build"),
-    CANCEL: (stage) => stage.exists(), // triggered by its time limit
+    EMPTY_WORKSPACE_LOST: (fixture) => fixture.loseWorkspace("build"),
+    CANCEL: (fixture) => fixture.exists(), // triggered by its time limit
   },
 });
 
 function once<T>(holds: (it: T) => boolean): (it: T) => boolean {
   let open = true;
   return (it) => {
-    const does = open && holds(it);
-    if (does) open = false;
-    return does;
+    const isMatch = open && holds(it);
+    if (isMatch) open = false;
+    return isMatch;
   };
 }
 
-async function touch(stage: StepStage, name: string): Promise<void> {
-  const labels = { "test.example.com/touched": String(stage.plane.clock.now()) };
-  await stage.plane.client.of(runs).patch({ name, namespace }, { metadata: { labels } });
+async function touch(fixture: StepFixture, name: string): Promise<void> {
+  const labels = { "test.example.com/touched": String(fixture.plane.clock.now()) };
+  await fixture.plane.client.of(runs).patch({ name, namespace }, { metadata: { labels } });
 }

@@ -1,4 +1,4 @@
-/** The scenes that all kinds of jobs, or all kinds of steps, share. The subject comes after a job or step named `first`. */
+/** The scenarios that all kinds of jobs, or all kinds of steps, share. The subject comes after a job or step named `first`. */
 
 import type { AnyMachineSnapshot } from "xstate";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
@@ -23,11 +23,11 @@ import {
   trueIf,
   turn,
 } from "../samples/turns.ts";
-import type { Arrangements, Event, Scene } from "./arranged.ts";
+import type { Arrangements, Event, Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { job, runName, step, type WorkflowFixture, type WorkflowStage } from "./workflow-stage.ts";
+import { job, runName, step, type WorkflowFixtureOptions, type WorkflowStage } from "./workflow-stage.ts";
 
-type StageClass<S> = new (...args: ConstructorParameters<typeof WorkflowStage>) => S;
+type FixtureClass<S> = new (...args: ConstructorParameters<typeof WorkflowStage>) => S;
 
 const first = job([step("test")]);
 const githubJob = job([{ id: "test", github: { step: { run: "true" } } }], { github: {} });
@@ -56,29 +56,29 @@ function oneEvent<S extends WorkflowStage, E extends Event>(
   start: AnyMachineSnapshot,
   event: E,
   create: () => S,
-): Scene<S, E> {
+): Scenario<S, E> {
   return {
     name,
     start,
     hasNeighbours: true,
     events: (snapshot) => (snapshot === start ? [event] : []),
     async build() {
-      const stage = create();
-      await stage.start();
-      return stage;
+      const fixture = create();
+      await fixture.start();
+      return fixture;
     },
   };
 }
 
-export function jobScenes<S extends WorkflowStage>(
-  Stage: StageClass<S>,
+export function jobScenarios<S extends WorkflowStage>(
+  FixtureType: FixtureClass<S>,
   restore: (status: JobStatus) => AnyMachineSnapshot,
   build: JobSpec,
 ) {
-  const scene = <const E extends Event>(
+  const scenario = <const E extends Event>(
     name: string,
     event: E,
-    fixture: WorkflowFixture,
+    options: WorkflowFixtureOptions,
     phase: JobStatus["phase"] = "Waiting",
     id = "build",
   ) =>
@@ -87,8 +87,8 @@ export function jobScenes<S extends WorkflowStage>(
       restore({ phase }),
       event,
       () =>
-        new Stage(
-          { ...fixture, workflows: { ...calledWorkflows, ...fixture.workflows } },
+        new FixtureType(
+          { ...options, workflows: { ...calledWorkflows, ...options.workflows } },
           ({ status }) => status?.jobs?.[id]?.phase,
         ),
     );
@@ -99,29 +99,29 @@ export function jobScenes<S extends WorkflowStage>(
   const needing = run({ needs: ["first"] }, { timeout: "1m" });
   const { bySelection, byFilter, id } = leavingOut(build);
   const cancel = { type: "CANCEL", reason: "TimedOut", message: "too late", now: 0 } as const;
-  const needs: Scene<S, CommonJobEvent>[] = [
-    scene("a job whose dependency is running", { ...needsSeen, needs: ["Running"] }, needing),
-    scene("a job whose dependency fails", failedNeed, needing),
-    scene("a waiting job of a run that times out", cancel, needing),
-    scene("a job whose condition is false", { ...trueIf, value: false }, run({ if: "false" })),
-    scene("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
-    scene("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
-    scene("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
-    scene("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
+  const needs: Scenario<S, CommonJobEvent>[] = [
+    scenario("a job whose dependency is running", { ...needsSeen, needs: ["Running"] }, needing),
+    scenario("a job whose dependency fails", failedNeed, needing),
+    scenario("a waiting job of a run that times out", cancel, needing),
+    scenario("a job whose condition is false", { ...trueIf, value: false }, run({ if: "false" })),
+    scenario("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
+    scenario("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
+    scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
+    scenario("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
     ...(["Succeeded", "Failed", "Cancelled", "Skipped"] as const).map((endedAs) =>
-      scene("a job of a retried run", { ...retryRequested, endedAs }, needing, endedAs),
+      scenario("a job of a retried run", { ...retryRequested, endedAs }, needing, endedAs),
     ),
   ];
-  const queue = (): Scene<S, QueueEvent>[] => [
-    scene(
+  const queue = (): Scenario<S, QueueEvent>[] => [
+    scenario(
       "a job with a concurrency group",
       { type: "GROUP_NOT_HELD" },
       run({ concurrency: { group: "deploy" } }, { parallelism: 1 }),
     ),
-    scene("a job without a slot", noSlot, run({}, { parallelism: 1 }), "Queued"),
+    scenario("a job without a slot", noSlot, run({}, { parallelism: 1 }), "Queued"),
   ];
-  const suspended = scene("a job of a suspended run", { ...trueIf, isSuspended: true }, run({}, { suspend: true }));
-  const backlog = scene(
+  const suspended = scenario("a job of a suspended run", { ...trueIf, isSuspended: true }, run({}, { suspend: true }));
+  const backlog = scenario(
     "an instance behind 56 started instances",
     { type: "BACKLOG_SEEN", backlog: 56, inGroup: false },
     run({ strategy: { matrix: { n: Array.from({ length: 57 }, (_, n) => n) } } }),
@@ -131,60 +131,60 @@ export function jobScenes<S extends WorkflowStage>(
   return { needs, queue, suspended, backlog };
 }
 
-const exists = (stage: WorkflowStage) => stage.exists();
+const exists = (fixture: WorkflowStage) => fixture.exists();
 
 /** Suspends and resumes the run of a job or step that is cleaning up. */
 export const suspensionEvents = ({ context }: AnyMachineSnapshot): SuspensionEvent[] => [
   context.status.pauseTime === undefined ? suspendedRun : resumedRun,
 ];
 
-export const arrangeSuspension = (stage: WorkflowStage, { isSuspended }: SuspensionEvent): Promise<void> =>
-  stage.ask(isSuspended ? "Suspend" : "Resume");
+export const arrangeSuspension = (fixture: WorkflowStage, { isSuspended }: SuspensionEvent): Promise<void> =>
+  fixture.ask(isSuspended ? "Suspend" : "Resume");
 
 export const arrangeQueue = { GROUP_NOT_HELD: exists, SLOTS_SEEN: exists };
 
 export const arrangeNeeds: Omit<Arrangements<WorkflowStage, CommonJobEvent>["arrange"], "CANNOT_START"> = {
   CANCEL: exists, // the run times out
   NEEDS_SEEN: exists,
-  async IF_EVALUATED(stage, { dependencies }) {
-    await stage.exists();
-    if (dependencies.length > 0) await stage.fail("first", "test");
+  async IF_EVALUATED(fixture, { dependencies }) {
+    await fixture.exists();
+    if (dependencies.length > 0) await fixture.fail("first", "test");
   },
-  async SKIP_REQUESTED(stage) {
-    await stage.exists();
-    await stage.fail("first", "test");
-    await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
-    await stage.ask("Skip", { skip: { nodeFieldSelector: "job=build" } });
+  async SKIP_REQUESTED(fixture) {
+    await fixture.exists();
+    await fixture.fail("first", "test");
+    await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
+    await fixture.ask("Skip", { skip: { nodeFieldSelector: "job=build" } });
   },
-  async RETRY_REQUESTED(stage, { endedAs }) {
-    await stage.exists();
-    await stage.fail("first", "test");
-    await stage.until(async () => (await stage.subject()).status?.phase === "Failed");
+  async RETRY_REQUESTED(fixture, { endedAs }) {
+    await fixture.exists();
+    await fixture.fail("first", "test");
+    await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
     // A Retry reopens every job that depends on a failed job, however it ended.
     const status = { jobs: { build: { phase: endedAs } } };
-    await stage.plane.client
+    await fixture.plane.client
       .of(workflowRuns)
       .patch({ name: runName, namespace }, { status }, { subresource: "status" });
-    await stage.ask("Retry");
+    await fixture.ask("Retry");
   },
 };
 
-export function stepScenes<S extends WorkflowStage>(
-  Stage: StageClass<S>,
+export function stepScenarios<S extends WorkflowStage>(
+  FixtureType: FixtureClass<S>,
   restore: (status: StepStatus) => AnyMachineSnapshot,
   subject: StepSpec,
-): Scene<S, StepStartEvent | RetryEvent>[] {
+): Scenario<S, StepStartEvent | RetryEvent>[] {
   const create = (more: Partial<StepSpec>, settings: Partial<JobSpec> = {}) => {
     const build = job([step("first"), { ...subject, name: "subject", ...more }], settings);
     const actions = { build: { steps: [step("test")] } };
-    return new Stage(
+    return new FixtureType(
       { spec: { jobs: { build }, timeout: "1m" }, actions },
       ({ status }) => status?.jobs?.build?.steps?.[1]?.phase,
     );
   };
-  const scene = (name: string, event: StepStartEvent, more: Partial<StepSpec> = {}) =>
+  const scenario = (name: string, event: StepStartEvent, more: Partial<StepSpec> = {}) =>
     oneEvent(name, restore({ name: "subject", phase: "Waiting" }), event, () => create(more));
-  const retried = (phase: StepStatus["phase"]): Scene<S, RetryEvent> => {
+  const retried = (phase: StepStatus["phase"]): Scenario<S, RetryEvent> => {
     const ended = { name: "subject", phase };
     const base = oneEvent<S, RetryEvent>("a step of a retried job", restore(ended), { type: "JOB_RETRIED" }, () =>
       create({}, { retry: { attempts: 2 } }),
@@ -192,37 +192,37 @@ export function stepScenes<S extends WorkflowStage>(
     return {
       ...base,
       async build() {
-        const stage = await base.build();
-        await stage.exists();
-        await stage.hasChild("build", "first");
+        const fixture = await base.build();
+        await fixture.exists();
+        await fixture.hasChild("build", "first");
         // When the first step fails, the job resets every step, however it ended.
-        const status = { jobs: { build: { steps: [await stage.step("build", "first"), ended] } } };
-        await stage.plane.client
+        const status = { jobs: { build: { steps: [await fixture.step("build", "first"), ended] } } };
+        await fixture.plane.client
           .of(workflowRuns)
           .patch({ name: runName, namespace }, { status }, { subresource: "status" });
-        return stage;
+        return fixture;
       },
     };
   };
   return [
     ...(["Succeeded", "Failed", "Cancelled", "Skipped"] as const).map(retried),
-    scene("a step of a suspended run", { ...turn, isSuspended: true }),
-    scene("a step of a job that cleans up", cleanupTurn),
-    scene("a step after a failed step", { ...turn, value: false, failedStep: "first" }),
-    scene("a step whose condition is false", { ...turn, value: false }, { if: "false" }),
-    scene("a step whose condition is invalid", invalidTurn, { if: "fromJSON('{')" }),
+    scenario("a step of a suspended run", { ...turn, isSuspended: true }),
+    scenario("a step of a job that cleans up", cleanupTurn),
+    scenario("a step after a failed step", { ...turn, value: false, failedStep: "first" }),
+    scenario("a step whose condition is false", { ...turn, value: false }, { if: "false" }),
+    scenario("a step whose condition is invalid", invalidTurn, { if: "fromJSON('{')" }),
   ];
 }
 
 /** A cleanup step that keeps running after its job has timed out. */
-export function lateCleanupScene<S extends WorkflowStage>(
-  Stage: StageClass<S>,
+export function lateCleanupScenario<S extends WorkflowStage>(
+  FixtureType: FixtureClass<S>,
   restore: (status: StepStatus) => AnyMachineSnapshot,
   subject: StepSpec,
-): Scene<S, typeof lateCleanupStep> {
+): Scenario<S, typeof lateCleanupStep> {
   const build = job([{ ...subject, name: "subject", if: "always()" }], { timeout: "10s" });
-  const fixture = { spec: { jobs: { build } }, actions: { build: { steps: [step("test")] } } };
-  const create = () => new Stage(fixture, ({ status }) => status?.jobs?.build?.steps?.[0]?.phase);
+  const options = { spec: { jobs: { build } }, actions: { build: { steps: [step("test")] } } };
+  const create = () => new FixtureType(options, ({ status }) => status?.jobs?.build?.steps?.[0]?.phase);
   return oneEvent(
     "a cleanup step that runs out of time",
     restore({ name: "subject", phase: "Running" }),
@@ -232,16 +232,16 @@ export function lateCleanupScene<S extends WorkflowStage>(
 }
 
 export async function arrangeTurn(
-  stage: WorkflowStage,
+  fixture: WorkflowStage,
   { isSuspended, stopping, failedStep }: StepStartEvent,
 ): Promise<void> {
-  const reaches = (phase: string) => stage.until(async () => (await stage.subject()).status?.phase === phase);
-  await stage.exists();
-  await stage.hasChild("build", "first");
+  const reaches = (phase: string) => fixture.until(async () => (await fixture.subject()).status?.phase === phase);
+  await fixture.exists();
+  await fixture.hasChild("build", "first");
   if (isSuspended) {
-    await stage.ask("Suspend");
+    await fixture.ask("Suspend");
     await reaches("Suspended");
   }
   if (stopping.length > 0) await reaches("Stopping");
-  await (failedStep === undefined ? stage.succeed("build", "first") : stage.fail("build", "first"));
+  await (failedStep === undefined ? fixture.succeed("build", "first") : fixture.fail("build", "first"));
 }

@@ -2,7 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import type { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 /** The number of event loop turns in which all immediate work finishes. */
-const turns = 30;
+const eventLoopTicks = 30;
 
 /** Advances time one timer at a time until the condition holds. Fails after the given virtual milliseconds. */
 export async function until(
@@ -12,7 +12,7 @@ export async function until(
 ): Promise<void> {
   const limit = clock.now() + ms;
   for (;;) {
-    for (let n = 0; n < turns; n++) await turn();
+    for (let n = 0; n < eventLoopTicks; n++) await turn();
     if (await holds()) return;
     if (clock.now() > limit || !clock.runNext()) throw new Error("it does not get there");
   }

@@ -17,7 +17,7 @@ import {
   requestSeen,
   workflow,
 } from "../situations/action-requests.ts";
-import { arranged, type Scene, type Stage } from "./arranged.ts";
+import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 
 const name = "act";
@@ -26,7 +26,7 @@ const message = "text for people";
 const inline = { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }] } } };
 
 /** One action with its real controllers. */
-class ActionStage implements Stage {
+class WorkflowActionFixture implements Fixture {
   readonly plane: ControlPlane = new ControlPlane([
     ({ kind }) => (this.isOverQuota && kind === workflowRuns.kind ? [{ message: "exceeded quota", code: 403 }] : []),
   ]);
@@ -83,7 +83,7 @@ class ActionStage implements Stage {
     await plane.client.of(controllerRevisions).create(snapshotOf(run, saved, { workflows: [], actions: [] }));
   }
 
-  async asks(spec: RequestCase["spec"], uid?: string): Promise<void> {
+  async createAction(spec: RequestCase["spec"], uid?: string): Promise<void> {
     await this.plane.create(workflowActions, {
       metadata: { name, namespace },
       spec: { workflowRef: { name: "ci", ...(uid && { uid }) }, ...spec },
@@ -105,7 +105,7 @@ class ActionStage implements Stage {
 
 const start = restoreWorkflowAction(undefined);
 
-function scene(title: string, request?: RequestCase): Scene<ActionStage, WorkflowActionEvent> {
+function scenario(title: string, request?: RequestCase): Scenario<WorkflowActionFixture, WorkflowActionEvent> {
   const facts = request ? [requestSeen(request), ...request.reports] : [target];
   const event = facts.find((each) => start.can(each)) ?? { type: "APPLY", message, now };
   return {
@@ -120,20 +120,20 @@ function scene(title: string, request?: RequestCase): Scene<ActionStage, Workflo
           ? [event]
           : [event, { type: "REFUSE", reason: "WorkflowNotFound", message, now }],
     async build() {
-      const stage = new ActionStage();
-      if (request) await stage.hasRun(request);
-      await stage.asks(request?.spec ?? { action: "Stop" });
-      return stage;
+      const fixture = new WorkflowActionFixture();
+      if (request) await fixture.hasRun(request);
+      await fixture.createAction(request?.spec ?? { action: "Stop" });
+      return fixture;
     },
   };
 }
 
 /** A Retry of an archived run. `prepare` causes the event. */
-function archiveScene(
+function archiveScenario(
   title: string,
   event: WorkflowActionEvent,
-  prepare?: (stage: ActionStage) => unknown,
-): Scene<ActionStage, WorkflowActionEvent> {
+  prepare?: (fixture: WorkflowActionFixture) => unknown,
+): Scenario<WorkflowActionFixture, WorkflowActionEvent> {
   return {
     name: title,
     start,
@@ -141,34 +141,36 @@ function archiveScene(
     events: (snapshot) => (snapshot === start ? [event] : []),
     follows: (_, { type }) => (type === "RUN_RECREATED" ? { type: "APPLY", message, now } : undefined),
     async build() {
-      const stage = new ActionStage();
-      await stage.hasArchivedRun("old");
-      await prepare?.(stage);
-      await stage.asks({ action: "Retry" }, "old");
-      return stage;
+      const fixture = new WorkflowActionFixture();
+      await fixture.hasArchivedRun("old");
+      await prepare?.(fixture);
+      await fixture.createAction({ action: "Retry" }, "old");
+      return fixture;
     },
   };
 }
 
-const archiveScenes = [
-  archiveScene("an archived run", { type: "RUN_RECREATED", name: "ci", uid: "u", now }),
-  archiveScene("a closed database", { type: "ARCHIVE_UNAVAILABLE", now }, ({ archive }) => archive?.close()),
-  archiveScene("another archived run", { ...archived, isArchived: false }, (stage) => stage.hasArchivedRun("other")),
-  archiveScene("a reused name", { ...archived, holder }, ({ plane }) =>
+const archiveScenarios = [
+  archiveScenario("an archived run", { type: "RUN_RECREATED", name: "ci", uid: "u", now }),
+  archiveScenario("a closed database", { type: "ARCHIVE_UNAVAILABLE", now }, ({ archive }) => archive?.close()),
+  archiveScenario("another archived run", { ...archived, isArchived: false }, (fixture) =>
+    fixture.hasArchivedRun("other"),
+  ),
+  archiveScenario("a reused name", { ...archived, holder }, ({ plane }) =>
     plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: inline }),
   ),
-  archiveScene("a full quota", { type: "RUN_REFUSED", message, now }, (stage) => {
-    stage.isOverQuota = true;
+  archiveScenario("a full quota", { type: "RUN_REFUSED", message, now }, (fixture) => {
+    fixture.isOverQuota = true;
   }),
 ];
 
-const reconcile = (stage: ActionStage) => stage.start();
+const reconcile = (fixture: WorkflowActionFixture) => fixture.start();
 
-export const workflowActionArrangements = arranged<ActionStage, WorkflowActionEvent>({
-  scenes: [
-    scene("a missing run"),
-    ...Object.entries(requestCases).map(([title, request]) => scene(title, request)),
-    ...archiveScenes,
+export const workflowActionArrangements = arranged<WorkflowActionFixture, WorkflowActionEvent>({
+  scenarios: [
+    scenario("a missing run"),
+    ...Object.entries(requestCases).map(([title, request]) => scenario(title, request)),
+    ...archiveScenarios,
   ],
   arrange: {
     TARGET_SEEN: reconcile,

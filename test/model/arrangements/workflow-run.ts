@@ -11,9 +11,9 @@ import {
 } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { ownerReferences } from "../situations/action-requests.ts";
-import { arranged, noAction, type Scene } from "./arranged.ts";
+import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { job, step, type WorkflowFixture, WorkflowStage } from "./workflow-stage.ts";
+import { job, step, type WorkflowFixtureOptions, WorkflowStage } from "./workflow-stage.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -172,21 +172,21 @@ function events(first: readonly WorkflowRunEvent[], snapshot: AnyMachineSnapshot
   }
 }
 
-function scene(
+function scenario(
   name: string,
   first: readonly WorkflowRunEvent[],
-  fixture: WorkflowFixture,
-  change: Partial<Scene<WorkflowStage, WorkflowRunEvent>> = {},
-): Scene<WorkflowStage, WorkflowRunEvent> {
+  options: WorkflowFixtureOptions,
+  change: Partial<Scenario<WorkflowStage, WorkflowRunEvent>> = {},
+): Scenario<WorkflowStage, WorkflowRunEvent> {
   return {
     name,
     start: restoreWorkflowRun(undefined),
     events: (snapshot) => events(first, snapshot),
     follows,
     async build() {
-      const stage = new WorkflowStage(fixture, ({ status }) => status?.phase ?? "Pending");
-      await stage.start();
-      return stage;
+      const fixture = new WorkflowStage(options, ({ status }) => status?.phase ?? "Pending");
+      await fixture.start();
+      return fixture;
     },
     ...change,
   };
@@ -204,21 +204,21 @@ const parentTerminated: WorkflowRunEvent = {
 const superseded: WorkflowRunEvent = { type: "SUPERSEDED", message, now };
 
 /** A nested run that is interrupted in the given status. The snapshot cannot be read, so the jobs of both runs stay as they are. */
-function nested(status: WorkflowRunStatus, ...offered: WorkflowRunEvent[]): Scene<WorkflowStage, WorkflowRunEvent> {
+function nested(status: WorkflowRunStatus, ...offered: WorkflowRunEvent[]): Scenario<WorkflowStage, WorkflowRunEvent> {
   const begin = restoreWorkflowRun(status);
   return {
     name: `a nested run with ${status.jobs?.build?.phase ?? "no"} jobs`,
     start: begin,
     events: (snapshot) => (snapshot === begin ? offered : []),
     async build() {
-      const stage = new WorkflowStage(
+      const fixture = new WorkflowStage(
         {
           spec: referring,
           loses: ({ verb, resource }) => verb === "get" && resource.startsWith("controllerrevisions"),
         },
         (run) => run.status?.phase,
       );
-      const top = await stage.plane.create(
+      const top = await fixture.plane.create(
         workflowRuns,
         { metadata: { name: "top", namespace }, spec: referring },
         { phase: "Running", jobs: { call: { phase: "Running", workflowRunName: "ci" } } },
@@ -226,9 +226,9 @@ function nested(status: WorkflowRunStatus, ...offered: WorkflowRunEvent[]): Scen
       const owners = ownerReferences.map((each) => ({ ...each, uid: top.metadata.uid }));
       const metadata = { name: "ci", namespace, labels: { [labels.job]: "call" }, ownerReferences: owners };
       const earlier = status.phase === "Stopping" ? [running("Running")] : [];
-      await stage.plane.create(workflowRuns, { metadata, spec: referring }, ...earlier, status);
-      await stage.start();
-      return stage;
+      await fixture.plane.create(workflowRuns, { metadata, spec: referring }, ...earlier, status);
+      await fixture.start();
+      return fixture;
     },
   };
 }
@@ -247,10 +247,10 @@ async function patchStatus({ plane }: WorkflowStage, name: string, status: objec
 }
 
 export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>({
-  scenes: [
-    scene("jobs of its own", [start], { spec: inline }),
-    scene("a Workflow that is referred to", [freeze, invalid("WorkflowNotFound")], { spec: referring }),
-    scene(
+  scenarios: [
+    scenario("jobs of its own", [start], { spec: inline }),
+    scenario("a Workflow that is referred to", [freeze, invalid("WorkflowNotFound")], { spec: referring }),
+    scenario(
       "a Workflow with an output that has no value",
       [freeze],
       { spec: referring, outputs: { version: { value: "${{ fromJSON('{') }}" } } },
@@ -265,10 +265,10 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         },
       },
     ),
-    scene("jobs that need each other", [invalid("InvalidWorkflow")], {
+    scenario("jobs that need each other", [invalid("InvalidWorkflow")], {
       spec: { jobs: { build: job([step("test")], { needs: ["build"] }) } },
     }),
-    scene(
+    scenario(
       "a job that is ready and cannot start, since its workspace cannot be created",
       [start],
       { spec: { jobs: { first: job([step("test")]), ...jobs }, parallelism: 1, timeout: "1m" } },
@@ -284,7 +284,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         },
       },
     ),
-    scene(
+    scenario(
       "a job that cleans up",
       [start],
       { spec: { jobs: { build: job([step("test")], { if: "always()" }) }, timeout: "1m" } },
@@ -307,7 +307,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         },
       },
     ),
-    scene(
+    scenario(
       "an action that comes at the same moment as the end of a job, and is refused",
       [start],
       { spec: { jobs: { first: job([step("test")]), ...jobs }, parallelism: 1 }, comesWithAction: true },
@@ -323,7 +323,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         },
       },
     ),
-    scene(
+    scenario(
       "an action that comes at the same moment as the end of the run, and is refused",
       [start],
       { spec: inline, comesWithAction: true },
@@ -333,7 +333,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         follows: (snapshot, event) => (event.type === "JOBS_SUCCEEDED" ? recorded : follows(snapshot, event)),
       },
     ),
-    scene(
+    scenario(
       "a start in suspension",
       [],
       { spec: { ...inline, suspend: true } },
@@ -351,7 +351,7 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
         },
       },
     ),
-    scene(
+    scenario(
       "templates that cannot be read, so that it stays Pending",
       [],
       { spec: referring, loses: ({ resource }) => resource.startsWith("controllerrevisions") },
@@ -359,72 +359,72 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
     ),
     nested({ phase: "Pending" }, parentStopped),
     ...[running, suspended].flatMap((status) => [
-      // The first scene is the one that mutants get. With an active job, a stop and a termination take equivalent transitions.
+      // The first scenario is the one that mutants get. With an active job, a stop and a termination take equivalent transitions.
       nested(status("Waiting"), parentStopped, parentTerminated),
       nested(status("Running"), parentStopped, parentTerminated, superseded),
     ]),
     nested({ ...running("Running"), phase: "Stopping", shutdown: "Stop", reason: "Stopped" }, parentTerminated),
   ],
   arrange: {
-    PARENT_ENDING: (stage, { parent: { shutdown = "Stop" } }) =>
-      patchStatus(stage, "top", { phase: "Stopping", shutdown, jobs: { call: { phase: "Stopping" } } }),
-    SUPERSEDED: (stage) =>
-      patchStatus(stage, "ci", {
+    PARENT_ENDING: (fixture, { parent: { shutdown = "Stop" } }) =>
+      patchStatus(fixture, "top", { phase: "Stopping", shutdown, jobs: { call: { phase: "Stopping" } } }),
+    SUPERSEDED: (fixture) =>
+      patchStatus(fixture, "ci", {
         concurrency: [{ phase: "Cancelling", group: "g", joinTime: timestamp(now), message }],
       }),
-    async FREEZE(stage) {
-      const { outputs } = stage.fixture;
+    async FREEZE(fixture) {
+      const { outputs } = fixture.options;
       const spec = outputs === undefined ? { jobs } : { jobs, outputs };
-      await stage.plane.create(workflows, { metadata: { name: "build", namespace }, spec });
-      await stage.exists();
+      await fixture.plane.create(workflows, { metadata: { name: "build", namespace }, spec });
+      await fixture.exists();
     },
-    START: (stage) => stage.exists(),
-    INVALID: (stage) => stage.exists(),
-    async STOP(stage) {
-      await stage.exists();
-      await stage.ask("Stop");
+    START: (fixture) => fixture.exists(),
+    INVALID: (fixture) => fixture.exists(),
+    async STOP(fixture) {
+      await fixture.exists();
+      await fixture.ask("Stop");
     },
-    async TERMINATE(stage) {
-      await stage.exists();
-      await stage.ask("Terminate");
+    async TERMINATE(fixture) {
+      await fixture.exists();
+      await fixture.ask("Terminate");
     },
-    async SUSPEND(stage) {
-      await stage.exists();
-      await stage.ask("Suspend");
+    async SUSPEND(fixture) {
+      await fixture.exists();
+      await fixture.ask("Suspend");
     },
-    async RESUME(stage) {
-      await stage.exists();
-      await stage.ask("Resume");
+    async RESUME(fixture) {
+      await fixture.exists();
+      await fixture.ask("Resume");
     },
-    async SPEC_SUSPEND(stage) {
-      await stage.exists();
-      await stage.setSuspend(true);
+    async SPEC_SUSPEND(fixture) {
+      await fixture.exists();
+      await fixture.setSuspend(true);
     },
-    async SPEC_RESUME(stage) {
-      await stage.setSuspend(false);
+    async SPEC_RESUME(fixture) {
+      await fixture.setSuspend(false);
     },
-    RETRY: (stage) => stage.ask("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
+    RETRY: (fixture) => fixture.ask("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
     RECORD_ACTIONS: noAction,
     FORGET_ACTIONS: noAction,
-    async JOBS(stage, event) {
-      if (stage.fixture.comesWithAction) {
-        if (event.jobs.first?.phase === "Succeeded") return stage.together("first");
-        return event.jobs.build?.phase === "Succeeded" ? stage.together("build") : undefined;
+    async JOBS(fixture, event) {
+      if (fixture.options.comesWithAction) {
+        if (event.jobs.first?.phase === "Succeeded") return fixture.together("first");
+        return event.jobs.build?.phase === "Succeeded" ? fixture.together("build") : undefined;
       }
       if (event.jobs.build?.phase === "Skipped") return;
       if (event.jobs.first?.phase === "Succeeded") {
-        await stage.hasWorkspace("build");
-        stage.loses = ({ verb, resource }) => verb === "create" && resource.startsWith("persistentworkspaces");
-        await stage.deleteChild(persistentWorkspaces, await stage.workspaceName("build"));
-        return stage.succeed("first", "test");
+        await fixture.hasWorkspace("build");
+        fixture.loses = ({ verb, resource }) => verb === "create" && resource.startsWith("persistentworkspaces");
+        await fixture.deleteChild(persistentWorkspaces, await fixture.workspaceName("build"));
+        return fixture.succeed("first", "test");
       }
       switch (event.jobs.build?.phase) {
         case "Succeeded":
-          return stage.succeed("build", "test");
+          return fixture.succeed("build", "test");
         case "Failed":
-          return stage.fail("build", "test");
+          return fixture.fail("build", "test");
         case "Cancelled":
-          return stage.cancelled("build", "test");
+          return fixture.cancelled("build", "test");
         default:
           return;
       }
@@ -434,8 +434,8 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
     JOB_FAILED: noAction,
     JOBS_ENDED: noAction,
     TIME_OUT: noAction,
-    WORKSPACE_WAITS: (stage) =>
-      stage.setWorkspace("build", { phase: "Pending", reason: "NoReadyRuntimePods", message: "no Pod is ready" }),
-    WORKSPACE_READY: (stage) => stage.setWorkspace("build", { phase: "Bound", boundPod: "p", boundPodUID: "u" }),
+    WORKSPACE_WAITS: (fixture) =>
+      fixture.setWorkspace("build", { phase: "Pending", reason: "NoReadyRuntimePods", message: "no Pod is ready" }),
+    WORKSPACE_READY: (fixture) => fixture.setWorkspace("build", { phase: "Bound", boundPod: "p", boundPodUID: "u" }),
   },
 });

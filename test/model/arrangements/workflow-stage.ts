@@ -13,12 +13,12 @@ import type { ResourceType } from "#kube/resource.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
-import type { Stage } from "./arranged.ts";
+import type { Fixture } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 
 export const runName = "ci";
 
-export interface WorkflowFixture {
+export interface WorkflowFixtureOptions {
   readonly spec: WorkflowRunSpec;
   /** Default true. */
   readonly hasRuntime?: boolean;
@@ -52,20 +52,20 @@ function stepIn({ steps }: JobStatus, path: string): StepStatus | undefined {
  * One WorkflowRun with its real controller. No components manage its children. The arrangements update Runs and workspaces as
  * the scheduler, agent and binder would.
  */
-export class WorkflowStage implements Stage {
+export class WorkflowStage implements Fixture {
   readonly plane: ControlPlane;
   readonly pool: Pool;
-  readonly fixture: WorkflowFixture;
+  readonly options: WorkflowFixtureOptions;
   /** Selects the requests to drop from now on. */
   loses: (request: FaultRequest) => boolean;
   /** The kind of children to reject from now on. */
   refuses: string | undefined;
   readonly #stateOf: (run: WorkflowRun) => string | undefined;
-  #asked = 0;
+  #actionCount = 0;
 
-  constructor(fixture: WorkflowFixture, stateOf: (run: WorkflowRun) => string | undefined) {
-    const { loses = () => false, refuses } = fixture;
-    this.fixture = fixture;
+  constructor(options: WorkflowFixtureOptions, stateOf: (run: WorkflowRun) => string | undefined) {
+    const { loses = () => false, refuses } = options;
+    this.options = options;
     this.loses = loses;
     this.refuses = refuses;
     this.#stateOf = stateOf;
@@ -81,12 +81,12 @@ export class WorkflowStage implements Stage {
   }
 
   async start(): Promise<void> {
-    if (this.fixture.hasRuntime !== false) {
+    if (this.options.hasRuntime !== false) {
       await this.pool.createRuntime({
         artifactStore: { driver: "Filesystem", filesystem: { volumeClaimName: "store" } },
       });
     }
-    const { workflows: flows = {}, actions: steps = {} } = this.fixture;
+    const { workflows: flows = {}, actions: steps = {} } = this.options;
     for (const [name, spec] of Object.entries(flows)) {
       await this.plane.create(workflows, { metadata: { name, namespace }, spec });
     }
@@ -101,7 +101,7 @@ export class WorkflowStage implements Stage {
   /** Creates the subject when an arrangement first needs it. */
   async exists(): Promise<void> {
     if ((await this.read()) !== undefined) return;
-    await this.plane.create(workflowRuns, { metadata: { name: runName, namespace }, spec: this.fixture.spec });
+    await this.plane.create(workflowRuns, { metadata: { name: runName, namespace }, spec: this.options.spec });
   }
 
   read(): Promise<WorkflowRun | undefined> {
@@ -150,7 +150,7 @@ export class WorkflowStage implements Stage {
 
   /** Creates an action. */
   async ask(action: string, more: Partial<WorkflowActionSpec> = {}): Promise<void> {
-    const metadata = { name: `${action.toLowerCase()}-${++this.#asked}`, namespace };
+    const metadata = { name: `${action.toLowerCase()}-${++this.#actionCount}`, namespace };
     await this.plane.create(workflowActions, {
       metadata,
       spec: { workflowRef: { name: runName }, action, ...more },
@@ -220,7 +220,7 @@ export class WorkflowStage implements Stage {
   }
 
   /** Gives a child's name to an unrelated object before the controller learns that the child was deleted. */
-  async usurp<T extends KubeObject>(
+  async occupyName<T extends KubeObject>(
     resource: ResourceType<T>,
     name: string,
     spec: object = { runtime: "bash", source: { inline: "true" } },
@@ -246,7 +246,7 @@ export class WorkflowStage implements Stage {
   }
 
   /** Sets the status as if all names for a job or step had been tried. */
-  async useUpNames(id: string, stepName?: string): Promise<void> {
+  async exhaustNames(id: string, stepName?: string): Promise<void> {
     const run = await this.subject();
     const old = await this.job(id);
     const steps = old.steps?.map((each) => (each.name === stepName ? { ...each, collision: 100 } : each));

@@ -7,7 +7,7 @@ import { actionRules } from "#test/simulation/rules/actions.ts";
 import { phaseRules } from "#test/simulation/rules/phases.ts";
 import type { Report } from "#test/simulation/rules/rule.ts";
 import { workflowRules } from "#test/simulation/rules/workflows.ts";
-import type { World } from "#test/simulation/world.ts";
+import type { SimulatedCluster } from "#test/simulation/world.ts";
 import {
   all,
   applyWrite,
@@ -43,16 +43,16 @@ export function checkWrites(before: Objects, writes: readonly Write[]): Violatio
   const violations: Violation[] = [];
   const report: Report = (rule, subject, details) => violations.push({ rule, details: `${subject}: ${details}` });
   let objects = before;
-  const world = {
+  const cluster = {
     clock: { now: () => now },
     objects: (kind) => all(objects, kind),
     object: (kind, name) => named(all(objects, kind), name),
     lastVersion: (kind, name) => named(all(objects, kind), name),
     check: (rule, holds, subject, details) => (holds ? undefined : report(rule, subject, details)),
-  } as World;
-  const workflows = workflowRules(world, report);
-  const actions = actionRules(world, report);
-  const rules = [workflows, actions, phaseRules(world, report), resultRules(world)];
+  } as SimulatedCluster;
+  const workflows = workflowRules(cluster, report);
+  const actions = actionRules(cluster, report);
+  const rules = [workflows, actions, phaseRules(cluster, report), resultRules(cluster)];
   // The rules remember earlier writes, but a state has many pasts. Show them the existing objects instead.
   for (const object of writes.some(dependsOnOthers) ? before : []) {
     workflows.change?.(changeOf({ verb: "update", object }, object));

@@ -28,7 +28,7 @@ const readyPod = (name: string): Pod => ({
 
 const original = readyPod("pod");
 const replacement = readyPod("replacement");
-const leaving: Partial<Record<string, Pod>> = {
+const departingPods: Partial<Record<string, Pod>> = {
   cordoned: {
     ...original,
     metadata: { ...original.metadata, annotations: { [annotations.cordonedAt]: timestamp(now) } },
@@ -42,10 +42,10 @@ export function reconcileWorkspace(
   workspace: PersistentWorkspace,
   isPodLost: boolean,
 ): PersistentWorkspace | undefined {
-  const pod = isPodLost ? replacement : (leaving[podStateOf(workspace) ?? ""] ?? original);
+  const pod = isPodLost ? replacement : (departingPods[podStateOf(workspace) ?? ""] ?? original);
   // The ID of a save contains the resourceVersion, which every report of the agent changes.
   const resourceVersion = hash8(workspace.metadata.annotations?.[annotations.transferReport] ?? "");
-  const seen: Seen = {
+  const observed: Seen = {
     workspace: { ...workspace, metadata: { ...workspace.metadata, resourceVersion } },
     runtimeExists: true,
     candidates: [pod],
@@ -61,7 +61,7 @@ export function reconcileWorkspace(
     machine: persistentWorkspaceMachine,
     snapshot: restorePersistentWorkspace(workspace.status),
     observe: (current) =>
-      nextEvent(persistentWorkspaceMachine, current, workspaceObservers, { ...seen, ...reconcileTime(now) }),
+      nextEvent(persistentWorkspaceMachine, current, workspaceObservers, { ...observed, ...reconcileTime(now) }),
   });
   return changed ? { ...workspace, status: persistentWorkspaceStatus(snapshot) } : undefined;
 }

@@ -19,8 +19,8 @@ interface Defect {
 }
 
 /** Plants a defect by giving the real step function wrong input. */
-const misreading = (change: (seen: ObservedState) => Partial<ObservedState>): Partial<Steps> => ({
-  advance: (seen, now) => advance({ ...seen, ...change(seen) }, now),
+const misreading = (change: (observed: ObservedState) => Partial<ObservedState>): Partial<Steps> => ({
+  advance: (observed, now) => advance({ ...observed, ...change(observed) }, now),
 });
 
 const withoutStatus = <T extends { status?: unknown }>({ status: _, ...rest }: T): Omit<T, "status"> => rest;
@@ -77,8 +77,8 @@ const defects: readonly Defect[] = [
     bug: "only a reconcile that changes the status creates children",
     rule: "every state can reach an end",
     steps: {
-      advance(seen, now) {
-        const pass = advance(seen, now);
+      advance(observed, now) {
+        const pass = advance(observed, now);
         return pass.changed ? pass : { ...pass, effects: [] };
       },
     },

@@ -161,8 +161,8 @@ export function modelOf({ jobs, requests, givesNotice }: Scenario, defect: Parti
     if (independent !== undefined) return [update(state, independent)];
     const found = await cachedControllerMoves(state, left.crashes > 0);
     if (!state.hasNewAction) found.push(...childMoves(state));
-    // A run that waits for nothing but a person is not stuck, even if the bound on WorkflowActions is reached.
-    if (found.length === 0 && waitsForPerson(state)) found.push(request(state, { action: "Resume" }));
+    // A run that waits for nothing but a user is not stuck, even if the bound on WorkflowActions is reached.
+    if (found.length === 0 && waitsForUser(state)) found.push(request(state, { action: "Resume" }));
     for (const spec of left.actions > 0 ? requests : []) found.push({ ...request(state, spec), costs: "actions" });
     if (left.lostPods > 0 && !state.hasNewAction) found.push(...(givesNotice ? podNotices(state) : podLosses(state)));
     return found;
@@ -210,7 +210,7 @@ const podLosses = (state: State): Move<State>[] =>
       violations: [],
     }));
 
-const waitsForPerson = (state: State): boolean =>
+const waitsForUser = (state: State): boolean =>
   !isOver(state) && isAnswered(state) && waitsForResume(workflowOf(state.stored.objects));
 
 const isOver = ({ stored }: State): boolean => hasEnded(workflowOf(stored.objects).status?.phase);

@@ -106,10 +106,10 @@ export async function reconcile(
   if (!hasRestarted)
     await actionInbox.reportResults(run, run.status?.appliedActions ?? [], { pending: [], reported: [] });
   const inbox = await actionInbox.read(run);
-  const isOver = hasEnded(run.status?.phase) && !inbox.pending.some(({ spec }) => spec.action === "Retry");
-  const seen: ObservedState = {
+  const isFinished = hasEnded(run.status?.phase) && !inbox.pending.some(({ spec }) => spec.action === "Retry");
+  const observed: ObservedState = {
     run,
-    source: isOver ? { kind: "ended" } : source,
+    source: isFinished ? { kind: "ended" } : source,
     honorsDeprecated: true,
     inbox,
     runs: owned(all(objects, runs)),
@@ -120,20 +120,20 @@ export async function reconcile(
     refused: new Map(),
     firstSeenTimes: new Map(),
   };
-  const pass = step(seen, now);
+  const pass = step(observed, now);
   if (pass.changed) write("update", { ...run, status: pass.status });
   const status = takeWrites();
-  const answers = [...(pass.status.appliedActions ?? []), ...(pass.changed ? [] : pass.results)];
-  await actionInbox.reportResults(effects.stored(seen), answers, inbox);
+  const results = [...(pass.status.appliedActions ?? []), ...(pass.changed ? [] : pass.results)];
+  await actionInbox.reportResults(effects.stored(observed), results, inbox);
   // The labels that name the last actor are informational.
   const lanes = [takeWrites().filter(({ object }) => object.kind === workflowActions.kind)];
   for (const lane of Map.groupBy(pass.effects, ({ job }) => job).values()) {
-    for (const effect of lane) await effects.perform(effect, seen);
+    for (const effect of lane) await effects.perform(effect, observed);
     lanes.push(takeWrites());
   }
   // A follow-up for a Run that a lane has just deleted must still be possible if a crash prevents the deletion.
   const followUp = recordingApi(status.reduce(applyWrite, objects));
-  await createEffects(followUp.deps, followUp.informers, wiring).follow(seen, pass.status);
+  await createEffects(followUp.deps, followUp.informers, wiring).follow(observed, pass.status);
   const { Run: cancellations = [], PersistentWorkspace: ttls = [] } = Object.groupBy(
     followUp.takeWrites(),
     ({ object }) => `${object.kind}`,

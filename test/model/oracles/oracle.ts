@@ -95,22 +95,22 @@ export function common(
   oracle: Pick<Oracle, "terminal">,
   { before, after }: Move,
   /** Fields that may still change in a terminal phase. */
-  restless: readonly string[] = [],
+  volatileFields: readonly string[] = [],
   /** Whether the transition starts another attempt, which is the only way to leave a terminal phase. */
   reopens = false,
 ): Record<string, boolean> {
-  const lasting = (status: Status) =>
-    JSON.stringify(status, (key, value) => (restless.includes(key) ? undefined : value));
+  const stableFields = (status: Status) =>
+    JSON.stringify(status, (key, value) => (volatileFields.includes(key) ? undefined : value));
   const isEnd = oracle.terminal.includes(after.phase);
   const wasEnd = oracle.terminal.includes(before.phase);
   const types = ((after.conditions ?? []) as readonly Condition[]).map((each) => each.type);
   return {
     "nothing leaves a terminal phase, but for another attempt": !wasEnd || reopens || before.phase === after.phase,
     "another attempt has the next number": !reopens || number(after.attempt) === number(before.attempt ?? 1) + 1,
-    "a terminal status does not change": !wasEnd || reopens || lasting(before) === lasting(after),
+    "a terminal status does not change": !wasEnd || reopens || stableFields(before) === stableFields(after),
     "attempt never falls": number(after.attempt) >= number(before.attempt),
     "completionTime exactly at an end": has(after, "completionTime") === isEnd,
-    "a condition type stands once": new Set(types).size === types.length,
+    "each condition type appears once": new Set(types).size === types.length,
     "a condition keeps its time as long as its status": types.every((type) => {
       const old = condition(before, type);
       const now = condition(after, type);
@@ -126,8 +126,8 @@ export function finished(oracle: Pick<Oracle, "terminal">, { after }: Move, succ
   const succeeded = condition(after, "Succeeded");
   return {
     "Finished=True exactly at an end": (condition(after, "Finished")?.status === "True") === isEnd,
-    "Succeeded stands exactly at an end": (succeeded !== undefined) === isEnd,
-    "Succeeded says how it ended": !isEnd || (succeeded?.status === "True") === (after.phase === success),
+    "Succeeded is present exactly in a terminal phase": (succeeded !== undefined) === isEnd,
+    "Succeeded reports the result": !isEnd || (succeeded?.status === "True") === (after.phase === success),
     "an end without success has a reason and a message":
       !isEnd || after.phase === success || (has(after, "reason") && has(after, "message")),
     "the reason is the reason of the condition": !isEnd || !has(after, "reason") || succeeded?.reason === after.reason,

@@ -66,7 +66,7 @@ function conditionChanged(
   return !isRecorded || (expected.message !== undefined && !isSameMessage(old.message, expected.message));
 }
 
-function isHopeless(problem: PodProblem): boolean {
+function isUnrecoverable(problem: PodProblem): boolean {
   if (problem.kind === "PodRejected" && !problem.hasOwnContainers) return false;
   if ("response" in problem) return !/quota|timed out|Internal error/.test(problem.response);
   if ("exits" in problem) return problem.exits > 1;
@@ -81,7 +81,7 @@ function isOverdue(problem: PodProblem): boolean {
 
 function causeOfFailure(event: { readonly type: string }): PodProblem | undefined {
   const problems = field(event, "problems") as PodProblem[];
-  return problems.find(isHopeless) ?? problems.find(isOverdue);
+  return problems.find(isUnrecoverable) ?? problems.find(isOverdue);
 }
 
 export const persistentWorkspaceOracle: Oracle = {
@@ -171,7 +171,7 @@ export const persistentWorkspaceOracle: Oracle = {
         after.phase === "Released" || (condition(after, "Bound")?.status === "True") === (after.phase === "Bound"),
       "no Pod is bound before the finalizer is there":
         !(before.phase === "Pending" && after.phase === "Bound") || ("finalizer" in event && event.finalizer === true),
-      "the finalizer goes only when there are no bytes":
+      "the finalizer is removed only when no files remain":
         !effects.includes("removeFinalizer") || after.phase === "Lost" || !has(after, "boundPodUID"),
       "a workspace that its TTL releases is asked to be deleted":
         event.type !== "TTL_SEEN" || effects.includes("requestDeletion"),
@@ -190,7 +190,7 @@ export const persistentWorkspaceOracle: Oracle = {
         event.type !== "POD_FAILED" || after.message === causeOfFailure(event)?.message,
       "a deletion is recorded as the reason": event.type !== "DELETED" || after.reason === "DeletionRequested",
       "the time of the last use never goes back": time(after.lastUsedTime) >= time(before.lastUsedTime),
-      "InUse says what activeRuns says":
+      "InUse matches activeRuns":
         !has(after, "activeRuns") || (condition(after, "InUse")?.status === "True") === (after.activeRuns !== 0),
     });
   },

@@ -140,12 +140,12 @@ export const runOracle: Oracle = {
         ((after.conditions ?? []) as readonly { type: string }[]).every(({ type }) => type === "Reconciling"),
       "an address exactly while requests are taken or finished":
         has(after, "endpoint") === serving.includes(after.phase),
-      "Ready says whether new requests are taken":
+      "Ready reports whether new requests are accepted":
         (condition(after, "Ready")?.status ?? "") ===
         ({ Ready: "True", Finalizing: "False" }[after.phase as string] ?? ""),
       "the assigning write removes every word about waiting":
         !assigned || (!has(after, "reason") && !has(after, "message") && !has(after, "nextAttemptTime")),
-      "Scheduled=False stands only while Pending": waits === undefined || after.phase === "Pending",
+      "Scheduled=False appears only while Pending": waits === undefined || after.phase === "Pending",
       "Scheduled=False has the reason of the status": waits === undefined || waits.reason === after.reason,
       "a retried failure is in the history": !retried || attempts.at(-1)?.number === before.attempt,
       "a retry states when": !retried || has(after, "nextAttemptTime"),
@@ -164,11 +164,11 @@ export const runOracle: Oracle = {
 function resultClaims({ after, event }: Move): Record<string, boolean> {
   return {
     "only a timeout ends as Timeout": (after.phase === "Timeout") === (after.reason === "Timeout"),
-    "artifacts are those of the last attempt, and are reported with its result":
+    "artifacts come from the last attempt, and are reported with its result":
       !has(after, "artifactRefs") ||
       (["Succeeded", "Failed", "Timeout", "Cancelled"].includes(after.phase) &&
         JSON.stringify(after.artifactRefs) === JSON.stringify(field(event, "artifactRefs"))),
-    "outputs are those of the last attempt, and are told with its end":
+    "outputs come from the last attempt, and are reported with its result":
       !has(after, "outputs") ||
       (terminal.includes(after.phase) && JSON.stringify(after.outputs) === JSON.stringify(field(event, "outputs"))),
     "an end of a claimed attempt has a duration":

@@ -29,7 +29,8 @@ const stepGateRules: Oracle = {
       "an approval names its user":
         move.event.type !== "RESUME" || Object(after.gate).approvedBy === field(move.event, "user"),
       "a gate keeps its name": before.name === after.name,
-      "a gate that waits says for what": after.phase !== "Suspended" || (has(after, "reason") && has(after, "message")),
+      "a waiting gate reports what it waits for":
+        after.phase !== "Suspended" || (has(after, "reason") && has(after, "message")),
       "an end without success has a reason":
         !terminal.includes(after.phase) || after.phase === "Succeeded" || has(after, "reason"),
       "outputs only of a success": after.phase === "Succeeded" || !has(after, "outputs"),

@@ -82,14 +82,14 @@ export const reopenable = Object.fromEntries(ends.map((phase) => [phase, always(
 export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): Record<string, Decide> => ({
   CANCEL(before, event) {
     const { phase } = before;
-    const seen = event as EventOf<"CANCEL">;
-    const isUndecided = phase === "Waiting" && !(seen.trueWithoutStop && seen.value === false);
+    const cancel = event as EventOf<"CANCEL">;
+    const isUndecided = phase === "Waiting" && !(cancel.trueWithoutStop && cancel.value === false);
     const survives =
-      seen.allowsCleanup &&
-      seen.checksStatus &&
-      number(seen.cleanupUsedMs) < fiveMinutes + number(seen.extraCleanupMs) &&
-      (seen.value || isUndecided);
-    const request = survives ? seen.otherRequest : seen;
+      cancel.allowsCleanup &&
+      cancel.checksStatus &&
+      number(cancel.cleanupUsedMs) < fiveMinutes + number(cancel.extraCleanupMs) &&
+      (cancel.value || isUndecided);
+    const request = survives ? cancel.otherRequest : cancel;
     const hadItsTurn = number(before.attempt) > firstAttempt(before) || request?.reason === "Superseded";
     const target = { Waiting: "Skipped", Queued: hadItsTurn ? "Cancelled" : "Skipped" }[phase] ?? "Stopping";
     return request && [target, request.reason, request.message];
@@ -146,8 +146,12 @@ export function retriedOrFailed(before: Status, event: object, reason?: unknown)
 export const stepsFinished: Decide = (before, event) => {
   const steps = (before.steps ?? []) as readonly Status[];
   if (steps.some(({ phase }) => !ends.includes(phase))) return undefined;
-  const isBad = steps.some(({ phase, continued }) => phase === "Cancelled" || (phase === "Failed" && !continued));
-  return isBad || field(event, "reason") ? retriedOrFailed(before, event, field(event, "reason")) : ["Succeeded"];
+  const isUnsuccessful = steps.some(
+    ({ phase, continued }) => phase === "Cancelled" || (phase === "Failed" && !continued),
+  );
+  return isUnsuccessful || field(event, "reason")
+    ? retriedOrFailed(before, event, field(event, "reason"))
+    : ["Succeeded"];
 };
 
 const blocksCleanup = (event: Move["event"]) => Boolean(field(event, "isSuspended") || field(event, "awaitsFiles"));

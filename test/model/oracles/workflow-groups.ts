@@ -29,7 +29,7 @@ const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
 const hasEnded = (member: Status) => ends.includes(member.phase);
 const stepsOf = (step: Status) => (step.steps ?? []) as readonly Status[];
 const isActive = (member: Status) => member.phase === "Running" || member.phase === "Stopping";
-const isBad = (member: Status) =>
+const isUnsuccessful = (member: Status) =>
   (member.phase === "Failed" && member.continued !== true) || member.phase === "Cancelled";
 
 /** Claims about any group: a matrix job, a job that uses a Workflow, or a step that uses an Action. */
@@ -39,7 +39,7 @@ const group = (move: Move): Record<string, boolean> => {
     ...common({ terminal: ends }, move),
     "only a failure is passed over":
       !has(after, "continued") || after.phase === "Failed" || move.event.type === "SKIP_REQUESTED",
-    "outputs are told with the end": reportsOutputs(move),
+    "outputs are reported with the result": reportsOutputs(move),
     "a skipped one never began": after.phase !== "Skipped" || !has(after, "startTime"),
     "an end without success has a reason and a message":
       !hasEnded(after) || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
@@ -50,7 +50,7 @@ function instancesSeen(_: Status, event: Move["event"]): Outcome {
   const all = (field(event, "instances") as [string, Status][]).map(([, status]) => status);
   if (!all.every(hasEnded)) return ["stays"];
   const [failed] = all
-    .filter((each) => isBad(each) && (each.phase === "Failed" || each.reason === "Superseded"))
+    .filter((each) => isUnsuccessful(each) && (each.phase === "Failed" || each.reason === "Superseded"))
     .sort((a, b) => String(a.completionTime).localeCompare(String(b.completionTime)));
   if (failed) return ["Failed", ["WorkspaceLost", "Superseded"].find((each) => each === failed.reason) ?? "JobFailed"];
   const ending = field(event, "ending") as { reason: string; message: string } | undefined;
@@ -142,7 +142,7 @@ const jobWorkflowRules: Oracle = {
         event.type !== "CHILD_SEEN" || after.reason === waitReason(event),
       "a continued child is not created":
         event.type !== "DUE" || effects.includes("createChild") === !field(event, "startTime"),
-      "a job at work names its child": !isActive(after) || has(after, "workflowRunName"),
+      "a running job names its child": !isActive(after) || has(after, "workflowRunName"),
       "a child is ordered only of a job that is recorded as Running":
         !effects.includes("createChild") || after.phase === "Running",
       "what was seen is never ordered again": !(effects.includes("createChild") && isSeen(before)),
@@ -195,7 +195,7 @@ const stepActionRules: Oracle = {
         has(after, "stopTime") === (after.phase === "Stopping" && after.reason === "Timeout"),
       "a step keeps its name": before.name === after.name,
       "no step of the Action outlives it": !hasEnded(after) || stepsOf(after).every(hasEnded),
-      "it succeeds only by its steps": after.phase !== "Succeeded" || !stepsOf(after).some(isBad),
+      "it succeeds only by its steps": after.phase !== "Succeeded" || !stepsOf(after).some(isUnsuccessful),
       "a step never disappears": stepsOf(after).length >= stepsOf(before).length,
     });
   },

@@ -19,13 +19,13 @@ import {
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
 const runEnds = ["Succeeded", "Failed"];
 const hasEnded = (member: Status) => ends.includes(member.phase);
-const endedWell = (member: Status) => hasEnded(member) && !isBad(member);
+const hasPassed = (member: Status) => hasEnded(member) && !isUnsuccessful(member);
 
 const jobsOf = (run: Status) => Object.values((run.jobs ?? {}) as Readonly<Record<string, Status>>);
 
 const isActive = (member: Status) => ["Running", "Suspended", "Stopping"].includes(member.phase);
 
-const isBad = (member: Status) =>
+const isUnsuccessful = (member: Status) =>
   (member.phase === "Failed" && member.continued !== true) ||
   member.phase === "Cancelled" ||
   (member.phase === "Skipped" &&
@@ -44,7 +44,7 @@ const jobsDiffer: HandlesEvent = (before, event) =>
 const allJobsEnded = (before: Status) => jobsOf(before).every(hasEnded);
 const workspaceReady = (before: Status) => condition(before, "WorkspaceReady");
 
-const isGoing = (status: Status) => status.phase === "Running" || status.phase === "Suspended";
+const isInProgress = (status: Status) => status.phase === "Running" || status.phase === "Suspended";
 const isSuspended = (status: Status) => status.suspended === true;
 const specMarks = {
   SPEC_SUSPEND: (before: Status, event: Move["event"]) =>
@@ -65,11 +65,11 @@ const needsLimit = (before: Status) =>
 
 const workspaceChanges: Readonly<Record<string, HandlesEvent>> = {
   WORKSPACE_WAITS: (before, event) =>
-    (isGoing(before) || cleansUp(before)) &&
+    (isInProgress(before) || cleansUp(before)) &&
     (workspaceReady(before)?.status !== "False" ||
       workspaceReady(before)?.reason !== (field(event, "reason") ?? "WorkspaceCapacity") ||
       !isSameMessage(workspaceReady(before)?.message, field(event, "message"))),
-  WORKSPACE_READY: (before) => (isGoing(before) || cleansUp(before)) && workspaceReady(before)?.status === "False",
+  WORKSPACE_READY: (before) => (isInProgress(before) || cleansUp(before)) && workspaceReady(before)?.status === "False",
 };
 
 /** A nested run gets time to end only if it has started, and its calling job waits for it. */
@@ -80,7 +80,7 @@ function reasonFromParent(before: Status, event: Move["event"]): string {
 }
 
 /** The events that apply while jobs are running, whether or not the run is suspended. */
-const going: Readonly<Record<string, HandlesEvent>> = {
+const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
   JOBS: jobsDiffer,
   PARENT_ENDING: true,
   TIME_OUT: true,
@@ -103,15 +103,20 @@ export const workflowRunOracle: Oracle = {
     },
     Running: {
       SUPERSEDED: true,
-      JOBS_SUCCEEDED: (before) => allJobsEnded(before) && !jobsOf(before).some(isBad),
-      OUTPUTS_FAILED: (before) => allJobsEnded(before) && !jobsOf(before).some(isBad),
-      JOB_FAILED: (before) => allJobsEnded(before) && jobsOf(before).some(isBad),
+      JOBS_SUCCEEDED: (before) => allJobsEnded(before) && !jobsOf(before).some(isUnsuccessful),
+      OUTPUTS_FAILED: (before) => allJobsEnded(before) && !jobsOf(before).some(isUnsuccessful),
+      JOB_FAILED: (before) => allJobsEnded(before) && jobsOf(before).some(isUnsuccessful),
       ...always("STOP", "TERMINATE", "SUSPEND"),
       ...specMarks,
       ...recording,
-      ...going,
+      ...whileInProgress,
     },
-    Suspended: { ...always("SUPERSEDED", "STOP", "TERMINATE", "RESUME"), ...specMarks, ...recording, ...going },
+    Suspended: {
+      ...always("SUPERSEDED", "STOP", "TERMINATE", "RESUME"),
+      ...specMarks,
+      ...recording,
+      ...whileInProgress,
+    },
     Stopping: {
       ...specMarks,
       ...marks,
@@ -173,24 +178,23 @@ export const workflowRunOracle: Oracle = {
       "a timeout starts the time for cleanup jobs": event.type !== "TIME_OUT" || has(after, "stopTime"),
       "a superseded run can clean up": event.type !== "SUPERSEDED" || after.shutdown === "Stop",
       "no job outlives its run": !isEnd || jobs.every(hasEnded),
-      "a run succeeds only by its jobs": after.phase !== "Succeeded" || (jobs.length > 0 && jobs.every(endedWell)),
+      "a run succeeds only by its jobs": after.phase !== "Succeeded" || (jobs.length > 0 && jobs.every(hasPassed)),
       "progress counts the jobs that ended": !has(after, "jobs") || after.progress === `${ended}/${counted.length}`,
-      "outputs are told with the end": reportsOutputs(move),
+      "outputs are reported with the result": reportsOutputs(move),
       "attempts count from 1": !has(after, "jobs") || number(after.attempt) >= 1,
-      "a run that is stopping says why": after.phase !== "Stopping" || has(after, "reason"),
+      "a stopping run has a reason": after.phase !== "Stopping" || has(after, "reason"),
       "an active run is Suspended exactly when it is marked as suspended":
-        (after.phase === "Suspended") === (isSuspended(after) && isGoing(after)),
-      "the condition says what the mark says":
-        (condition(after, "Suspended")?.status === "True") === isSuspended(after),
+        (after.phase === "Suspended") === (isSuspended(after) && isInProgress(after)),
+      "the condition matches the flag": (condition(after, "Suspended")?.status === "True") === isSuspended(after),
       "only RESUME and the spec take the mark away":
         !isSuspended(before) || isSuspended(after) || ["RESUME", "SPEC_RESUME", "RETRY"].includes(event.type),
       "shutdown never falls within an attempt": event.type === "RETRY" || severity(after) >= severity(before),
-      "a run that was asked to end says so, unless it was ending before":
+      "a run that was asked to end reports it, unless it was ending before":
         !has(after, "shutdown") || ["Stopped", "Terminated", "TimedOut"].includes(String(after.reason)),
       "who is terminated is not called stopped": (after.shutdown === "Terminate") === (after.reason === "Terminated"),
       "records come and go by their own events":
         records(before).length === records(after).length || event.type.endsWith("_ACTIONS"),
-      "nobody waits for a place after the end":
+      "nothing stays queued after the end":
         !isEnd || (workspaceReady(after)?.status !== "False" && !has(after, "waiting")),
     });
   },

@@ -27,13 +27,13 @@ import {
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
 const hasEnded = (member: Status) => ends.includes(member.phase);
-const endedWell = (member: Status) => hasEnded(member) && !isBad(member);
+const hasPassed = (member: Status) => hasEnded(member) && !isUnsuccessful(member);
 
 const stepsOf = (job: Status) => (job.steps ?? []) as readonly Status[];
 
 const isActive = (member: Status) => ["Running", "Suspended", "Stopping"].includes(member.phase);
 
-const isBad = (member: Status) =>
+const isUnsuccessful = (member: Status) =>
   (member.phase === "Failed" && member.continued !== true) || member.phase === "Cancelled";
 const hasNames = (status: Status) => number(status.collision) < 100;
 const differs = (a: unknown, b: unknown) => stableJson(a) !== stableJson(b);
@@ -81,10 +81,10 @@ const stepRules: Oracle = {
   writersOf: () => ["controller"],
   check: (move) => {
     const { before, after, effects } = move;
-    const isAtWork = after.phase === "Running" || after.phase === "Stopping";
+    const isRunning = after.phase === "Running" || after.phase === "Stopping";
     return claims({
       ...common({ terminal: ends }, move),
-      "a step at work names its Run": !isAtWork || (has(after, "runName") && has(after, "attempt")),
+      "a running step names its Run": !isRunning || (has(after, "runName") && has(after, "attempt")),
       "a Run is ordered only of a step that is recorded as Running":
         !effects.includes("createRun") || after.phase === "Running",
       "only a Run that was seen can have been deleted": after.reason !== "ChildDeleted" || has(before, "startTime"),
@@ -97,7 +97,7 @@ const stepRules: Oracle = {
         after.phase !== "Skipped" || has(after, "runName") === (move.event.type === "CHILD_SKIPPED"),
       "an end without success has a reason":
         !ends.includes(after.phase) || after.phase === "Succeeded" || has(after, "reason"),
-      "outputs are told with the end": reportsOutputs(move),
+      "outputs are reported with the result": reportsOutputs(move),
       "only a failure is passed over": !has(after, "continued") || after.phase === "Failed",
     });
   },
@@ -117,7 +117,7 @@ function stepsDiffer(before: Status, event: { readonly type: string }): boolean 
 
 const attemptsOf = (job: Status) => (job.attempts ?? []) as readonly { readonly number: number }[];
 
-const isAsked = (job: Status) =>
+const isStopRequested = (job: Status) =>
   ["TimedOut", "Stopped", "Terminated", "InstanceFailed", "Superseded"].includes(String(job.reason));
 
 const isUntouched = (step: Status): boolean =>
@@ -225,10 +225,11 @@ const jobRules: Oracle = {
     const isRepeat = isActive(before) && after.phase === "Queued";
     return claims({
       ...common({ terminal: ends }, move),
-      "a job begins to stop because of a step at work, or to clean up":
+      "a job begins to stop because of a running step, or to clean up":
         after.phase !== "Stopping" || before.phase === "Stopping" || steps.some(isActive) || has(after, "stopTime"),
-      "a job that must end, and may clean up, says since when":
-        has(after, "stopTime") === (after.phase === "Stopping" && (isAsked(after) || after.reason === "Timeout")),
+      "a job that must end, and may clean up, has a stop time":
+        has(after, "stopTime") ===
+        (after.phase === "Stopping" && (isStopRequested(after) || after.reason === "Timeout")),
       "a job that is ready keeps the steps of a Retry, or gets a workspace":
         move.event.type !== "INPUTS_RESOLVED" ||
         (nothingEnded(before) ? effects.includes("createWorkspace") : !differs(steps, before.steps)),
@@ -237,7 +238,7 @@ const jobRules: Oracle = {
         move.event.type === "RESTORE_DUE" ||
         isRepeat ||
         !stepsOf(before).some(hasEnded),
-      "an attempt begins with all steps and in a workspace of its own":
+      "an attempt begins with all steps and in a new workspace":
         !isRepeat || (steps.every((each) => each.phase === "Waiting") && effects.includes("createWorkspace")),
       "only another attempt raises the number, by one, and the one before is remembered":
         isRepeat === number(after.attempt) > Math.max(1, number(before.attempt)) &&
@@ -254,7 +255,7 @@ const jobRules: Oracle = {
       "a restore creates a workspace": move.event.type !== "RESTORE_DUE" || effects.includes("createWorkspace"),
       "only a long wait at a gate asks for a save":
         effects.includes("saveWorkspace") === (move.event.type === "GATE_WAITING"),
-      "a job that stays says why":
+      "a job that cannot move reports why":
         move.event.type !== "SAVE_PROBLEM" || after.cannotMove === field(move.event, "message"),
       ...jobResultClaims(move, isRepeat),
     });
@@ -268,7 +269,7 @@ export const jobOracle = deciding(
     SUSPENSION_SEEN: suspensionSeen,
     STEPS_ENDED(before, event) {
       if (stepsOf(before).some(isActive) || awaitsCleanup(before, event)) return undefined;
-      return isAsked(before) ? ["Cancelled"] : retriedOrFailed(before, event, before.reason);
+      return isStopRequested(before) ? ["Cancelled"] : retriedOrFailed(before, event, before.reason);
     },
     WORKSPACE_LOST(before, event) {
       if (before.phase === "Running")
@@ -286,7 +287,7 @@ function jobResultClaims(move: Move, isRepeat: boolean): Record<string, boolean>
   const isEnd = ends.includes(after.phase);
   return {
     "no step outlives its job": !isEnd || steps.every(hasEnded),
-    "a job succeeds only by its steps": after.phase !== "Succeeded" || (steps.length > 0 && steps.every(endedWell)),
+    "a job succeeds only by its steps": after.phase !== "Succeeded" || (steps.length > 0 && steps.every(hasPassed)),
     "a job with a bad step does not succeed":
       after.phase !== "Succeeded" || !steps.some((each) => each.phase === "Failed" && each.continued !== true),
     "steps are listed when the job is ready":
@@ -298,7 +299,7 @@ function jobResultClaims(move: Move, isRepeat: boolean): Record<string, boolean>
     "a skipped job never began": after.phase !== "Skipped" || !has(after, "startTime"),
     "an end without success has a reason and a message":
       !isEnd || after.phase === "Succeeded" || (has(after, "reason") && has(after, "message")),
-    "outputs are told with the end": reportsOutputs(move),
+    "outputs are reported with the result": reportsOutputs(move),
     "only a failure is passed over":
       !has(after, "continued") || after.phase === "Failed" || move.event.type === "SKIP_REQUESTED",
   };

@@ -3,24 +3,24 @@ import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";
 const now = at(1);
-const about = { name: "ci", now };
-const gates = { ...about, selector: "", waiting: [], matching: [] };
-const options = { ...about, selector: "", restartSuccessful: false };
+const common = { name: "ci", now };
+const gates = { ...common, selector: "", waiting: [], matching: [] };
+const options = { ...common, selector: "", restartSuccessful: false };
 const oneGate = { waiting: ["a/ask"], matching: ["a/ask"] };
 const selector = "job=a";
 
 export const target = {
   type: "TARGET_SEEN",
-  ...about,
+  ...common,
   wantedUid: "",
   verb: "Stop",
   hasArchive: false,
   hasRecreated: false,
 } as const;
 export const pinnedRetry = { ...target, verb: "Retry", wantedUid: "old", hasArchive: true } as const;
-export const archived = { type: "ARCHIVE_SEEN", ...about, wantedUid: "old", isArchived: true } as const;
+export const archived = { type: "ARCHIVE_SEEN", ...common, wantedUid: "old", isArchived: true } as const;
 export const holder = { uid: "u", isPlaceholder: false };
-export const request = { type: "REQUEST_SEEN", ...about, verb: "Stop", phase: "Running" } as const;
+export const request = { type: "REQUEST_SEEN", ...common, verb: "Stop", phase: "Running" } as const;
 export const stop = { type: "STOP_REQUESTED", ...gates } as const;
 export const resume = {
   type: "RESUME_REQUESTED",
@@ -102,7 +102,7 @@ export const afterRepeat = { repeated: "a", undoesJobs: false, conditionUsesOutp
 const gate = { name: "a/ask", isApproved: true, hasOutputs: false };
 export const skip = {
   type: "SKIP_PLANNED",
-  ...about,
+  ...common,
   selector: "job=use",
   phase: "Failed",
   hasJobs: true,
@@ -221,7 +221,7 @@ export const workflowActionSamples: Samples<WorkflowActionEvent> = {
     { ...skip, neededArtifacts: [artifact] },
     ...reuses.map((facts) => ({ ...skip, ...facts })),
   ],
-  RUN_RECREATED: [{ type: "RUN_RECREATED", ...about, uid: "u" }],
+  RUN_RECREATED: [{ type: "RUN_RECREATED", ...common, uid: "u" }],
   RUN_REFUSED: [{ type: "RUN_REFUSED", message, now }],
   APPLY: [{ type: "APPLY", message, now }],
   REFUSE: [

@@ -118,8 +118,8 @@ export const workflowRunWalk: Walk = {
     const { jobs, reason, conditions, shutdown, suspended, observedSpecSuspend, appliedActions = [] } = context.status;
     const list = Object.values(jobs ?? {});
     const waits = conditions?.find((each) => each.type === "WorkspaceReady");
-    const asked = [shutdown, suspended === true, observedSpecSuspend === true, appliedActions.length > 0];
+    const requested = [shutdown, suspended === true, observedSpecSuspend === true, appliedActions.length > 0];
     const isSuperseded = reason === undefined && context.status.concurrency !== undefined;
-    return [value, isSuperseded, sumOfJobs(list), list.some(isActive), reason, waits?.status, ...asked];
+    return [value, isSuperseded, sumOfJobs(list), list.some(isActive), reason, waits?.status, ...requested];
   },
 };

@@ -9,7 +9,7 @@ import type { Seen } from "#controllers/batch/seen.ts";
 import { type BatchEvent, batchMachine } from "#machines/batch/machine.ts";
 import { span } from "#util/index-set.ts";
 import { at } from "../samples/samples.ts";
-import { observed, type Situation, testObservers } from "./situations.ts";
+import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 const now = at(5);
 const object = <Kind extends string, Spec>(kind: Kind, name: string, spec: Spec) =>
@@ -43,7 +43,7 @@ const chunkFailed = (failure: object, backoffLimit = 6): BatchEvent[] => [
   },
 ];
 
-interface Given extends Partial<Seen> {
+interface Overrides extends Partial<Seen> {
   readonly spec?: Partial<BatchSpec>;
   readonly ledger?: Partial<Ledger>;
   readonly run?: RunStatus;
@@ -51,15 +51,15 @@ interface Given extends Partial<Seen> {
 
 /** A Batch whose three items are in one chunk. `reports` replaces the events of a chunk that is running. */
 function situation(
-  { spec, ledger, run = { phase: "Running" }, ...rest }: Given,
+  { spec, ledger, run = { phase: "Running" }, ...rest }: Overrides,
   ...reports: BatchEvent[]
 ): Situation<typeof batchMachine, Seen & Accounted & { now: number }> {
   const batch = object("Batch", "squares", { runtime: "bash", completions: 3, ...spec });
   const runs = new Map<number, Run>([[0, { ...object("Run", "chunk", { runtime: "bash" }), status: run }]]);
-  const seen: Seen = { batch, runtime, runs, absent: new Map(), ...rest };
+  const observed: Seen = { batch, runtime, runs, absent: new Map(), ...rest };
   const before = { ...readLedger(undefined, 0), chunks: [{ number: 0, indexes: span(0, 3) }], ...ledger };
   return () => ({
-    seen: { ...seen, ...account(seen, before, now), now },
+    observed: { ...observed, ...account(observed, before, now), now },
     reports: [{ type: "CREATED", now }, items({ activeChunks: 1 }), requested(), ...reports],
   });
 }
@@ -83,7 +83,7 @@ const notCreated = (isFinal: boolean) =>
   );
 
 testObservers("batch", {
-  inputs: observed(batchMachine, batchObservers, {
+  inputs: observerSituations(batchMachine, batchObservers, {
     "a chunk is running": situation({}),
     "results are not kept": situation({ ledger: { store: "none" } }),
     "all items succeeded": situation({ run: ended(0) }, items()),

@@ -10,7 +10,7 @@ import { concurrencyMachine } from "#machines/concurrency/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
 import { alone, pending } from "../samples/concurrency.ts";
-import { observed, type Situation, testObservers } from "./situations.ts";
+import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 const namespace = "default";
 const inGroup = { [annotations.shareGroup]: "a", ...groupsAnnotation(["group"]) };
@@ -69,10 +69,10 @@ async function after(
   const cluster = new Cluster();
   await cluster.restart();
   for (const change of changes) await change(cluster);
-  const seen = await cluster.observe("own");
+  const observed = await cluster.observe("own");
   cluster.stop();
-  if (seen === undefined) throw new RangeError("the WorkflowRun is in no group");
-  return () => ({ seen, reports: [{ ...alone, own: member("own"), ...facts }] });
+  if (observed === undefined) throw new RangeError("the WorkflowRun is in no group");
+  return () => ({ observed, reports: [{ ...alone, own: member("own"), ...facts }] });
 }
 
 const deletesRun =
@@ -111,7 +111,7 @@ const job = "deploy";
 const jobOfOwn = "job deploy of WorkflowRun own";
 
 testObservers("concurrency", {
-  inputs: observed(concurrencyMachine, groupObservers, {
+  inputs: observerSituations(concurrencyMachine, groupObservers, {
     "the only member": await after([joins("a", { phase: "Cancelled" }), joins("b", { group: "other" }), own], idle),
     "the parent is in the group": await after([joins("own", holds, { job, joinTime: timestamp(4e12) })], {
       enclosingGroups: ["group"],

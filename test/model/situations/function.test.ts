@@ -8,7 +8,7 @@ import type { Seen } from "#controllers/function/seen.ts";
 import { functionMachine } from "#machines/function/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { at } from "../samples/samples.ts";
-import { observed, type Situation, testObservers } from "./situations.ts";
+import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 const now = at(5);
 const apiVersion = "kruntimes.io/v1alpha1";
@@ -25,16 +25,16 @@ const run = (hash: string, index: number, phase?: RunStatus["phase"], spec = {})
 });
 
 function situation(
-  given: { hash?: string; source?: object; meta?: object; runs?: Run[] },
+  overrides: { hash?: string; source?: object; meta?: object; runs?: Run[] },
   expected: { upload?: string; ready?: number[]; oldServing?: number; deleted?: true; unfinished?: number } = {},
 ): Situation<typeof functionMachine, Seen & { now: number }> {
-  const { hash = "a", source, meta, runs = [] } = given;
+  const { hash = "a", source, meta, runs = [] } = overrides;
   const { ready = [], oldServing = 0, deleted, unfinished, ...template } = expected;
   const spec = { template: { spec: { runtime: "bash", ...(source && { source }) } } };
   const owner: FunctionResource = { apiVersion, kind: "Function", metadata: { ...metadata, ...meta }, spec };
   const replicas = runs.map((each) => replicaOf(each, undefined));
   return () => ({
-    seen: {
+    observed: {
       owner,
       hash,
       replicas,
@@ -57,7 +57,7 @@ const loaded = [run("a", 6, "Ready"), run("a", 7, "Ready")];
 const meta = { deletionTimestamp: timestamp(now), finalizers: [functionFinalizer] };
 
 testObservers("function", {
-  inputs: observed(functionMachine, functionObservers, {
+  inputs: observerSituations(functionMachine, functionObservers, {
     "no replicas": situation({}),
     "another template, with an upload": situation({ hash: "b", source: { upload: { digest: upload } } }, { upload }),
     "an inline template": situation({ source: { inline: "true" } }),

@@ -206,7 +206,7 @@ export function queuedCases<Event>(build: JobSpec, due: (status: JobStatus) => E
       { jobs: { running: 2, limit: 2 } },
     ),
     "the run is suspended": at(0, suspendedRun, { isSuspended: true }),
-    "the parent run is suspended": at(0, { seen: { heldBy: "parent" } }, { isSuspended: true }),
+    "the parent run is suspended": at(0, { observed: { heldBy: "parent" } }, { isSuspended: true }),
     "the run is about to end": at(0, overdueRun, { isAboutToEnd: true }),
     "the run is ending": (status: JobStatus) =>
       [{ plan, ...terminatedRun }, cancel, slotsSeen(status), due(status)] as const,

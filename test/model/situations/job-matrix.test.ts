@@ -15,7 +15,7 @@ import {
   planWith,
   terminatedRun,
 } from "./job-objects.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 
 const build = job([step("test"), step("package")], { strategy: { matrix: { n: [1, 2] } } });
 const plan = planWith(build);
@@ -50,7 +50,7 @@ function firstFailed(failFast: boolean, runAttempt: number): Case<Objects, JobMa
 const outputs = { a: "2", b: "1", c: "" };
 
 testObservers("job-matrix", {
-  inputs: observed(jobMatrixMachine, jobMatrixObservers, {
+  inputs: observerSituations(jobMatrixMachine, jobMatrixObservers, {
     ...phases(["Waiting"], jobContextOf, {
       ...waitingCases(build, resolved),
       "the instances just fit": [{ plan, bytesLeft: size }, ...satisfied, resolved],

@@ -55,7 +55,7 @@ export interface Objects {
   /** By default, the dependencies have succeeded. */
   readonly jobs?: Readonly<Record<string, JobStatus>>;
   readonly workspace?: "Lost" | "foreign" | "absent" | "refused";
-  readonly seen?: Partial<ObservedState>;
+  readonly observed?: Partial<ObservedState>;
   readonly now?: number;
   /** The job in the API server, if it has changed since it was stored. */
   readonly stored?: JobStatus | undefined;
@@ -80,7 +80,7 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   const jobs: Record<string, JobStatus> = { root: done, left: done, right: done, [id]: status, ...objects.jobs };
   const name = workspaceName(status);
   const runStatus: WorkflowRunStatus = { phase: "Running", jobs, ...objects.run };
-  const seen: ObservedState = {
+  const observed: ObservedState = {
     ...empty,
     run: { ...owner, spec: objects.spec ?? {}, status: runStatus },
     source: { kind: "plan", compiled: plan, inputs: {} },
@@ -100,15 +100,15 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
           ],
     ),
     refused: new Map(workspace === "refused" ? [[name, "no quota"]] : []),
-    ...objects.seen,
+    ...objects.observed,
   };
   const subject = plan.ok && planOf(plan.plan, id);
   if (!subject) throw new RangeError(`there is no job ${id}: ${JSON.stringify(plan)}`);
-  const state = finish(newAccumulator({ ...seen, ...reconcileTime(objects.now ?? now) }, plan.plan, runStatus));
+  const state = finish(newAccumulator({ ...observed, ...reconcileTime(objects.now ?? now) }, plan.plan, runStatus));
   const context = contextOf(state, subject, id, id === subject.id ? {} : { stop: matrixStopOf(state, subject) });
   return {
     ...context,
-    ...(bytesLeft !== undefined && { runBudget: context.runBudget.minus(freeBytes(seen.run.status) - bytesLeft) }),
+    ...(bytesLeft !== undefined && { runBudget: context.runBudget.minus(freeBytes(observed.run.status) - bytesLeft) }),
     ...("stored" in objects && {
       run: { ...owner, status: { phase: "Running", jobs: objects.stored ? { [id]: objects.stored } : {} } },
     }),
@@ -118,22 +118,22 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
 const empty = seenOf(owner);
 
 /** Objects, and the events that the observers must report for them. */
-export type Case<Given, Event> = readonly [Given, ...(Event | false)[]];
+export type Case<Input, Event> = readonly [Input, ...(Event | false)[]];
 
 /** Turns named cases into situations that occur only in the given phases. */
-export function inPhases<Status extends { readonly phase: string }, Given, Event, Observed>(
+export function inPhases<Status extends { readonly phase: string }, Input, Event, Observed>(
   phases: readonly Status["phase"][],
-  see: (status: Status, given: Given) => Observed,
-  cases: Readonly<Record<string, NoInfer<Case<Given, Event> | ((status: Status) => Case<Given, Event>)>>>,
+  observe: (status: Status, input: Input) => Observed,
+  cases: Readonly<Record<string, NoInfer<Case<Input, Event> | ((status: Status) => Case<Input, Event>)>>>,
 ) {
   return Object.fromEntries(
     Object.entries(cases).map(([name, each]) => [
       `${phases}: ${name}`,
       (stored: { readonly phase: string }) => {
         if (!phases.includes(stored.phase)) return undefined;
-        const [given, ...events] = typeof each === "function" ? each(stored as Status) : each;
+        const [input, ...events] = typeof each === "function" ? each(stored as Status) : each;
         return {
-          seen: see(stored as Status, given),
+          observed: observe(stored as Status, input),
           reports: events.filter((event): event is Event => event !== false),
         };
       },

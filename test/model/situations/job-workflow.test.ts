@@ -26,14 +26,14 @@ import {
   planWith,
   terminatedRun,
 } from "./job-objects.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 
 const build = { uses: "inner" };
 const plan = planWith(build);
 const retrying = planWith({ ...build, retry: { attempts: 2 }, "continue-on-error": true });
 const batch = {
   plan: planWith({ "runs-on": "none", batch: { completions: 1, run: "true" } }),
-  seen: { runtimeOf: () => undefined },
+  observed: { runtimeOf: () => undefined },
 };
 const resolved = { type: "INPUTS_RESOLVED", now } as const;
 const missing = { type: "CHILD_MISSING", now } as const;
@@ -48,12 +48,15 @@ function child({ workflowRunName: name = "" }: JobStatus, status: WorkflowRunSta
   const object = { metadata: { name, uid: "child", creationTimestamp: startTime }, spec: {}, status };
   return {
     plan,
-    seen: { children: new Map([[name, { kind: "owned", object }]]), firstSeenTimes: new Map([["child", now - ageMs]]) },
+    observed: {
+      children: new Map([[name, { kind: "owned", object }]]),
+      firstSeenTimes: new Map([["child", now - ageMs]]),
+    },
   };
 }
 
 testObservers("job-workflow", {
-  inputs: observed(jobWorkflowMachine, jobWorkflowObservers, {
+  inputs: observerSituations(jobWorkflowMachine, jobWorkflowObservers, {
     ...phases(["Waiting"], jobContextOf, {
       ...waitingCases(build, resolved),
       ...instanceCases(build, resolved),
@@ -80,7 +83,7 @@ testObservers("job-workflow", {
       const opened = { runAttempt: 2, attempt: fields.attempt ?? 1, call: { name: "kept", rootAttempt: 2 } };
       const status: JobStatus = { ...fields, phase: "Queued", opened };
       return {
-        seen: jobContextOf(status, child({ ...status, workflowRunName: "kept" }, { phase: "Failed" })),
+        observed: jobContextOf(status, child({ ...status, workflowRunName: "kept" }, { phase: "Failed" })),
         reports: [slotsSeen(status), { type: "DUE" as const, workflowRunName: "kept", startTime: timestamp(now), now }],
       };
     },
@@ -89,12 +92,12 @@ testObservers("job-workflow", {
       "the child is missing": [{ plan }, missing],
       "the run is ending": [{ plan, ...terminatedRun }, missing, cancel],
       "the child is rejected": ({ workflowRunName = "" }) => [
-        { plan, seen: { refused: new Map([[workflowRunName, "no quota"]]) } },
+        { plan, observed: { refused: new Map([[workflowRunName, "no quota"]]) } },
         missing,
         { type: "CHILD_REFUSED", message: "no quota", now },
       ],
       "the name is taken": (status) => [
-        { plan, seen: { children: new Map([[status.workflowRunName ?? "", { kind: "foreign" }]]) } },
+        { plan, observed: { children: new Map([[status.workflowRunName ?? "", { kind: "foreign" }]]) } },
         missing,
         { type: "NAME_TAKEN", workflowRunName: nameOf(status, 1), message: containing("a WorkflowRun named"), now },
       ],

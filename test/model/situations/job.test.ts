@@ -38,7 +38,7 @@ import {
   terminatedRun,
   workspaceName,
 } from "./job-objects.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 
 const outputs = { version: "1" };
 const build = job([step("test"), step("package")], { outputs, timeout: "30s" });
@@ -92,7 +92,7 @@ const unavailable =
       },
     } as const;
     return [
-      { plan: mayRetry ? retrying : plan, workspace, seen: { runs } },
+      { plan: mayRetry ? retrying : plan, workspace, observed: { runs } },
       isSaved && workspace === "absent"
         ? isActive(status) && { type: "RESTORE_DUE" }
         : hasFiles
@@ -108,20 +108,20 @@ const archive = archiveOf("save");
 
 /** The job's workspace has been saved, or is a new workspace that will restore the archive. */
 const moving =
-  (stage: "saved" | "new") =>
+  (fixture: "saved" | "new") =>
   (status: JobStatus): Case<Objects, JobEvent> => {
     const name = workspaceName(status);
     const save = { reason: "NodeDrain", request: "save", archive, time: timestamp(now) } as const;
     const object: PersistentWorkspace = {
       metadata: { name, uid: name, labels: { [labels.attempt]: String(status.attempt) } },
-      spec: { runtime: "bash", ...(stage === "new" && { restoreFrom: { name, archive } }) },
-      status: stage === "new" ? { phase: "Pending" } : { phase: "Bound", save },
+      spec: { runtime: "bash", ...(fixture === "new" && { restoreFrom: { name, archive } }) },
+      status: fixture === "new" ? { phase: "Pending" } : { phase: "Bound", save },
     };
     const isSaved = status.savedFiles !== undefined;
     return [
-      { plan, seen: { workspaces: new Map([[name, { kind: "owned", object }]]) } },
-      stage === "saved" && !isSaved && { type: "WORKSPACE_SAVED", archive, reason: "NodeDrain", now },
-      stage === "new" && isSaved && { type: "RESTORE_STARTED", image: expect.any(String), now },
+      { plan, observed: { workspaces: new Map([[name, { kind: "owned", object }]]) } },
+      fixture === "saved" && !isSaved && { type: "WORKSPACE_SAVED", archive, reason: "NodeDrain", now },
+      fixture === "new" && isSaved && { type: "RESTORE_STARTED", image: expect.any(String), now },
       finished(status),
       !isActive(status) && { type: "STEPS_ENDED", stopping: [stoppingParent(status)], outputs, now },
       suspension(false),
@@ -178,7 +178,7 @@ function backlog(): Objects {
   return {
     plan,
     jobs: Object.fromEntries(names.map((name) => [name, started(name)])),
-    seen: {
+    observed: {
       runs: new Map(names.slice(26).map(waiting)),
       firstSeenTimes: new Map([["child", now - 500]]),
       workspaces: new Map([
@@ -201,7 +201,7 @@ const outputError = (status: JobStatus, reason: string) =>
   !some(status, "Failed", "Cancelled") && { reason, message: containing("output") };
 
 testObservers("job", {
-  inputs: observed(jobMachine, jobObservers, {
+  inputs: observerSituations(jobMachine, jobObservers, {
     ...phases(["Waiting"], jobContextOf, {
       ...waitingCases(build, resolved),
       ...instanceCases(build, resolved),
@@ -329,6 +329,6 @@ test.each<[RunStatus, Partial<RunSpec>, string]>([
     queuedSince,
     steps: [{ name: "test", phase: "Running", runName: "r" }],
   };
-  const context = jobContextOf(status, { plan, seen: { runs: new Map([["r", ownedRun("r", runStatus, spec)]]) } });
+  const context = jobContextOf(status, { plan, observed: { runs: new Map([["r", ownedRun("r", runStatus, spec)]]) } });
   expect(jobObservers.QUEUE_SEEN?.(context, status)).toEqual({ waitsFor, since: now });
 });

@@ -20,7 +20,7 @@ import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts"
 import type { LoseReason, UnboundReason } from "#machines/persistent-workspace/status.ts";
 import { timestamp } from "#util/time.ts";
 import { archiveOf } from "../samples/samples.ts";
-import { observed, type Situation, testObservers } from "./situations.ts";
+import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
 const ago = (ms: number) => timestamp(now - ms);
@@ -33,7 +33,7 @@ const pod = (meta: Partial<ObjectMeta> = {}, phase: "Running" | "Pending" | "Fai
 type Case = Situation<typeof persistentWorkspaceMachine, Seen & ReconcileTime>;
 type Status = Parameters<Case>[0];
 type Expected = { readonly [Type in Event["type"]]?: Omit<Extract<Event, { type: Type }>, "type"> | false };
-interface Given extends Partial<Seen> {
+interface Overrides extends Partial<Seen> {
   readonly meta?: Partial<ObjectMeta>;
   readonly spec?: Partial<PersistentWorkspaceSpec>;
 }
@@ -41,9 +41,12 @@ interface Given extends Partial<Seen> {
 const bind = { runtime: "bash", pod: "a", podUID: "a-uid", path: "/workspace/persistent/w", finalizer: false, now };
 
 /** By default, the Runtime has one ready Pod, and a Run has just ended. `false` removes an event of that default. */
-function situation({ meta, spec, ...given }: Given, expected: Expected | ((status: Status) => Expected) = {}): Case {
+function situation(
+  { meta, spec, ...overrides }: Overrides,
+  expected: Expected | ((status: Status) => Expected) = {},
+): Case {
   const metadata = { name: "w", uid: "w-uid", resourceVersion: "1", creationTimestamp: ago(119_999), ...meta };
-  const seen = {
+  const observed = {
     workspace: { metadata, spec: { runtime: "bash", ...spec } },
     runtimeExists: true,
     candidates: [pod()],
@@ -54,7 +57,7 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
     lastCompletion: now - 999,
     usageDue: now,
     ...reconcileTime(now),
-    ...given,
+    ...overrides,
   };
   return (status) => {
     const events = {
@@ -67,7 +70,7 @@ function situation({ meta, spec, ...given }: Given, expected: Expected | ((statu
       ...(status.phase === "Pending" && spec?.bindingMode === undefined && { TTL_SEEN: false }),
     };
     return {
-      seen: { ...seen, workspace: { ...seen.workspace, status: status as PersistentWorkspaceStatus } },
+      observed: { ...observed, workspace: { ...observed.workspace, status: status as PersistentWorkspaceStatus } },
       reports: Object.entries<object | boolean>(events).flatMap(([type, facts]) =>
         typeof facts === "object" ? [{ type, ...facts } as Event] : [],
       ),
@@ -93,8 +96,8 @@ const request = "w-uid-1";
 const reported = (report: TransferReport | RetryReport) => ({
   meta: { annotations: { [annotations.transferReport]: JSON.stringify(report) } },
 });
-const needsSave = (reason: WorkspaceSave["reason"], given: Given, others: Expected = {}) =>
-  situation({ saving: {}, ...given }, ({ save }) => ({
+const needsSave = (reason: WorkspaceSave["reason"], overrides: Overrides, others: Expected = {}) =>
+  situation({ saving: {}, ...overrides }, ({ save }) => ({
     SAVE_NEEDED: { reason, request, isOfJob: false, activeRuns: 0, isBackingOff: save?.failures !== undefined, now },
     SAVE_UNNEEDED: false,
     ...others,
@@ -194,7 +197,7 @@ const lateBinding = { bindingMode: "WaitForFirstRun" } as const;
 const awaitsRun = noPod("WaitingForFirstRun", "the workspace gets its Pod when its first Run can start");
 
 testObservers("persistent-workspace", {
-  inputs: observed(persistentWorkspaceMachine, workspaceObservers, {
+  inputs: observerSituations(persistentWorkspaceMachine, workspaceObservers, {
     "a ready Pod": situation({}),
     "several ready Pods": situation(
       { candidates: ["c", "e", "a", "d", "b"].map((name) => pod({ name })) },

@@ -8,7 +8,7 @@ import { type LostReason, type RunEvent, runMachine } from "#machines/run/machin
 import { parseTime, timestamp } from "#util/time.ts";
 import type { Input } from "../every-path.ts";
 import { at } from "../samples/samples.ts";
-import { observed, type Situation, testObservers } from "./situations.ts";
+import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 const now = Math.floor(at(500));
 const message = "text for people";
@@ -28,7 +28,7 @@ type Scheduling = Situation<typeof runMachine, Decision>;
 const decided =
   (run: Run, intent: Intent, ...reports: RunEvent[]): Scheduling =>
   ({ completionTime }) =>
-    completionTime === undefined ? { seen: { run, intent, now }, reports } : undefined;
+    completionTime === undefined ? { observed: { run, intent, now }, reports } : undefined;
 
 const target = { pod: "pod-a", podUID: "uid-a" };
 const assign: Intent = { kind: "assign", ...target };
@@ -47,7 +47,7 @@ const atBackoff =
     const end = parseTime(nextAttemptTime);
     if (end === undefined) return undefined;
     const time = { now: end + offsetMs };
-    return { seen: { run: runOf(), intent, ...time }, reports: events.map((event) => ({ ...event, ...time })) };
+    return { observed: { run: runOf(), intent, ...time }, reports: events.map((event) => ({ ...event, ...time })) };
   };
 
 const scheduling: Record<string, Scheduling> = {
@@ -92,11 +92,18 @@ const pod = (status: Pod["status"] = {}, meta = {}): Pod => ({
   status,
 });
 const found =
-  ({ spec, ...given }: Partial<Seen> & { spec?: Partial<RunSpec> }, ...reports: RunEvent[]): Recovery =>
+  ({ spec, ...observedPod }: Partial<Seen> & { spec?: Partial<RunSpec> }, ...reports: RunEvent[]): Recovery =>
   ({ completionTime }) => {
     const run = runOf({ paused: true, ...spec });
-    const seen = { run, pod: pod(), runtimeExists: true, runningSince: undefined, ...reconcileTime(now), ...given };
-    return completionTime === undefined ? { seen, reports } : undefined;
+    const observed = {
+      run,
+      pod: pod(),
+      runtimeExists: true,
+      runningSince: undefined,
+      ...reconcileTime(now),
+      ...observedPod,
+    };
+    return completionTime === undefined ? { observed, reports } : undefined;
   };
 const lost = (reason: LostReason, text: string, maxAttempts = 1): RunEvent => ({
   type: "POD_LOST",
@@ -105,8 +112,8 @@ const lost = (reason: LostReason, text: string, maxAttempts = 1): RunEvent => ({
   retry: { ...retry, maxAttempts },
   now,
 });
-const podIs = (given: Pod, reason: LostReason, text: string) =>
-  firstAttempt(found({ pod: given }, lost(reason, `Pod pod-a ${text}`)));
+const podIs = (observedPod: Pod, reason: LostReason, text: string) =>
+  firstAttempt(found({ pod: observedPod }, lost(reason, `Pod pod-a ${text}`)));
 const disrupted = (reason: string) => ({ conditions: [{ type: "DisruptionTarget", status: "True" as const, reason }] });
 const terminating = (ms: number) => pod(disrupted("EvictionByEvictionAPI"), { deletionTimestamp: timestamp(now - ms) });
 const silence = lost(
@@ -174,8 +181,8 @@ const agentEvents = [
 
 testObservers("run", {
   inputs: [
-    ...observed(runMachine, schedulerObservers, scheduling, "scheduler"),
-    ...observed(runMachine, recoveryObservers, recovery, "controller"),
+    ...observerSituations(runMachine, schedulerObservers, scheduling, "scheduler"),
+    ...observerSituations(runMachine, recoveryObservers, recovery, "controller"),
     cancelledByAgent,
   ],
   sentBy: Object.fromEntries(agentEvents.map((type) => [type, "the agent, as it executes the attempt"])),

@@ -13,11 +13,11 @@ import { mustTake } from "../oracles/oracle.ts";
 import { Replay } from "../replay.ts";
 
 /** Builds the objects around a stored status. Returns undefined if the situation cannot occur with that status. */
-export type Situation<M extends AnyStateMachine, Seen> = (
+export type Situation<M extends AnyStateMachine, ObservedState> = (
   status: ContextFrom<M>["status"] & { readonly phase: string },
 ) =>
   | {
-      readonly seen: Seen;
+      readonly observed: ObservedState;
       /** Every event that must be reported, written without looking at the observers. Any other event fails the test. */
       readonly reports: readonly EventFromLogic<M>[];
     }
@@ -33,10 +33,10 @@ function modelOf(name: string): (typeof modelled)[number] {
 }
 
 /** Turns named situations into inputs that check what the observers report, and return the event that the statechart takes. */
-export function observed<M extends AnyStateMachine, Seen>(
+export function observerSituations<M extends AnyStateMachine, ObservedState>(
   machine: M,
-  observers: Observers<M, Seen>,
-  situations: Readonly<Record<string, Situation<M, Seen>>>,
+  observers: Observers<M, ObservedState>,
+  situations: Readonly<Record<string, Situation<M, ObservedState>>>,
   writer?: Writer,
 ): Input[] {
   const { oracle } = modelOf(machine.id);
@@ -45,11 +45,11 @@ export function observed<M extends AnyStateMachine, Seen>(
     const built = situation(status);
     if (built === undefined) return undefined;
     const handled = new Set(handledEvents(machine, snapshot.value, writer));
-    const reported = [...reportedEvents(machine, snapshot as SnapshotFrom<M>, observers, built.seen, writer)];
+    const reported = [...reportedEvents(machine, snapshot as SnapshotFrom<M>, observers, built.observed, writer)];
     const where = `${name}, with the status ${JSON.stringify(status)}`;
     expect(byType(reported), where).toEqual(byType(built.reports.filter(({ type }) => handled.has(type))));
     // Observers are pure, so the same objects give the same events again.
-    const taken = nextEvent(machine, snapshot as SnapshotFrom<M>, observers, built.seen, writer);
+    const taken = nextEvent(machine, snapshot as SnapshotFrom<M>, observers, built.observed, writer);
     expect(taken?.type, where).toBe(reported.find((event) => mustTake(oracle, status, event))?.type);
     return taken;
   });

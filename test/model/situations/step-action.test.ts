@@ -5,7 +5,7 @@ import { type StepActionEvent, stepActionMachine } from "#machines/step-action/m
 import type { StoppingParent } from "#machines/work/cleanup.ts";
 import type { ActionWork } from "#workflows/plan.ts";
 import { type Case, inPhases, now, podLost, stoppingParent, suspendedRun, suspension } from "./job-objects.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 import {
   cancelAfter,
   type StepObjects,
@@ -47,7 +47,7 @@ const after =
   ];
 
 testObservers("step-action", {
-  inputs: observed(stepActionMachine, stepActionObservers, {
+  inputs: observerSituations(stepActionMachine, stepActionObservers, {
     ...phases(
       ["Waiting"],
       stepContextOf,

@@ -5,7 +5,7 @@ import { type StepGateEvent, stepGateMachine } from "#machines/step-gate/machine
 import { timestamp } from "#util/time.ts";
 import type { GateWork } from "#workflows/plan.ts";
 import { containing, inPhases, invalid, now } from "./job-objects.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 import { type StepObjects, stepContextOf, stepPlan, stopping, turn, turnCases } from "./step-cases.ts";
 
 const plan = stepPlan({ suspend: { duration: "10s", message: "Deploy?", outputs: { ok: { default: "yes" } } } });
@@ -16,7 +16,7 @@ const deadline = { now: now + 10_000 };
 const phases = inPhases<StepStatus, StepObjects, StepGateEvent, StepContext<GateWork>>;
 
 testObservers("step-gate", {
-  inputs: observed(stepGateMachine, stepGateObservers, {
+  inputs: observerSituations(stepGateMachine, stepGateObservers, {
     ...phases(["Waiting"], stepContextOf, {
       ...turnCases({ suspend: {} }, due),
       "the gate has a duration": [

@@ -8,7 +8,7 @@ import { childRunNameOf } from "#workflows/child-run.ts";
 import { resultOutput } from "#workflows/runner-protocol.ts";
 import { artifact, job } from "../arrangements/workflow-stage.ts";
 import { type Case, compiled, containing, inPhases, invalid, now, ownedRun, owner, podLost } from "./job-objects.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 import {
   cancelAfter,
   type StepObjects,
@@ -49,7 +49,7 @@ const run =
   ({ runName = "" }: StepStatus): Case<StepObjects, StepEvent> => [
     {
       plan,
-      seen: {
+      observed: {
         runs: new Map([[runName, ownedRun(runName, status, spec)]]),
         firstSeenTimes: new Map([["child", now - ageMs]]),
       },
@@ -63,12 +63,12 @@ const exited = { phase: "Failed", reason: "ExitNonZero", message: "no" } as cons
 const result = (report: object) => ({ [resultOutput]: JSON.stringify(report) });
 
 testObservers("step", {
-  inputs: observed(stepMachine, stepObservers, {
+  inputs: observerSituations(stepMachine, stepObservers, {
     ...phases(["Waiting"], stepContextOf, {
       ...turnCases({ run: "true" }, due),
       "the workspace is being created": [{ plan, workspace: "absent" }, turn, due],
       "the used workspace was deleted": [{ plan, ...filesLost, workspace: "absent" }, turn],
-      "the Runtime is missing": [{ plan, seen: { runtimeOf: () => undefined } }, turn],
+      "the Runtime is missing": [{ plan, observed: { runtimeOf: () => undefined } }, turn],
       "a variable is invalid": [
         { plan: stepPlan({ run: "true", env: { A: invalid }, "continue-on-error": "${{ true }}" }) },
         turn,
@@ -92,12 +92,12 @@ testObservers("step", {
         status.startTime === undefined && lost,
       ],
       "the Run is rejected": ({ runName = "" }) => [
-        { plan, seen: { refused: new Map([[runName, "no quota"]]) } },
+        { plan, observed: { refused: new Map([[runName, "no quota"]]) } },
         missing,
         { type: "CHILD_REFUSED", message: "no quota", now },
       ],
       "the name is taken": ({ runName = "", collision = 0 }) => [
-        { plan, seen: { runs: new Map([[runName, { kind: "foreign" }]]) } },
+        { plan, observed: { runs: new Map([[runName, { kind: "foreign" }]]) } },
         missing,
         { type: "NAME_TAKEN", runName: nameAt(collision + 1), message: containing("a Run named"), now },
       ],

@@ -14,7 +14,7 @@ import { timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
 import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow } from "./action-requests.ts";
-import { observed, testObservers } from "./situations.ts";
+import { observerSituations, testObservers } from "./situations.ts";
 
 const { now } = target;
 const metadata = { name: "ci", uid: "u" };
@@ -48,13 +48,13 @@ function requestIn({
 }
 
 const requests = Object.entries(requestCases).flatMap(([name, each]) => {
-  const seen = requestIn(each);
+  const observed = requestIn(each);
   const reports = [requestSeen(each), ...each.reports].map((event) => ({
     ...event,
-    ...("freeBytes" in event && { freeBytes: freeBytes(seen.snapshot.context.status) }),
+    ...("freeBytes" in event && { freeBytes: freeBytes(observed.snapshot.context.status) }),
     ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: freeBytesForInputs(each.status) }),
   }));
-  return observed(workflowActionMachine, requestObservers, { [name]: () => ({ seen, reports }) });
+  return observerSituations(workflowActionMachine, requestObservers, { [name]: () => ({ observed, reports }) });
 });
 
 const run: WorkflowRun = { metadata, spec: {} };
@@ -132,14 +132,14 @@ const lookups = [
 testObservers("workflow-action", {
   inputs: [
     ...requests,
-    ...lookups.flatMap(([name, seen, facts]) =>
-      observed(workflowActionMachine, archiveObservers, {
-        [name]: () => ({ seen, reports: [{ ...archived, ...facts }] }),
+    ...lookups.flatMap(([name, observed, facts]) =>
+      observerSituations(workflowActionMachine, archiveObservers, {
+        [name]: () => ({ observed, reports: [{ ...archived, ...facts }] }),
       }),
     ),
-    ...targets.flatMap(([name, seen, facts]) =>
-      observed(workflowActionMachine, targetObservers, {
-        [name]: () => ({ seen, reports: [{ ...target, ...facts }] }),
+    ...targets.flatMap(([name, observed, facts]) =>
+      observerSituations(workflowActionMachine, targetObservers, {
+        [name]: () => ({ observed, reports: [{ ...target, ...facts }] }),
       }),
     ),
   ],
@@ -152,12 +152,12 @@ testObservers("workflow-action", {
   },
 });
 
-test.each(lookups)("the result of an archive lookup for %s", (_name, seen, _facts, message) => {
-  expect(rejectionOf(archiveObservers, seen)?.message).toBe(message);
+test.each(lookups)("the result of an archive lookup for %s", (_name, observed, _facts, message) => {
+  expect(rejectionOf(archiveObservers, observed)?.message).toBe(message);
 });
 
-test.each(targets)("the result for %s", (_name, seen, _facts, message) => {
-  expect(rejectionOf(targetObservers, seen)?.message).toBe(message);
+test.each(targets)("the result for %s", (_name, observed, _facts, message) => {
+  expect(rejectionOf(targetObservers, observed)?.message).toBe(message);
 });
 
 test.each(Object.entries(requestCases))("%s changes the run unless the statechart rejects it", (_, each) => {

@@ -17,7 +17,7 @@ import { seenOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { at } from "../samples/samples.ts";
-import { observed, type Situation, testObservers } from "./situations.ts";
+import { observerSituations, type Situation, testObservers } from "./situations.ts";
 
 type RunSituation = Situation<typeof workflowRunMachine, RunContext>;
 type Reports = (status: WorkflowRunFields) => (WorkflowRunEvent | false)[];
@@ -43,8 +43,11 @@ const plain: RunContext = {
 };
 const soFar = ({ jobs }: WorkflowRunFields) => jobs && { outputs };
 
-function situation(seen: Partial<RunContext>, reports: Reports = () => []): RunSituation {
-  return (status) => ({ seen: { ...plain, ...seen }, reports: reports(status).filter((event) => event !== false) });
+function situation(observed: Partial<RunContext>, reports: Reports = () => []): RunSituation {
+  return (status) => ({
+    observed: { ...plain, ...observed },
+    reports: reports(status).filter((event) => event !== false),
+  });
 }
 
 const specResume = { type: "SPEC_RESUME", now } as const;
@@ -117,7 +120,7 @@ const endings = {
 const pending =
   (source: Source, ...reports: WorkflowRunEvent[]): RunSituation =>
   (status) =>
-    status.phase === "Pending" ? { seen: { ...plain, source }, reports } : undefined;
+    status.phase === "Pending" ? { observed: { ...plain, source }, reports } : undefined;
 const start = { type: "START", jobs: ["build", "deploy"], now } as const;
 const invalid = { type: "INVALID", reason: "InvalidWorkflow", now } as const;
 
@@ -126,12 +129,12 @@ const invalid = { type: "INVALID", reason: "InvalidWorkflow", now } as const;
  * @param waits the explanation for each job whose workspace cannot be placed
  */
 function started(
-  seen: Partial<RunContext>,
+  observed: Partial<RunContext>,
   success: WorkflowRunEvent | false,
   known: { outputs?: Record<string, string> },
   waits: Record<string, string> = {},
 ): RunSituation {
-  const build = situation(seen, ({ jobs = {}, concurrency = [] }) => {
+  const build = situation(observed, ({ jobs = {}, concurrency = [] }) => {
     const phases = Object.values(jobs).map(({ phase }) => phase);
     const ended = phases.every((phase) => /Succeeded|Failed|Cancelled|Skipped/.test(phase));
     const message = Object.entries(waits)
@@ -224,9 +227,9 @@ const progress = {
 const byAction = "an accepted WorkflowAction";
 testObservers("workflow-run", {
   inputs: [
-    ...observed(workflowRunMachine, specObservers, spec),
-    ...observed(workflowRunMachine, endingObservers, endings),
-    ...observed(workflowRunMachine, workflowRunObservers, progress),
+    ...observerSituations(workflowRunMachine, specObservers, spec),
+    ...observerSituations(workflowRunMachine, endingObservers, endings),
+    ...observerSituations(workflowRunMachine, workflowRunObservers, progress),
   ],
   sentBy: {
     JOBS: "the statecharts of the jobs",
@@ -241,14 +244,16 @@ testObservers("workflow-run", {
 });
 
 test("a timeout counts only while the statechart would accept it", () => {
-  const seen = { ...plain, run: timed };
+  const observed = { ...plain, run: timed };
   const status: WorkflowRunStatus = { phase: "Running", startTime: timestamp(1000) };
   const early = reconcileTime(60_999);
   const late = reconcileTime(61_000);
-  expect([observeEnding({ ...seen, ...early }, status), early.nextDeadline()]).toEqual([undefined, 61_000]);
-  expect(observeEnding({ ...seen, ...late }, status)?.type).toBe("TIME_OUT");
+  expect([observeEnding({ ...observed, ...early }, status), early.nextDeadline()]).toEqual([undefined, 61_000]);
+  expect(observeEnding({ ...observed, ...late }, status)?.type).toBe("TIME_OUT");
   expect(observeEnding({ ...plain, ...late }, status)).toBeUndefined();
-  expect(observeEnding({ ...seen, ...late }, { phase: "Running" })).toBeUndefined();
-  expect(observeEnding({ ...seen, ...late }, { ...status, phase: "Stopping", reason: "Terminated" })).toBeUndefined();
+  expect(observeEnding({ ...observed, ...late }, { phase: "Running" })).toBeUndefined();
+  expect(
+    observeEnding({ ...observed, ...late }, { ...status, phase: "Stopping", reason: "Terminated" }),
+  ).toBeUndefined();
   expect(late.nextDeadline()).toBeUndefined();
 });

@@ -8,7 +8,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { workflowMetrics } from "#controllers/workflow-metrics.ts";
 import type { Rule } from "../rules/rule.ts";
 import { entriesOf } from "../workloads/schedules.ts";
-import { maxSkewMs, resourceOf, type World } from "../world.ts";
+import { maxSkewMs, resourceOf, type SimulatedCluster } from "../world.ts";
 
 /** The highest value of each gauge that raises no alert, according to charts/kruntimes/monitoring/alerts.yaml. */
 const thresholds = new Map([
@@ -18,14 +18,14 @@ const thresholds = new Map([
 ]);
 
 /** Returns the names of the Workflows whose metrics meet the condition of an alert. */
-export function alertingWorkflows(world: World): Set<string | undefined> {
+export function alertingWorkflows(cluster: SimulatedCluster): Set<string | undefined> {
   const sources = {
-    workflows: world.objects(workflows),
-    workflowRuns: new Set(world.objects(workflowRuns)),
+    workflows: cluster.objects(workflows),
+    workflowRuns: new Set(cluster.objects(workflowRuns)),
     runs: new Set(),
     batches: new Set(),
   };
-  const samples = workflowMetrics(sources, world.clock.now()).flatMap(({ name, samples }) =>
+  const samples = workflowMetrics(sources, cluster.clock.now()).flatMap(({ name, samples }) =>
     samples.filter(({ value }) => value > (thresholds.get(name) ?? Infinity)),
   );
   return new Set(samples.map((sample) => sample.labels?.workflow));
@@ -33,14 +33,14 @@ export function alertingWorkflows(world: World): Set<string | undefined> {
 
 /** Checks that an entry whose last run ended without success raises an alert, however its runs were deleted. */
 export class AlertRule implements Rule {
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   /** The last version of each scheduled run, by name. */
   readonly #runs = new Map<string, WorkflowRun>();
   /** The names of the runs for which a user has created a WorkflowAction. */
   readonly #decided = new Set<string | undefined>();
 
-  constructor(world: World) {
-    this.#world = world;
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster;
   }
 
   readonly change: NonNullable<Rule["change"]> = ({ resource, object }) => {
@@ -52,8 +52,8 @@ export class AlertRule implements Rule {
 
   /** Lists the Workflows that should raise an alert, but do not yet. */
   unsettled(): string[] {
-    const alerting = alertingWorkflows(this.#world);
-    return this.#world
+    const alerting = alertingWorkflows(this.#cluster);
+    return this.#cluster
       .objects(workflows)
       .filter((workflow) => this.#hasFailedEntry(workflow) && !alerting.has(workflow.metadata.name))
       .map(({ metadata }) => `Workflow ${metadata.name} has a failed schedule entry, but raises no alert`);
@@ -75,7 +75,7 @@ export class AlertRule implements Rule {
 
   #isDecided({ metadata, spec }: WorkflowRun): boolean {
     if (spec.shutdown !== undefined) return true;
-    return this.#decided.has(metadata.name) || this.#world.deletedByUser.has(metadata.name);
+    return this.#decided.has(metadata.name) || this.#cluster.deletedByUser.has(metadata.name);
   }
 }
 

@@ -6,7 +6,7 @@ import { holdsRuns } from "#api/workspaces/save.ts";
 import type { Change } from "#apiserver/index.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import { conditionValue } from "./conditions.ts";
 import { timeoutMsOf, toleranceMs } from "./timeouts.ts";
 import {
@@ -28,14 +28,14 @@ export const cleanupMs = 5 * 60_000;
 const maxBackoffMs = 60_000;
 
 /** Whether a suspension holds back the cleanup of a job or an Action. */
-export const hasPausedCleanup = (world: World): boolean =>
-  world
+export const hasPausedCleanup = (cluster: SimulatedCluster): boolean =>
+  cluster
     .objects(workflowRuns)
-    .filter((flow) => isSuspended(world, flow))
-    .flatMap((flow) => jobsOf(world, flow))
-    .some((job) => [job, ...stepsOf(world, job)].some(({ status }) => status.phase === "Stopping"));
+    .filter((workflowRun) => isSuspended(cluster, workflowRun))
+    .flatMap((workflowRun) => jobsOf(cluster, workflowRun))
+    .some((job) => [job, ...stepsOf(cluster, job)].some(({ status }) => status.phase === "Stopping"));
 
-export function cleanupRules(world: World): Rule {
+export function cleanupRules(cluster: SimulatedCluster): Rule {
   /** The periods in which each run (by UID) or job (by subject) could not clean up. */
   const periodsByKey = new Map<string, { from: number; to?: number }[]>();
 
@@ -43,34 +43,36 @@ export function cleanupRules(world: World): Rule {
     const periods = periodsByKey.get(key) ?? [];
     const open = periods.find(({ to }) => to === undefined);
     if (isPaused === (open !== undefined)) return;
-    if (open === undefined) periodsByKey.set(key, [...periods, { from: world.clock.now() }]);
-    else open.to = world.clock.now();
+    if (open === undefined) periodsByKey.set(key, [...periods, { from: cluster.clock.now() }]);
+    else open.to = cluster.clock.now();
   }
 
   function noteSuspensions(): void {
-    for (const flow of world.objects(workflowRuns)) notePause(flow.metadata.uid, isSuspended(world, flow));
+    for (const workflowRun of cluster.objects(workflowRuns))
+      notePause(workflowRun.metadata.uid, isSuspended(cluster, workflowRun));
   }
 
   function awaitsFiles(job: JobView): boolean {
-    const step = allStepsOf(world, job).findLast(({ status }) => status.phase === "Running");
-    const run = world.object(runs, step?.status.runName ?? "");
+    const step = allStepsOf(cluster, job).findLast(({ status }) => status.phase === "Running");
+    const run = cluster.object(runs, step?.status.runName ?? "");
     if (run === undefined || run.status?.phase === "Running") return false;
-    const workspace = world.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
+    const workspace = cluster.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
     return job.status.savedFiles !== undefined || (workspace !== undefined && holdsRuns(workspace));
   }
 
   function noteStoppingJobs({ resource }: Change): void {
     if (![workflowRuns, runs, persistentWorkspaces].map(resourceOf).includes(resource)) return;
     const isStopping = ({ stopTime, steps }: JobView["status"]) => stopTime ?? steps?.some((step) => step.stopTime);
-    for (const flow of world.objects(workflowRuns)) {
-      if (!Object.values(flow.status?.jobs ?? {}).some(isStopping)) continue;
-      for (const job of jobsOf(world, flow)) notePause(job.subject, isSuspended(world, flow) || awaitsFiles(job));
+    for (const workflowRun of cluster.objects(workflowRuns)) {
+      if (!Object.values(workflowRun.status?.jobs ?? {}).some(isStopping)) continue;
+      for (const job of jobsOf(cluster, workflowRun))
+        notePause(job.subject, isSuspended(cluster, workflowRun) || awaitsFiles(job));
     }
   }
 
   /** Returns the milliseconds since the given time, not counting the pauses of a run or a job. */
   function activeMsSince(key: string, since: string | undefined): number {
-    const now = world.clock.now();
+    const now = cluster.clock.now();
     const start = parseTime(since) ?? now;
     const pauses = (periodsByKey.get(key) ?? []).map(({ from, to = now }) => Math.max(0, to - Math.max(from, start)));
     return now - start - pauses.reduce((sum, ms) => sum + ms, 0);
@@ -79,15 +81,15 @@ export function cleanupRules(world: World): Rule {
   /** When each job or Action was first stored as Stopping in its current attempt, and when each run timed out. */
   const stopTimes = new Map<string, string>();
   const keyOf = ({ subject, status }: JobView | StepView) => `${subject} ${status.startTime}`;
-  const keyOfRun = (flow: WorkflowRun) => `${flow.metadata.uid} ${attemptOf(flow)}`;
+  const keyOfRun = (workflowRun: WorkflowRun) => `${workflowRun.metadata.uid} ${attemptOf(workflowRun)}`;
 
-  function noteStops(flow: WorkflowRun): void {
+  function noteStops(workflowRun: WorkflowRun): void {
     const note = (key: string, time: string | undefined) => {
       if (time !== undefined && !stopTimes.has(key)) stopTimes.set(key, time);
     };
-    note(keyOfRun(flow), flow.status?.stopTime);
-    for (const job of jobsOf(world, flow))
-      for (const parent of [job, ...stepsOf(world, job)]) note(keyOf(parent), parent.status.stopTime);
+    note(keyOfRun(workflowRun), workflowRun.status?.stopTime);
+    for (const job of jobsOf(cluster, workflowRun))
+      for (const parent of [job, ...stepsOf(cluster, job)]) note(keyOf(parent), parent.status.stopTime);
   }
 
   /** Whether a job or step had used up five minutes and its own timeout when it ended. */
@@ -98,7 +100,7 @@ export function cleanupRules(world: World): Rule {
 
   /** Returns an upper bound for the time that a step's timeout, or the timeouts in its Action, allow. */
   function declaredMs(step: StepView): number {
-    const innerMs = stepsOf(world, step).reduce((sum, inner) => sum + declaredMs(inner), 0);
+    const innerMs = stepsOf(cluster, step).reduce((sum, inner) => sum + declaredMs(inner), 0);
     const attemptMs = timeoutMsOf(step.spec) ?? innerMs;
     const retries = (step.spec.retry?.attempts ?? 1) - 1;
     return attemptMs === 0 ? 0 : attemptMs + retries * (attemptMs + maxBackoffMs);
@@ -106,35 +108,40 @@ export function cleanupRules(world: World): Rule {
 
   /** Checks that no cleanup step was still running, without a request to stop, after its time. */
   function checkTimeLimit(old: WorkflowRun): void {
-    for (const job of jobsOf(world, old)) {
+    for (const job of jobsOf(cluster, old)) {
       const { subject, status } = job;
       if (status.phase !== "Stopping" || !status.steps?.some(({ phase }) => phase === "Running")) continue;
-      const extraMs = allStepsOf(world, job)
+      const extraMs = allStepsOf(cluster, job)
         .filter(
           (step) => step.spec.if !== undefined && step.status.phase !== "Waiting" && step.status.phase !== "Skipped",
         )
         .reduce((sum, step) => sum + declaredMs(step), 0);
       const lateMs = activeMsSince(subject, stopTimes.get(keyOf(job))) - cleanupMs - extraMs;
       if (lateMs >= 0)
-        world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `its cleanup is ${lateMs} ms late`);
+        cluster.check(
+          "a timeout does not fire late",
+          lateMs <= toleranceMs,
+          subject,
+          `its cleanup is ${lateMs} ms late`,
+        );
     }
   }
 
   function hasFiles(job: JobView): boolean {
     if (job.status.savedFiles !== undefined) return true;
-    const run = allStepsOf(world, job)
-      .flatMap(({ status }) => world.lastVersion(runs, status.runName ?? "") ?? [])
+    const run = allStepsOf(cluster, job)
+      .flatMap(({ status }) => cluster.lastVersion(runs, status.runName ?? "") ?? [])
       .at(-1);
-    const workspace = world.object(persistentWorkspaces, run?.spec.workspace?.name ?? "");
+    const workspace = cluster.object(persistentWorkspaces, run?.spec.workspace?.name ?? "");
     return workspace?.status?.phase === "Bound" && workspace.metadata.deletionTimestamp === undefined;
   }
 
   /** Whether the controller has skipped or cancelled a step. A user who cancels the step's Run overrides the guarantee. */
   const wasPrevented = ({ status }: StepView) =>
-    status.phase === "Skipped" || (status.phase === "Cancelled" && !world.cancelledByUser.has(status.runName ?? ""));
+    status.phase === "Skipped" || (status.phase === "Cancelled" && !cluster.cancelledByUser.has(status.runName ?? ""));
 
   function checkSteps(job: JobView, parent: JobView | StepView): void {
-    const steps = stepsOf(world, parent);
+    const steps = stepsOf(cluster, parent);
     const first = steps.findIndex(
       ({ status }) => status.phase !== "Skipped" && !(status.phase === "Succeeded" || status.continued),
     );
@@ -158,13 +165,13 @@ export function cleanupRules(world: World): Rule {
       if (step.spec.suspend || !cases.every((status) => conditionValue(step.spec.if, status))) continue;
       if ([job, parent].some((each) => wasOutOfTime(job.subject, stopTimes.get(keyOf(each)), step))) continue;
       const check = parent === job ? "cleanup steps run" : "the cleanup steps of an Action run";
-      world.check(check, !wasPrevented(step), step.subject, `${step.status.phase} ${step.status.reason}`);
+      cluster.check(check, !wasPrevented(step), step.subject, `${step.status.phase} ${step.status.reason}`);
     }
   }
 
-  function checkJob(flow: WorkflowRun, old: WorkflowRun, job: JobView): void {
+  function checkJob(workflowRun: WorkflowRun, old: WorkflowRun, job: JobView): void {
     const { subject, spec, status } = job;
-    const reason = flow.status?.reason;
+    const reason = workflowRun.status?.reason;
     if (reason !== "Stopped" && reason !== "TimedOut") return;
     if (
       conditionValue(spec.if, {}) !== true &&
@@ -172,26 +179,27 @@ export function cleanupRules(world: World): Rule {
     )
       return;
     const membership = old.status?.concurrency?.find(({ job }) => job === undefined)?.phase;
-    if (membership === "Pending" || membership === "Cancelled" || jobsOf(world, old).length === 0) return;
+    if (membership === "Pending" || membership === "Cancelled" || jobsOf(cluster, old).length === 0) return;
     // A retried run has to join its group again, and even its cleanup jobs need the group.
-    if (attemptOf(flow) > 1 && membership === undefined && definitionOf(world, flow).concurrency) return;
-    const timedOutAt = stopTimes.get(keyOfRun(flow));
-    const ends = dependenciesOf(definitionOf(world, flow).jobs, job.id).map(
-      (id) => flow.status?.jobs?.[id]?.completionTime,
+    if (attemptOf(workflowRun) > 1 && membership === undefined && definitionOf(cluster, workflowRun).concurrency)
+      return;
+    const timedOutAt = stopTimes.get(keyOfRun(workflowRun));
+    const ends = dependenciesOf(definitionOf(cluster, workflowRun).jobs, job.id).map(
+      (id) => workflowRun.status?.jobs?.[id]?.completionTime,
     );
-    if ([timedOutAt, ...ends].every((since) => wasOutOfTime(flow.metadata.uid, since, job))) return;
+    if ([timedOutAt, ...ends].every((since) => wasOutOfTime(workflowRun.metadata.uid, since, job))) return;
     const wasStopped = status.phase !== "Failed" && (status.reason === "Stopped" || status.reason === "TimedOut");
-    world.check("cleanup jobs run", !wasStopped, subject, `${status.phase} ${status.reason}: ${status.message}`);
+    cluster.check("cleanup jobs run", !wasStopped, subject, `${status.phase} ${status.reason}: ${status.message}`);
   }
 
-  const checkUpdate = onRunUpdate((flow, old) => {
-    noteStops(flow);
-    if (!world.faults.hasDisturbedControlPlane) checkTimeLimit(old);
-    if (withCallers(world, flow).some(({ status }) => status?.shutdown === "Terminate")) return;
-    for (const job of jobsWithNewPhase(world, flow, old).filter(({ status }) => hasEnded(status.phase))) {
-      if (!job.isMatrix || job.status.instances === undefined) checkJob(flow, old, job);
+  const checkUpdate = onRunUpdate((workflowRun, old) => {
+    noteStops(workflowRun);
+    if (!cluster.faults.hasDisturbedControlPlane) checkTimeLimit(old);
+    if (withCallers(cluster, workflowRun).some(({ status }) => status?.shutdown === "Terminate")) return;
+    for (const job of jobsWithNewPhase(cluster, workflowRun, old).filter(({ status }) => hasEnded(status.phase))) {
+      if (!job.isMatrix || job.status.instances === undefined) checkJob(workflowRun, old, job);
       if (!hasFiles(job)) continue;
-      for (const parent of [job, ...stepsOf(world, job)]) checkSteps(job, parent);
+      for (const parent of [job, ...stepsOf(cluster, job)]) checkSteps(job, parent);
     }
   });
 

@@ -5,34 +5,34 @@ import type { KubeObject } from "#api/meta.ts";
 import { batches, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import type { PodFacts, Rule } from "../rules/rule.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { isInProgress, onRunUpdate, ownerOf } from "./views.ts";
 
 interface Member {
-  readonly flow: WorkflowRun;
+  readonly workflowRun: WorkflowRun;
   /** Undefined if the member is the whole run. */
   readonly job: string | undefined;
 }
 
-const nameOf = ({ flow, job = "" }: Member): string => `${flow.metadata.name} ${job}`.trim();
+const nameOf = ({ workflowRun, job = "" }: Member): string => `${workflowRun.metadata.name} ${job}`.trim();
 
 /** Returns the runs and jobs that hold a group, or have started steps without holding it. */
-export const holdersOf = (world: World, group: string): Member[] =>
-  world.objects(workflowRuns).flatMap((flow) =>
-    (flow.status?.concurrency ?? [])
+export const holdersOf = (cluster: SimulatedCluster, group: string): Member[] =>
+  cluster.objects(workflowRuns).flatMap((workflowRun) =>
+    (workflowRun.status?.concurrency ?? [])
       .filter((membership) => membership.group === group)
       .filter(
         ({ phase, job }) =>
           phase === "InProgress" ||
           phase === "Cancelling" ||
-          Object.entries(flow.status?.jobs ?? {}).some(
+          Object.entries(workflowRun.status?.jobs ?? {}).some(
             ([id, one]) => id === (job ?? id) && one.steps?.some(isInProgress),
           ),
       )
-      .map(({ job }) => ({ flow, job })),
+      .map(({ job }) => ({ workflowRun, job })),
   );
 
-export function concurrencyRules(world: World, machines: () => Iterable<PodFacts>): Rule {
+export function concurrencyRules(cluster: SimulatedCluster, machines: () => Iterable<PodFacts>): Rule {
   /** The group that each member joined last. A member's status no longer names the group after the member has ended. */
   const groups = new Map<string, string>();
   const limits = new Map<string, number>();
@@ -44,24 +44,29 @@ export function concurrencyRules(world: World, machines: () => Iterable<PodFacts
   function membersAbove(object: KubeObject | undefined): string[] {
     if (object === undefined) return [];
     const batch = object.metadata.ownerReferences?.find(({ kind }) => kind === batches.kind);
-    if (batch !== undefined) return membersAbove(world.lastVersion(batches, batch.name));
-    const flow = ownerOf(world, object);
-    if (flow === undefined) return [];
-    return [nameOf({ flow, job: object.metadata.labels?.[labels.job] }), flow.metadata.name, ...membersAbove(flow)];
+    if (batch !== undefined) return membersAbove(cluster.lastVersion(batches, batch.name));
+    const workflowRun = ownerOf(cluster, object);
+    if (workflowRun === undefined) return [];
+    return [
+      nameOf({ workflowRun, job: object.metadata.labels?.[labels.job] }),
+      workflowRun.metadata.name,
+      ...membersAbove(workflowRun),
+    ];
   }
 
   /** A Pod that was deleted without waiting for its processes represents a disconnected node. */
-  const isConnected = ({ name }: PodFacts) => world.object(pods, name) !== undefined;
+  const isConnected = ({ name }: PodFacts) => cluster.object(pods, name) !== undefined;
 
   return {
-    change: onRunUpdate((flow) => {
-      for (const { job, limit = 1 } of flow.status?.concurrency ?? []) limits.set(nameOf({ flow, job }), limit);
-      for (const { group, job, phase } of flow.status?.concurrency ?? []) {
-        groups.set(nameOf({ flow, job }), group);
-        const holders = holdersOf(world, group).map(nameOf);
+    change: onRunUpdate((workflowRun) => {
+      for (const { job, limit = 1 } of workflowRun.status?.concurrency ?? [])
+        limits.set(nameOf({ workflowRun, job }), limit);
+      for (const { group, job, phase } of workflowRun.status?.concurrency ?? []) {
+        groups.set(nameOf({ workflowRun, job }), group);
+        const holders = holdersOf(cluster, group).map(nameOf);
         if (holders.length > (phase === "Pending" ? 0 : 1)) contended.add(group);
         if (!contended.has(group)) continue;
-        world.check(
+        cluster.check(
           "the members in progress are within their group's limit",
           areWithinLimit(holders),
           `group ${group}`,
@@ -71,15 +76,15 @@ export function concurrencyRules(world: World, machines: () => Iterable<PodFacts
     }),
     start({ pod, request }) {
       if (!isConnected(pod)) return;
-      for (const member of membersAbove(world.runOf(request.runUid))) {
+      for (const member of membersAbove(cluster.runOf(request.runUid))) {
         const group = groups.get(member);
         if (group === undefined) continue;
         const rivals = [...machines()]
           .filter(isConnected)
-          .flatMap(({ running }) => running.flatMap(({ runUid }) => membersAbove(world.runOf(runUid))))
+          .flatMap(({ running }) => running.flatMap(({ runUid }) => membersAbove(cluster.runOf(runUid))))
           .filter((other) => other !== member && groups.get(other) === group);
         if (rivals.length === 0 && !contended.has(group)) continue;
-        world.check(
+        cluster.check(
           "the members with processes are within their group's limit",
           areWithinLimit([member, ...rivals]),
           [member, ...rivals].join(" and "),

@@ -5,10 +5,10 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { allStepsOf, attemptOf, ignoresCleanup, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate } from "./views.ts";
 
-export function discardedAttemptRules(world: World): Rule {
+export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
   /** The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. */
   const discarded = new Set<string | undefined>();
 
@@ -19,23 +19,23 @@ export function discardedAttemptRules(world: World): Rule {
   const firstVariables = new Map<string, Readonly<Record<string, string>>>();
 
   const runsOf = (job: JobView) =>
-    allStepsOf(world, job).flatMap(({ status }) => world.lastVersion(runs, status.runName ?? "") ?? []);
+    allStepsOf(cluster, job).flatMap(({ status }) => cluster.lastVersion(runs, status.runName ?? "") ?? []);
 
   const check = (subject: string, visible: readonly unknown[]) =>
-    world.check("nothing of a discarded attempt is visible", visible.length === 0, subject, visible.join());
+    cluster.check("nothing of a discarded attempt is visible", visible.length === 0, subject, visible.join());
 
-  function noteDiscarded(flow: WorkflowRun, old: WorkflowRun): void {
-    const isRetry = attemptOf(flow) > attemptOf(old);
-    const reopened = jobsOf(world, flow).filter((job) =>
+  function noteDiscarded(workflowRun: WorkflowRun, old: WorkflowRun): void {
+    const isRetry = attemptOf(workflowRun) > attemptOf(old);
+    const reopened = jobsOf(cluster, workflowRun).filter((job) =>
       isRetry ? !hasEnded(job.status.phase) : attemptOf(job) > (old.status?.jobs?.[job.key]?.attempt ?? attemptOf(job)),
     );
-    if (isRetry) check(`WorkflowRun ${flow.metadata.name}`, Object.keys(flow.status?.outputs ?? {}));
+    if (isRetry) check(`WorkflowRun ${workflowRun.metadata.name}`, Object.keys(workflowRun.status?.outputs ?? {}));
     if (reopened.length === 0) return;
     // A Retry from the failed step keeps the workspace, and the Runs that the job's status still lists.
     const continued = isRetry ? reopened.filter(({ status }) => status.opened?.filesOf !== undefined) : [];
     const producers = new Set<string | undefined>(continued.flatMap(runsOf).map(({ metadata }) => metadata.uid));
-    if (continued.length > 0 && ignoresCleanup(world, flow, old)) {
-      const before = jobsOf(world, old).filter(({ key }) => continued.some((job) => job.key === key));
+    if (continued.length > 0 && ignoresCleanup(cluster, workflowRun, old)) {
+      const before = jobsOf(cluster, old).filter(({ key }) => continued.some((job) => job.key === key));
       for (const { metadata, status } of before.flatMap(runsOf))
         if (status?.phase === "Succeeded" && !producers.has(metadata.uid)) ignored.add(metadata.uid);
     }
@@ -44,24 +44,24 @@ export function discardedAttemptRules(world: World): Rule {
       const artifacts = Object.values(status.artifacts ?? {}).filter((ref) => !producers.has(runUidOf(ref)));
       check(subject, [...Object.keys(status.outputs ?? {}), ...artifacts.map(({ name }) => name)]);
     }
-    discardReplacedRuns(flow, old, reopened, continued);
+    discardReplacedRuns(workflowRun, old, reopened, continued);
   }
 
   function discardReplacedRuns(
-    flow: WorkflowRun,
+    workflowRun: WorkflowRun,
     old: WorkflowRun,
     reopened: readonly JobView[],
     continued: readonly JobView[],
   ): void {
-    const isRetry = attemptOf(flow) > attemptOf(old);
-    const kept = jobsOf(world, flow)
+    const isRetry = attemptOf(workflowRun) > attemptOf(old);
+    const kept = jobsOf(cluster, workflowRun)
       .filter(({ key }) => !reopened.some((job) => job.key === key))
       .concat(continued)
       .flatMap(runsOf);
-    const replaced = jobsOf(world, old).filter(({ key }) => isRetry || reopened.some((job) => job.key === key));
+    const replaced = jobsOf(cluster, old).filter(({ key }) => isRetry || reopened.some((job) => job.key === key));
     for (const { metadata, spec } of replaced.flatMap(runsOf).filter((run) => !kept.includes(run))) {
       if (!ignored.has(metadata.uid)) discarded.add(metadata.uid);
-      if (!continued.some(({ key, status }) => workspaceNameOf(flow, key, status) === spec.workspace?.name))
+      if (!continued.some(({ key, status }) => workspaceNameOf(workflowRun, key, status) === spec.workspace?.name))
         discarded.add(spec.workspace?.name);
     }
   }
@@ -83,7 +83,7 @@ export function discardedAttemptRules(world: World): Rule {
 
   return {
     start({ request: { runUid, env } }) {
-      const run = world.runOf(runUid);
+      const run = cluster.runOf(runUid);
       const first = firstVariables.get(runUid);
       if (run?.spec.mode?.task?.shared === undefined) return;
       if (first === undefined) firstVariables.set(runUid, env);
@@ -93,10 +93,10 @@ export function discardedAttemptRules(world: World): Rule {
           Object.keys(env).filter((name) => !name.startsWith("GITHUB_") && env[name] !== first[name]),
         );
     },
-    change: onRunUpdate((flow, old) => {
-      noteDiscarded(flow, old);
-      if (![flow, ...jobsOf(world, flow)].some((each) => attemptOf(each) > 1)) return;
-      for (const job of jobsWithNewPhase(world, flow, old)) if (hasEnded(job.status.phase)) checkEnd(job);
+    change: onRunUpdate((workflowRun, old) => {
+      noteDiscarded(workflowRun, old);
+      if (![workflowRun, ...jobsOf(cluster, workflowRun)].some((each) => attemptOf(each) > 1)) return;
+      for (const job of jobsWithNewPhase(cluster, workflowRun, old)) if (hasEnded(job.status.phase)) checkEnd(job);
     }),
   };
 }

@@ -1,12 +1,12 @@
 /** Guarantee 1: a controller with nothing to do is idle, and needs no resync to notice anything. */
 import type { Rule } from "../rules/rule.ts";
 import { describeChange } from "../summary.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 
 /** More reconciles than this between two writes are a busy loop. A restart or the back-offs of an outage need fewer. */
 const maxReconcilesWithoutWrite = 2000;
 
-/** Longer than every TTL and back-off in a world, in milliseconds. */
+/** Longer than every TTL and back-off in a simulation, in milliseconds. */
 const quietMs = 65_000;
 const observedMs = 10_000;
 
@@ -14,15 +14,15 @@ const observedMs = 10_000;
 const maxIdleReconciles = 8;
 
 export interface IdlenessRule extends Rule {
-  /** Waits until the last TTL of a settled world has expired, and then observes the controllers. */
+  /** Waits until the last TTL of a settled simulation has expired, and then observes the controllers. */
   checkSettled(elapse: (ms: number) => Promise<void>, resync: () => void): Promise<void>;
 }
 
-export function idlenessRule(world: World, stopControllers: () => void): IdlenessRule {
+export function idlenessRule(cluster: SimulatedCluster, stopControllers: () => void): IdlenessRule {
   let lastWrite = { at: 0, describe: () => "" };
   let reconciles: string[] = [];
   const checkIdle = (isIdle: boolean, details: string) =>
-    world.check("a controller with nothing to do is idle", isIdle, "the controllers", details);
+    cluster.check("a controller with nothing to do is idle", isIdle, "the controllers", details);
   const checkReconciles = (limit: number) =>
     checkIdle(
       reconciles.length <= limit,
@@ -33,7 +33,7 @@ export function idlenessRule(world: World, stopControllers: () => void): Idlenes
     change(change) {
       // Agents renew a Lease for each sweep of their store.
       if (change.object.kind === "Lease") return;
-      lastWrite = { at: world.clock.now(), describe: () => describeChange(change) };
+      lastWrite = { at: cluster.clock.now(), describe: () => describeChange(change) };
       reconciles = [];
     },
     reconciled(controller) {
@@ -43,19 +43,19 @@ export function idlenessRule(world: World, stopControllers: () => void): Idlenes
       stopControllers();
     },
     async checkSettled(elapse, resync) {
-      const limit = world.clock.now() + 20 * quietMs;
-      while (world.clock.now() < lastWrite.at + quietMs) {
+      const limit = cluster.clock.now() + 20 * quietMs;
+      while (cluster.clock.now() < lastWrite.at + quietMs) {
         reconciles = [];
         await elapse(observedMs);
-        if (world.clock.now() > limit) checkIdle(false, `the writes do not stop: ${lastWrite.describe()}`);
-        if (world.violations.length > 0) return;
+        if (cluster.clock.now() > limit) checkIdle(false, `the writes do not stop: ${lastWrite.describe()}`);
+        if (cluster.violations.length > 0) return;
       }
       checkReconciles(maxIdleReconciles);
       const before = lastWrite;
       resync();
       await elapse(200);
       if (reconciles.length === 0 && lastWrite === before) return;
-      world.check("a resync changes no settled object", lastWrite === before, lastWrite.describe(), "");
+      cluster.check("a resync changes no settled object", lastWrite === before, lastWrite.describe(), "");
     },
   };
 }

@@ -8,7 +8,7 @@ import { isTerminal, requestsOf } from "#api/runs/spec.ts";
 import { conditionOf, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { isSuspended, ownerOf } from "./views.ts";
 
 /** How long a job may wait beside free capacity, in milliseconds. */
@@ -21,18 +21,18 @@ const sizeOf = (run: Run): Amounts => requestsOf(run.spec) ?? {};
 const isPending = (run: Run): boolean => (run.status?.phase ?? "Pending") === "Pending";
 
 /** Whether the Run is the first step of a job on a shared Pod, and has never had a Pod. */
-function awaitsStart(world: World, run: Run): boolean {
+function awaitsStart(cluster: SimulatedCluster, run: Run): boolean {
   if (!isPending(run) || run.status?.assignmentEpoch || run.spec.termination) return false;
-  const workspace = world.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
+  const workspace = cluster.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
   if (workspace?.spec.mode !== "RuntimePodLocal" || workspace.metadata.deletionTimestamp !== undefined) return false;
-  const job = ownerOf(world, run)?.status?.jobs?.[run.metadata.labels?.[labels.job] ?? ""];
+  const job = ownerOf(cluster, run)?.status?.jobs?.[run.metadata.labels?.[labels.job] ?? ""];
   const first = job?.steps?.flatMap((step) => step.steps ?? [step]).find(({ runName }) => runName !== undefined);
   return first?.runName === run.metadata.name && job?.opened?.filesOf === undefined;
 }
 
-function isSuitable(world: World, { metadata, status }: Pod, run: Run): boolean {
-  const runtime = world.object(runtimes, run.spec.runtime);
-  const set = world.object(replicaSets, metadata.ownerReferences?.[0]?.name ?? "");
+function isSuitable(cluster: SimulatedCluster, { metadata, status }: Pod, run: Run): boolean {
+  const runtime = cluster.object(runtimes, run.spec.runtime);
+  const set = cluster.object(replicaSets, metadata.ownerReferences?.[0]?.name ?? "");
   return (
     runtime !== undefined &&
     set?.metadata.ownerReferences?.[0]?.uid === runtime.metadata.uid &&
@@ -45,30 +45,30 @@ function isSuitable(world: World, { metadata, status }: Pod, run: Run): boolean 
 }
 
 /** Returns the Run whose requests the job of a workspace keeps between two steps. */
-function keptFor(world: World, workspace: PersistentWorkspace): Run | undefined {
-  const flow = ownerOf(world, workspace);
-  const phase = flow?.status?.jobs?.[workspace.metadata.labels?.[labels.job] ?? ""]?.phase;
+function keptFor(cluster: SimulatedCluster, workspace: PersistentWorkspace): Run | undefined {
+  const workflowRun = ownerOf(cluster, workspace);
+  const phase = workflowRun?.status?.jobs?.[workspace.metadata.labels?.[labels.job] ?? ""]?.phase;
   if (workspace.spec.ttlSecondsAfterUnused !== undefined || (phase !== "Running" && phase !== "Stopping"))
     return undefined;
-  const steps = world.objects(runs).filter(({ spec }) => spec.workspace?.name === workspace.metadata.name);
+  const steps = cluster.objects(runs).filter(({ spec }) => spec.workspace?.name === workspace.metadata.name);
   const current = steps.find(({ status }) => !isTerminal(status?.phase));
   if (current !== undefined) return isPending(current) ? current : undefined;
-  const idleMs = world.clock.now() - Math.max(...steps.map(({ status }) => parseTime(status?.completionTime) ?? 0));
-  return isSuspended(world, flow) && idleMs > suspendedMs ? undefined : steps[0];
+  const idleMs = cluster.clock.now() - Math.max(...steps.map(({ status }) => parseTime(status?.completionTime) ?? 0));
+  return isSuspended(cluster, workflowRun) && idleMs > suspendedMs ? undefined : steps[0];
 }
 
-function hasUnreservedCapacity(world: World, { metadata }: Pod, run: Run): boolean {
+function hasUnreservedCapacity(cluster: SimulatedCluster, { metadata }: Pod, run: Run): boolean {
   const capacity: Amounts = JSON.parse(metadata.annotations?.[annotations.capacity] ?? "{}");
   const fitTogether = (work: readonly Run[]) =>
     Object.keys(sizeOf(work[0] ?? run)).every(
       (name) => work.reduce((sum, each) => sum + (sizeOf(each)[name] ?? 0), 0) <= (capacity[name] ?? 0),
     );
-  const others = world.objects(runs).filter((each) => each !== run && !isTerminal(each.status?.phase));
+  const others = cluster.objects(runs).filter((each) => each !== run && !isTerminal(each.status?.phase));
   const assigned = others.filter(({ status }) => status?.assignedPodUID === metadata.uid);
-  const kept = world
+  const kept = cluster
     .objects(persistentWorkspaces)
     .filter(({ status }) => status?.boundPodUID === metadata.uid)
-    .flatMap((workspace) => keptFor(world, workspace) ?? []);
+    .flatMap((workspace) => keptFor(cluster, workspace) ?? []);
   const used = [...assigned, ...kept.filter((each) => each !== run)];
   // The scheduler may have reserved the Pod for a larger Run that has waited longer.
   const mayHaveReserved = (each: Run) =>
@@ -76,29 +76,29 @@ function hasUnreservedCapacity(world: World, { metadata }: Pod, run: Run): boole
   return fitTogether([run, ...used]) && !(used.length > 0 && others.some(mayHaveReserved));
 }
 
-/** A scheduler that is down cannot be prompt. In worlds with such faults, `progress.ts` checks that jobs start eventually. */
-export function placementRules(world: World): Rule {
+/** A scheduler that is down cannot be prompt. In simulations with such faults, `progress.ts` checks that jobs start eventually. */
+export function placementRules(cluster: SimulatedCluster): Rule {
   /** Since when each Pod has had capacity for each waiting Run. */
   let freeSince = new Map<string, number>();
   let isScheduled = false;
 
   function schedule(): void {
-    if (isScheduled || world.faults.hasDisturbedControlPlane) return;
+    if (isScheduled || cluster.faults.hasDisturbedControlPlane) return;
     isScheduled = true;
-    world.clock.after(intervalMs, check);
+    cluster.clock.after(intervalMs, check);
   }
 
   function check(): void {
-    const now = world.clock.monotonic();
+    const now = cluster.clock.monotonic();
     const before = freeSince;
     freeSince = new Map();
     isScheduled = false;
-    for (const run of world.objects(runs).filter((each) => awaitsStart(world, each))) {
-      for (const pod of world.objects(pods).filter((each) => isSuitable(world, each, run))) {
+    for (const run of cluster.objects(runs).filter((each) => awaitsStart(cluster, each))) {
+      for (const pod of cluster.objects(pods).filter((each) => isSuitable(cluster, each, run))) {
         const key = `${run.metadata.uid} ${pod.metadata.uid}`;
-        if (hasUnreservedCapacity(world, pod, run)) freeSince.set(key, before.get(key) ?? now);
+        if (hasUnreservedCapacity(cluster, pod, run)) freeSince.set(key, before.get(key) ?? now);
         const waitedMs = now - (freeSince.get(key) ?? now);
-        world.check(
+        cluster.check(
           "a job starts promptly if a Pod has unreserved capacity",
           waitedMs <= promptMs,
           `Run ${run.metadata.name}`,

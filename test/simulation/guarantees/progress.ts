@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { batches, persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { holdersOf } from "./concurrency.ts";
 import { deadlinesOf } from "./timeouts.ts";
 import { allStepsOf, isInProgress, isSuspended, type JobView, jobsOf, needsOf, ownerOf } from "./views.ts";
@@ -14,101 +14,120 @@ const horizonMs = 6 * 60_000;
 /** The runs and jobs that wait for the current one. Reaching one of them again is a deadlock. */
 type Waiters = readonly string[];
 
-/** Returns undefined if the run has ended, or if only a person can make it continue. */
-export function progressProblem(world: World, flow: WorkflowRun): string | undefined {
-  const { metadata, status } = flow;
+/** Returns undefined if the run has ended, or if only a user can make it continue. */
+export function progressProblem(cluster: SimulatedCluster, workflowRun: WorkflowRun): string | undefined {
+  const { metadata, status } = workflowRun;
   if (hasEnded(status?.phase)) return undefined;
-  const due = deadlinesOf(world, flow).find(({ at, isPending }) => isPending && at < world.clock.now() + horizonMs);
+  const due = deadlinesOf(cluster, workflowRun).find(
+    ({ at, isPending }) => isPending && at < cluster.clock.now() + horizonMs,
+  );
   if (due !== undefined) return `${due.subject} has not timed out`;
-  if (runWaits(world, flow, [])) return undefined;
-  const stuck = unfinishedJobs(world, flow).filter((job) => !jobWaits(world, flow, job, []));
+  if (runWaits(cluster, workflowRun, [])) return undefined;
+  const stuck = unfinishedJobs(cluster, workflowRun).filter((job) => !jobWaits(cluster, workflowRun, job, []));
   return `WorkflowRun ${metadata.name} is ${status?.phase}: ${stuck.map(({ key, status }) => `${key} ${status.phase}`).join(", ")}`;
 }
 
-const unfinishedJobs = (world: World, flow: WorkflowRun): JobView[] =>
-  jobsOf(world, flow).filter(({ status }) => !hasEnded(status.phase));
+const unfinishedJobs = (cluster: SimulatedCluster, workflowRun: WorkflowRun): JobView[] =>
+  jobsOf(cluster, workflowRun).filter(({ status }) => !hasEnded(status.phase));
 
-function runWaits(world: World, flow: WorkflowRun, waiters: Waiters): boolean {
-  const { metadata, status } = flow;
+function runWaits(cluster: SimulatedCluster, workflowRun: WorkflowRun, waiters: Waiters): boolean {
+  const { metadata, status } = workflowRun;
   if (waiters.includes(metadata.name) || hasEnded(status?.phase) || status?.shutdown === "Terminate") return false;
   const path = [...waiters, metadata.name];
-  if (status?.phase !== "Stopping" && waitsForGroup(world, flow, undefined, path)) return true;
-  const jobs = unfinishedJobs(world, flow);
-  return (jobs.length > 0 || isSuspended(world, flow)) && jobs.every((job) => jobWaits(world, flow, job, path));
+  if (status?.phase !== "Stopping" && waitsForGroup(cluster, workflowRun, undefined, path)) return true;
+  const jobs = unfinishedJobs(cluster, workflowRun);
+  return (
+    (jobs.length > 0 || isSuspended(cluster, workflowRun)) &&
+    jobs.every((job) => jobWaits(cluster, workflowRun, job, path))
+  );
 }
 
-function jobWaits(world: World, flow: WorkflowRun, job: JobView, waiters: Waiters): boolean {
+function jobWaits(cluster: SimulatedCluster, workflowRun: WorkflowRun, job: JobView, waiters: Waiters): boolean {
   if (waiters.includes(job.subject)) return false;
   const path = [...waiters, job.subject];
-  const others = unfinishedJobs(world, flow).filter(({ key }) => key !== job.key);
-  const waits = (other: JobView) => jobWaits(world, flow, other, path);
+  const others = unfinishedJobs(cluster, workflowRun).filter(({ key }) => key !== job.key);
+  const waits = (other: JobView) => jobWaits(cluster, workflowRun, other, path);
   if (isInProgress(job.status)) {
     return job.isMatrix
       ? others.some((other) => other.id === job.id && waits(other))
-      : workWaits(world, flow, job, path);
+      : workWaits(cluster, workflowRun, job, path);
   }
   // A job keeps its slot while it waits for its concurrency group.
-  const isMember = (key: string) => flow.status?.concurrency?.some((membership) => membership.job === key);
+  const isMember = (key: string) => workflowRun.status?.concurrency?.some((membership) => membership.job === key);
   const running = others.filter(({ key, status, isMatrix }) => !isMatrix && (isInProgress(status) || isMember(key)));
   const isFull = (jobs: JobView[], limit = Number.POSITIVE_INFINITY) => jobs.length >= limit && jobs.some(waits);
   const instances = running.filter(({ id }) => id === job.id);
   return (
-    isSuspended(world, flow) ||
+    isSuspended(cluster, workflowRun) ||
     others.some((other) => needsOf(job.spec).includes(other.key) && waits(other)) ||
-    (job.status.reason === "RuntimeNotFound" && world.object(runtimes, job.spec["runs-on"] ?? "") === undefined) ||
-    isFull(running, flow.spec.parallelism) ||
+    (job.status.reason === "RuntimeNotFound" && cluster.object(runtimes, job.spec["runs-on"] ?? "") === undefined) ||
+    isFull(running, workflowRun.spec.parallelism) ||
     isFull(instances, job.spec.strategy?.["max-parallel"]) ||
-    waitsForGroup(world, flow, job.key, path)
+    waitsForGroup(cluster, workflowRun, job.key, path)
   );
 }
 
-/** Whether the child run, the Batch or the current step of a started job waits for a person. */
-function workWaits(world: World, flow: WorkflowRun, job: JobView, path: Waiters): boolean {
-  const child = world.object(workflowRuns, job.status.workflowRunName ?? "");
-  if (child !== undefined && !hasEnded(child.status?.phase)) return runWaits(world, child, path);
-  const isNamed = flow.status?.waiting !== undefined;
-  const batch = world.object(batches, job.status.batchName ?? "");
-  if (batch !== undefined && isNamed && hasNoPods(world, batch.spec.runtime)) return true;
-  const step = allStepsOf(world, job).findLast(({ status }) => isInProgress(status));
+/** Whether the child run, the Batch or the current step of a started job waits for a user. */
+function workWaits(cluster: SimulatedCluster, workflowRun: WorkflowRun, job: JobView, path: Waiters): boolean {
+  const child = cluster.object(workflowRuns, job.status.workflowRunName ?? "");
+  if (child !== undefined && !hasEnded(child.status?.phase)) return runWaits(cluster, child, path);
+  const isNamed = workflowRun.status?.waiting !== undefined;
+  const batch = cluster.object(batches, job.status.batchName ?? "");
+  if (batch !== undefined && isNamed && hasNoPods(cluster, batch.spec.runtime)) return true;
+  const step = allStepsOf(cluster, job).findLast(({ status }) => isInProgress(status));
   if (step?.spec.suspend !== undefined) return step.status.phase === "Suspended";
-  const run = world.object(runs, step?.status.runName ?? "");
-  if (isSuspended(world, flow) && (run === undefined || run.status?.completionTime !== undefined)) return true;
+  const run = cluster.object(runs, step?.status.runName ?? "");
+  if (isSuspended(cluster, workflowRun) && (run === undefined || run.status?.completionTime !== undefined)) return true;
   // A lost workspace never returns, so a step may wait only for a workspace that has not had a Pod yet.
-  const workspace = world
+  const workspace = cluster
     .objects(persistentWorkspaces)
-    .filter((each) => ownerOf(world, each) === flow && each.metadata.labels?.[labels.job] === job.key)
+    .filter((each) => ownerOf(cluster, each) === workflowRun && each.metadata.labels?.[labels.job] === job.key)
     .filter(({ metadata }) => run === undefined || metadata.name === run.spec.workspace?.name)
     .find(({ status }) => (status?.phase ?? "Pending") === "Pending");
   if (workspace === undefined || !isNamed) return false;
   const { runtime, mode } = workspace.spec;
-  return hasNoPods(world, runtime) || (mode === "DedicatedPod" && waitsForIsolatedPod(world, runtime, path));
+  return hasNoPods(cluster, runtime) || (mode === "DedicatedPod" && waitsForIsolatedPod(cluster, runtime, path));
 }
 
 /** Whether a Runtime gets no Pod until someone creates it or scales it up. */
-function hasNoPods(world: World, name: string): boolean {
-  const spec = world.object(runtimes, name)?.spec;
+function hasNoPods(cluster: SimulatedCluster, name: string): boolean {
+  const spec = cluster.object(runtimes, name)?.spec;
   return spec === undefined || (spec.replicas === 0 && spec.autoscaling === undefined);
 }
 
 /** Whether waiting jobs occupy all isolated Pods that a Runtime allows. */
-function waitsForIsolatedPod(world: World, runtime: string, path: Waiters): boolean {
-  const pool = world.object(runtimes, runtime)?.spec;
-  const occupied = world.objects(persistentWorkspaces).filter((workspace) => {
+function waitsForIsolatedPod(cluster: SimulatedCluster, runtime: string, path: Waiters): boolean {
+  const pool = cluster.object(runtimes, runtime)?.spec;
+  const occupied = cluster.objects(persistentWorkspaces).filter((workspace) => {
     const { metadata, spec, status } = workspace;
     if (spec.runtime !== runtime || spec.mode !== "DedicatedPod" || status?.phase !== "Bound") return false;
-    const flow = ownerOf(world, workspace);
-    return flow !== undefined && memberWaits(world, flow, metadata.labels?.[labels.job], path);
+    const workflowRun = ownerOf(cluster, workspace);
+    return workflowRun !== undefined && memberWaits(cluster, workflowRun, metadata.labels?.[labels.job], path);
   });
   return occupied.length >= (pool?.isolatedPods?.max ?? pool?.autoscaling?.maxReplicas ?? pool?.replicas ?? 1);
 }
 
-function waitsForGroup(world: World, { status }: WorkflowRun, key: string | undefined, path: Waiters): boolean {
+function waitsForGroup(
+  cluster: SimulatedCluster,
+  { status }: WorkflowRun,
+  key: string | undefined,
+  path: Waiters,
+): boolean {
   const membership = status?.concurrency?.find(({ job, phase }) => job === key && phase === "Pending");
   if (membership === undefined || status?.waiting === undefined) return false;
-  return holdersOf(world, membership.group).some(({ flow, job }) => memberWaits(world, flow, job, path));
+  return holdersOf(cluster, membership.group).some(({ workflowRun, job }) =>
+    memberWaits(cluster, workflowRun, job, path),
+  );
 }
 
-function memberWaits(world: World, flow: WorkflowRun, key: string | undefined, path: Waiters): boolean {
-  if (key === undefined) return runWaits(world, flow, path);
-  return unfinishedJobs(world, flow).some((job) => job.key === key && jobWaits(world, flow, job, path));
+function memberWaits(
+  cluster: SimulatedCluster,
+  workflowRun: WorkflowRun,
+  key: string | undefined,
+  path: Waiters,
+): boolean {
+  if (key === undefined) return runWaits(cluster, workflowRun, path);
+  return unfinishedJobs(cluster, workflowRun).some(
+    (job) => job.key === key && jobWaits(cluster, workflowRun, job, path),
+  );
 }

@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { conditionValue } from "./conditions.ts";
 import {
   allStepsOf,
@@ -20,31 +20,32 @@ import {
   stepsOf,
 } from "./views.ts";
 
-export function resultRules(world: World): Rule {
+export function resultRules(cluster: SimulatedCluster): Rule {
   /** The jobs that have started, by run and by attempt of the run. */
   const started = new Set<string>();
-  const keyOf = (flow: WorkflowRun, { key }: JobView) => `${flow.metadata.uid} ${attemptOf(flow)} ${key}`;
+  const keyOf = (workflowRun: WorkflowRun, { key }: JobView) =>
+    `${workflowRun.metadata.uid} ${attemptOf(workflowRun)} ${key}`;
 
   const checkDone = (subject: string, unfinished: readonly string[]) =>
-    world.check("success means that all work is done", unfinished.length === 0, subject, unfinished.join(", "));
+    cluster.check("success means that all work is done", unfinished.length === 0, subject, unfinished.join(", "));
 
   const describe = ({ subject, status }: JobView | StepView) => `${subject} is ${status.phase} ${status.reason}`;
 
   /** Whether a job has passed, or would also be skipped in a run in which nothing fails or stops. */
-  function isDone(flow: WorkflowRun, job: JobView): boolean {
+  function isDone(workflowRun: WorkflowRun, job: JobView): boolean {
     const { id, key, spec, status } = job;
     if (hasPassed(status)) return true;
     if (status.phase !== "Skipped" || key !== id) return false;
     if (status.reason !== "ConditionNotMet" && status.reason !== "NeedsNotSucceeded") return false;
-    const dependencies = dependenciesOf(definitionOf(world, flow).jobs, id);
+    const dependencies = dependenciesOf(definitionOf(cluster, workflowRun).jobs, id);
     const success = dependencies.every(
-      (need) => flow.status?.jobs?.[need]?.phase !== "Skipped" || flow.status.jobs[need].continued,
+      (need) => workflowRun.status?.jobs?.[need]?.phase !== "Skipped" || workflowRun.status.jobs[need].continued,
     );
     return conditionValue(spec.if, { success, failure: false, cancelled: false }) !== true;
   }
 
   function unfinishedSteps(parent: JobView | StepView): string[] {
-    return stepsOf(world, parent).flatMap((step) => {
+    return stepsOf(cluster, parent).flatMap((step) => {
       const { spec, status } = step;
       if (status.phase === "Succeeded") return unfinishedSteps(step);
       const isExcluded =
@@ -54,26 +55,26 @@ export function resultRules(world: World): Rule {
     });
   }
 
-  function unfinishedWork(flow: WorkflowRun, job: JobView): string[] {
+  function unfinishedWork(workflowRun: WorkflowRun, job: JobView): string[] {
     const { spec, status } = job;
     if (job.isMatrix)
-      return jobsOf(world, flow)
-        .filter((each) => each.id === job.id && !isDone(flow, each))
+      return jobsOf(cluster, workflowRun)
+        .filter((each) => each.id === job.id && !isDone(workflowRun, each))
         .map(describe);
     if (spec.steps !== undefined) return unfinishedSteps(job);
     const child = spec.batch
-      ? world.lastVersion(batches, status.batchName ?? "")
-      : world.lastVersion(workflowRuns, status.workflowRunName ?? "");
+      ? cluster.lastVersion(batches, status.batchName ?? "")
+      : cluster.lastVersion(workflowRuns, status.workflowRunName ?? "");
     return child?.status?.phase === "Succeeded" ? [] : [`its child is ${child?.status?.phase}`];
   }
 
-  function checkEnd(flow: WorkflowRun, job: JobView): void {
+  function checkEnd(workflowRun: WorkflowRun, job: JobView): void {
     // retries.ts checks the Skip that has ended this job.
     if (job.status.reason === "SkippedByUser") return;
-    const steps = allStepsOf(world, job);
-    if (job.status.phase === "Succeeded") checkDone(job.subject, unfinishedWork(flow, job));
+    const steps = allStepsOf(cluster, job);
+    if (job.status.phase === "Succeeded") checkDone(job.subject, unfinishedWork(workflowRun, job));
     for (const { subject, spec, status } of [job, ...steps].filter(({ status }) => status.continued)) {
-      world.check(
+      cluster.check(
         "only continue-on-error tolerates a failure",
         Boolean(spec["continue-on-error"]),
         subject,
@@ -81,24 +82,31 @@ export function resultRules(world: World): Rule {
       );
     }
     if (job.status.phase === "Skipped") {
-      world.check("skipped work never started", !started.has(keyOf(flow, job)), job.subject, `${job.status.reason}`);
+      cluster.check(
+        "skipped work never started",
+        !started.has(keyOf(workflowRun, job)),
+        job.subject,
+        `${job.status.reason}`,
+      );
     }
     for (const { subject, status } of steps.filter(({ status }) => status.phase === "Skipped")) {
-      const attempts = world.lastVersion(runs, status.runName ?? "")?.status?.attempt ?? 0;
-      world.check("skipped work never started", attempts === 0, subject, `Run ${status.runName}`);
+      const attempts = cluster.lastVersion(runs, status.runName ?? "")?.status?.attempt ?? 0;
+      cluster.check("skipped work never started", attempts === 0, subject, `Run ${status.runName}`);
     }
   }
 
   return {
-    change: onRunUpdate((flow, old) => {
-      for (const job of jobsWithNewPhase(world, flow, old)) {
-        if (isInProgress(job.status)) started.add(keyOf(flow, job));
-        if (hasEnded(job.status.phase)) checkEnd(flow, job);
+    change: onRunUpdate((workflowRun, old) => {
+      for (const job of jobsWithNewPhase(cluster, workflowRun, old)) {
+        if (isInProgress(job.status)) started.add(keyOf(workflowRun, job));
+        if (hasEnded(job.status.phase)) checkEnd(workflowRun, job);
       }
-      if (flow.status?.phase !== "Succeeded" || old.status?.phase === "Succeeded") return;
-      const missing = Object.keys(definitionOf(world, flow).jobs).filter((id) => !flow.status?.jobs?.[id]);
-      const unfinished = jobsOf(world, flow).filter((job) => !isDone(flow, job));
-      checkDone(`WorkflowRun ${flow.metadata.name}`, [...missing, ...unfinished.map(describe)]);
+      if (workflowRun.status?.phase !== "Succeeded" || old.status?.phase === "Succeeded") return;
+      const missing = Object.keys(definitionOf(cluster, workflowRun).jobs).filter(
+        (id) => !workflowRun.status?.jobs?.[id],
+      );
+      const unfinished = jobsOf(cluster, workflowRun).filter((job) => !isDone(workflowRun, job));
+      checkDone(`WorkflowRun ${workflowRun.metadata.name}`, [...missing, ...unfinished.map(describe)]);
     }),
   };
 }

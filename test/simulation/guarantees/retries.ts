@@ -8,7 +8,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { canBeCleanupJob, conditionValue, hasStatusFunction } from "./conditions.ts";
 import {
   allStepsOf,
@@ -25,10 +25,11 @@ import {
   stepsOf,
 } from "./views.ts";
 
-export const retryRules = (world: World): Rule => ({
-  change: onRunUpdate((flow, old) => {
-    for (const job of jobsOf(world, old).filter((each) => isNewlySkipped(each, flow))) checkSkip(world, job, flow, old);
-    if (attemptOf(flow) > attemptOf(old)) checkRetry(world, flow, old);
+export const retryRules = (cluster: SimulatedCluster): Rule => ({
+  change: onRunUpdate((workflowRun, old) => {
+    for (const job of jobsOf(cluster, old).filter((each) => isNewlySkipped(each, workflowRun)))
+      checkSkip(cluster, job, workflowRun, old);
+    if (attemptOf(workflowRun) > attemptOf(old)) checkRetry(cluster, workflowRun, old);
   }),
 });
 
@@ -44,19 +45,21 @@ interface RetriedJob {
   readonly guardsSupplied: boolean;
 }
 
-function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
-  const retry: WorkflowActionSpec["retry"] =
-    retryOfCaller(world, flow) ?? appliedBy(world, flow, old).find(({ action }) => action === "Retry")?.retry ?? {};
-  const skipped = jobsOf(world, old)
-    .filter((job) => isNewlySkipped(job, flow))
+function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: WorkflowRun): void {
+  const retry: NonNullable<WorkflowActionSpec["retry"]> =
+    retryOfCaller(cluster, workflowRun) ??
+    appliedBy(cluster, workflowRun, old).find(({ action }) => action === "Retry")?.retry ??
+    {};
+  const skipped = jobsOf(cluster, old)
+    .filter((job) => isNewlySkipped(job, workflowRun))
     .map(({ key }) => key);
-  const { jobs, env } = definitionOf(world, flow);
-  const changed = changedInputs(definitionOf(world, flow), old, retry.inputs ?? {});
+  const { jobs, env } = definitionOf(cluster, workflowRun);
+  const changed = changedInputs(definitionOf(cluster, workflowRun), old, retry.inputs ?? {});
   const mentionsInput = (part: unknown) =>
     changed.some((name) => new RegExp(`inputs\\.${name}\\b|\\(inputs\\)`).test(JSON.stringify(part ?? "")));
   const usesInput = (spec: JobSpec = {}) =>
     mentionsInput(computationOf(spec)) || (spec.uses === undefined && mentionsInput(env));
-  const runsAgain = (id: string) => skipped.includes(id) || !hasEnded(flow.status?.jobs?.[id]?.phase);
+  const runsAgain = (id: string) => skipped.includes(id) || !hasEnded(workflowRun.status?.jobs?.[id]?.phase);
   /** Whether the job comes before a job that runs again and that is, or depends on, one of the given jobs. */
   const precedes = (id: string, isChanged: (id: string) => boolean) =>
     Object.keys(jobs).some((later) => {
@@ -65,8 +68,8 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     });
   const isSelected = (job: JobView) =>
     retry.restartSuccessful === true &&
-    [undefined, ...stepsOf(world, job)].some((step) => selects(retry.nodeFieldSelector ?? "", job, step));
-  const supplied = jobsOf(world, flow).filter(
+    [undefined, ...stepsOf(cluster, job)].some((step) => selects(retry.nodeFieldSelector ?? "", job, step));
+  const supplied = jobsOf(cluster, workflowRun).filter(
     ({ key, status }) => skipped.includes(key) && Object.values(status.outputs ?? {}).some(Boolean),
   );
   const usesSupplied = (id: string) =>
@@ -74,20 +77,20 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
   const isReopened = (id: string) =>
     current.some((job) => job.id === id && job.status.instances === undefined && !hasEnded(job.status.phase));
   const details = JSON.stringify({ retry, changed, again: Object.keys(jobs).filter(runsAgain) });
-  const current = jobsOf(world, flow);
+  const current = jobsOf(cluster, workflowRun);
 
-  for (const job of jobsOf(world, old).filter(({ status }) => status.instances === undefined)) {
+  for (const job of jobsOf(cluster, old).filter(({ status }) => status.instances === undefined)) {
     const { id, subject, spec, status } = job;
     if (skipped.includes(job.key)) continue;
     const successors = current.filter((each) => each.id === id && jsonEqual(each.status.matrix, status.matrix));
     const kept = successors.find((each) => hasEnded(each.status.phase));
     const isStale = usesInput(spec) || dependenciesOf(jobs, id).some(runsAgain);
-    const hasGate = status.phase === "Succeeded" && containsGate(world, spec);
+    const hasGate = status.phase === "Succeeded" && containsGate(cluster, spec);
     const cleanup = cleanupAfter(id, jobs, old, isReopened);
     const guardsSupplied =
-      containsGate(world, spec) && !supplied.some((each) => each.id === id) && precedes(id, usesSupplied);
+      containsGate(cluster, spec) && !supplied.some((each) => each.id === id) && precedes(id, usesSupplied);
     if (hasGate && (guardsSupplied || precedes(id, (other) => usesInput(jobs[other])))) {
-      world.check("an approval holds only for the approved inputs", kept === undefined, subject, details);
+      cluster.check("an approval holds only for the approved inputs", kept === undefined, subject, details);
     }
     const retried = { job, successors, isStale, hasGate, cleanup, guardsSupplied };
     if (kept !== undefined) checkKeptResult(retried, kept);
@@ -96,7 +99,7 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     checkReopenedCall(retried);
     // A job with a condition can be reopened only to be skipped.
     const startsAgain = successors.length > 0 && kept === undefined && (next !== undefined || spec.if === undefined);
-    if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(world, job, next);
+    if (retry.fromFailedStep && status.phase === "Failed" && startsAgain) checkKeptSteps(cluster, job, next);
     if (status.phase === "Succeeded") checkSuccessfulJob(retried, kept);
   }
 
@@ -114,15 +117,16 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
       !isBypassed &&
       (!isStale || staysSkipped) &&
       !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
-      !readsChangedStrategy(job, kept, old, flow) &&
+      !readsChangedStrategy(job, kept, old, workflowRun) &&
       successors.some((each) => jsonEqual(each.status, status));
-    world.check("a kept result is still valid", isValid, subject, details);
+    cluster.check("a kept result is still valid", isValid, subject, details);
   }
 
   function checkContinuedJob({ job: { subject }, isStale, cleanup }: RetriedJob, next: JobView): void {
     const keepsSteps = next.status.steps?.some(({ phase }) => phase === "Succeeded");
-    const isIntact = !cleanup.isUndone && !(keepsSteps && cleanup.mayBeUndone && !ignoresCleanup(world, flow, old));
-    world.check(
+    const isIntact =
+      !cleanup.isUndone && !(keepsSteps && cleanup.mayBeUndone && !ignoresCleanup(cluster, workflowRun, old));
+    cluster.check(
       "a kept result is still valid",
       retry.fromFailedStep === true && !isStale && isIntact,
       subject,
@@ -134,18 +138,18 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
     const { subject, spec, status } = job;
     const reopened = successors.find((each) => each.key === job.key && !hasEnded(each.status.phase));
     const call = reopened?.status.opened?.call;
-    if (call) world.check("a kept result is still valid", !isStale && !cleanup.isUndone, subject, details);
+    if (call) cluster.check("a kept result is still valid", !isStale && !cleanup.isUndone, subject, details);
     const hasResults =
-      status.phase === "Failed" && world.object(workflowRuns, status.workflowRunName ?? "")?.status?.jobs;
+      status.phase === "Failed" && cluster.object(workflowRuns, status.workflowRunName ?? "")?.status?.jobs;
     const mayRestart =
       cleanup.wasEverUndone ||
       guardsSupplied ||
       isStale ||
       isSelected(job) ||
-      (changed.length > 0 && containsGate(world, spec)) ||
+      (changed.length > 0 && containsGate(cluster, spec)) ||
       /run\./.test(JSON.stringify([spec.with, spec.if]));
     if (reopened && hasResults && !mayRestart && conditionValue(spec.if, { cancelled: false }) !== false)
-      world.check("a successful job runs again only for a reason", call !== undefined, subject, details);
+      cluster.check("a successful job runs again only for a reason", call !== undefined, subject, details);
   }
 
   function checkSuccessfulJob(retried: RetriedJob, kept: JobView | undefined): void {
@@ -162,7 +166,7 @@ function checkRetry(world: World, flow: WorkflowRun, old: WorkflowRun): void {
       conditionValue(spec.if, { cancelled: false }) === false ||
       (mentionsInput(spec.strategy) && (successors.length === 0 || JSON.stringify(spec).includes("strategy."))) ||
       (hasGate && precedes(id, (other) => usesInput(jobs[other]) || mentionsInput(jobs[other]?.strategy)));
-    world.check("a successful job runs again only for a reason", kept !== undefined || hasReason, subject, details);
+    cluster.check("a successful job runs again only for a reason", kept !== undefined || hasReason, subject, details);
   }
 }
 
@@ -185,79 +189,79 @@ function cleanupAfter(id: string, jobs: WorkflowSpec["jobs"], old: WorkflowRun, 
   };
 }
 
-function isNewlySkipped({ key, status }: JobView, flow: WorkflowRun): boolean {
-  const { reason, opened } = flow.status?.jobs?.[key] ?? {};
-  return reason === "SkippedByUser" && status.reason !== reason && (opened?.runAttempt ?? 1) === attemptOf(flow);
+function isNewlySkipped({ key, status }: JobView, workflowRun: WorkflowRun): boolean {
+  const { reason, opened } = workflowRun.status?.jobs?.[key] ?? {};
+  return reason === "SkippedByUser" && status.reason !== reason && (opened?.runAttempt ?? 1) === attemptOf(workflowRun);
 }
 
-function checkSkip(world: World, job: JobView, flow: WorkflowRun, old: WorkflowRun): void {
-  const { skip, requester } = appliedBy(world, flow, old).find(({ action }) => action === "Skip") ?? {};
-  const { skippedBy, outputs = {}, artifacts } = flow.status?.jobs?.[job.key] ?? {};
+function checkSkip(cluster: SimulatedCluster, job: JobView, workflowRun: WorkflowRun, old: WorkflowRun): void {
+  const { skip, requester } = appliedBy(cluster, workflowRun, old).find(({ action }) => action === "Skip") ?? {};
+  const { skippedBy, outputs = {}, artifacts } = workflowRun.status?.jobs?.[job.key] ?? {};
   const isRequested =
     skip !== undefined && selects(skip.nodeFieldSelector, job) && ["Failed", "Cancelled"].includes(job.status.phase);
   const details = JSON.stringify(skip ?? {});
-  world.check(
+  cluster.check(
     "only a Skip that selects a failed job skips it, and records its user",
     isRequested && skippedBy === requester?.username,
     job.subject,
     details,
   );
-  world.check(
+  cluster.check(
     "nothing of a discarded attempt is visible",
     !artifacts && jsonEqual(outputs, skip?.outputParameters ?? {}),
     job.subject,
     details,
   );
-  world.check("a Skip passes no gate", !hasClosedGate(world, job), job.subject, details);
+  cluster.check("a Skip passes no gate", !hasClosedGate(cluster, job), job.subject, details);
 }
 
-function hasClosedGate(world: World, job: JobView): boolean {
+function hasClosedGate(cluster: SimulatedCluster, job: JobView): boolean {
   const { spec, status } = job;
-  if (!containsGate(world, spec) || status.instances || status.reason === "ConditionNotMet") return false;
-  const child = world.lastVersion(workflowRuns, status.workflowRunName ?? status.opened?.call?.name ?? "");
-  if (child?.status?.jobs) return jobsOf(world, child).some((each) => hasClosedGate(world, each));
+  if (!containsGate(cluster, spec) || status.instances || status.reason === "ConditionNotMet") return false;
+  const child = cluster.lastVersion(workflowRuns, status.workflowRunName ?? status.opened?.call?.name ?? "");
+  if (child?.status?.jobs) return jobsOf(cluster, child).some((each) => hasClosedGate(cluster, each));
   return (
     !status.steps ||
-    stepsOf(world, job).some(
+    stepsOf(cluster, job).some(
       (step) => step.spec.suspend && step.status.phase !== "Succeeded" && step.status.reason !== "ConditionNotMet",
     )
   );
 }
 
-function checkKeptSteps(world: World, job: JobView, next: JobView | undefined): void {
-  const kept = next ? allStepsOf(world, next) : [];
-  for (const { subject, status } of stepsOf(world, job).flatMap((step) => [...stepsOf(world, step), step])) {
+function checkKeptSteps(cluster: SimulatedCluster, job: JobView, next: JobView | undefined): void {
+  const kept = next ? allStepsOf(cluster, next) : [];
+  for (const { subject, status } of stepsOf(cluster, job).flatMap((step) => [...stepsOf(cluster, step), step])) {
     if (status.phase !== "Succeeded" && status.reason !== "ConditionNotMet") return;
     if (status.phase !== "Succeeded") continue;
     const isKept = kept.some((step) => jsonEqual(step.status, status));
-    world.check("a Retry from the failed step repeats no earlier step", isKept, subject, "its result was discarded");
+    cluster.check("a Retry from the failed step repeats no earlier step", isKept, subject, "its result was discarded");
   }
 }
 
 /** Returns the keys that determine the result of a job, or of one instance with given matrix values. */
 const computationOf = ({ strategy: _strategy, concurrency: _group, name: _name, ...rest }: JobSpec): JobSpec => rest;
 
-function changedInputs({ inputs, on }: WorkflowSpec, { spec, status }: WorkflowRun, given: object): string[] {
+function changedInputs({ inputs, on }: WorkflowSpec, { spec, status }: WorkflowRun, overrides: object): string[] {
   const triggers = Object.values(on ?? {}) as (Pick<WorkflowSpec, "inputs"> | null)[];
   const declared = inputs ?? triggers.find((trigger) => trigger?.inputs)?.inputs;
   const before: Record<string, unknown> = { ...spec.inputs, ...status?.inputs };
-  return Object.entries(given).flatMap(([name, value]) => {
+  return Object.entries(overrides).flatMap(([name, value]) => {
     const { type = "string", options, default: fallback } = declared?.[name] ?? {};
     const empty = { string: "", artifact: "", number: 0, boolean: false, choice: options?.[0] }[type];
     return String(before[name] ?? fallback ?? empty) === String(value) ? [] : [name];
   });
 }
 
-function readsChangedStrategy(job: JobView, kept: JobView, old: WorkflowRun, flow: WorkflowRun): boolean {
+function readsChangedStrategy(job: JobView, kept: JobView, old: WorkflowRun, workflowRun: WorkflowRun): boolean {
   const text = JSON.stringify(computationOf(job.spec));
-  const [before, after] = [old, flow].map(({ status }) => status?.jobs?.[job.id]?.instances);
+  const [before, after] = [old, workflowRun].map(({ status }) => status?.jobs?.[job.id]?.instances);
   return (
     (text.includes("strategy.job-index") && job.key !== kept.key) ||
     (text.includes("strategy.job-total") && after !== undefined && before !== after)
   );
 }
 
-function containsGate(world: World, { steps = [], uses = "" }: JobSpec): boolean {
-  const called = Object.values(world.lastVersion(workflows, uses)?.spec.jobs ?? {});
-  return steps.some(({ suspend }) => suspend !== undefined) || called.some((job) => containsGate(world, job));
+function containsGate(cluster: SimulatedCluster, { steps = [], uses = "" }: JobSpec): boolean {
+  const called = Object.values(cluster.lastVersion(workflows, uses)?.spec.jobs ?? {});
+  return steps.some(({ suspend }) => suspend !== undefined) || called.some((job) => containsGate(cluster, job));
 }

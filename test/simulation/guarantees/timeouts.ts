@@ -6,7 +6,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
 import type { Rule } from "../rules/rule.ts";
-import { maxSkewMs, type World } from "../world.ts";
+import { maxSkewMs, type SimulatedCluster } from "../world.ts";
 import {
   allStepsOf,
   attemptOf,
@@ -42,48 +42,48 @@ function deadline(start: string | undefined, ms: number | undefined, state: Omit
   return from === undefined || ms === undefined ? [] : [{ ...state, at: from + ms }];
 }
 
-/** Returns the deadlines that the controller enforces: those of a run, its jobs, its gates and its steps that use Actions. */
-export function deadlinesOf(world: World, flow: WorkflowRun): Deadline[] {
-  const { metadata, spec, status } = flow;
+/** Returns the deadlines that the controller enforces for a run, its jobs, its gates and its steps that use Actions. */
+export function deadlinesOf(cluster: SimulatedCluster, workflowRun: WorkflowRun): Deadline[] {
+  const { metadata, spec, status } = workflowRun;
   const hasFired = status?.reason === "TimedOut";
   // A called run takes this reason from its caller, whose deadline is checked separately.
   const isInherited =
-    ownerOf(world, flow)?.status?.reason === "TimedOut" && !status?.message?.startsWith("the run took longer");
-  const jobs = jobsOf(world, flow).filter(({ isMatrix }) => !isMatrix);
+    ownerOf(cluster, workflowRun)?.status?.reason === "TimedOut" && !status?.message?.startsWith("the run took longer");
+  const jobs = jobsOf(cluster, workflowRun).filter(({ isMatrix }) => !isMatrix);
   // The cleanup steps of a stopped job already have a time limit, which `cleanup.ts` checks. An expanded matrix is
   // judged by its instances.
   const isLimited = (job: JobView) =>
     job.status.instances !== undefined ||
     hasEnded(job.status.phase) ||
     (job.status.phase === "Stopping" && !job.spec.uses);
-  const hasOnlyCleanupSteps = status?.phase === "Stopping" && jobsOf(world, flow).every(isLimited);
+  const hasOnlyCleanupSteps = status?.phase === "Stopping" && jobsOf(cluster, workflowRun).every(isLimited);
   const isPending = !hasEnded(status?.phase) && !hasFired && status?.shutdown !== "Terminate" && !hasOnlyCleanupSteps;
-  const steps = jobs.flatMap((job) => allStepsOf(world, job));
+  const steps = jobs.flatMap((job) => allStepsOf(cluster, job));
   return [
-    ...deadline(status?.startTime, timeoutMsOf(spec) ?? timeoutMsOf(definitionOf(world, flow)), {
+    ...deadline(status?.startTime, timeoutMsOf(spec) ?? timeoutMsOf(definitionOf(cluster, workflowRun)), {
       subject: `WorkflowRun ${metadata.name}`,
       isPending,
       hasFired: hasFired && !isInherited,
     }),
-    ...jobs.flatMap((job) => jobDeadlines(world, job)),
+    ...jobs.flatMap((job) => jobDeadlines(cluster, job)),
     ...steps.flatMap(gateDeadline),
   ];
 }
 
 /** Returns the first step that has had a Run since the job started. */
-const firstScriptOf = (world: World, job: JobView): StepView | undefined =>
-  allStepsOf(world, job).find(({ status }) => {
+const firstScriptOf = (cluster: SimulatedCluster, job: JobView): StepView | undefined =>
+  allStepsOf(cluster, job).find(({ status }) => {
     const isKept = job.status.opened?.filesOf && (status.completionTime ?? "never") < (job.status.startTime ?? "");
     return status.runName !== undefined && !isKept;
   });
 
 /** A wait behind other work delays the timeouts of the job, and of the Action that contains its first step. */
-function jobDeadlines(world: World, job: JobView): Deadline[] {
+function jobDeadlines(cluster: SimulatedCluster, job: JobView): Deadline[] {
   const { queuedSince, queuedMs = 0 } = job.status;
-  const now = world.clock.now();
+  const now = cluster.clock.now();
   const delayMs = queuedMs + now - (parseTime(queuedSince) ?? now);
-  const first = firstScriptOf(world, job)?.subject ?? "";
-  const actions = stepsOf(world, job).filter((step) => step.spec.uses !== undefined);
+  const first = firstScriptOf(cluster, job)?.subject ?? "";
+  const actions = stepsOf(cluster, job).filter((step) => step.spec.uses !== undefined);
   return [job, ...actions].flatMap(workDeadline).map((each) => {
     if (!first.startsWith(`${each.subject} step `)) return each;
     return { ...each, at: each.at + delayMs, isPending: each.isPending && queuedSince === undefined };
@@ -107,50 +107,50 @@ const gateDeadline = ({ subject, spec, status }: StepView): Deadline[] =>
     hasFired: status.reason === "ApprovalTimedOut",
   });
 
-/** A controller that is down cannot be punctual. In worlds with such faults, `progress.ts` checks that timeouts fire eventually. */
-export function timeoutRules(world: World): Rule {
+/** A controller that is down cannot be punctual. In simulations with such faults, `progress.ts` checks that timeouts fire eventually. */
+export function timeoutRules(cluster: SimulatedCluster): Rule {
   function checkNotLate({ subject, at }: Deadline): void {
-    const lateMs = world.clock.now() - at;
-    if (lateMs < 0 || world.faults.hasDisturbedControlPlane) return;
-    world.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `${lateMs} ms late`);
+    const lateMs = cluster.clock.now() - at;
+    if (lateMs < 0 || cluster.faults.hasDisturbedControlPlane) return;
+    cluster.check("a timeout does not fire late", lateMs <= toleranceMs, subject, `${lateMs} ms late`);
   }
 
   /** The recorded waits must fit into the time in which the job ran no script. */
   function checkPause(job: JobView): void {
     const { startTime = "", queuedSince, queuedMs = 0 } = job.status;
     if (queuedSince === undefined && queuedMs === 0) return;
-    const steps = allStepsOf(world, job).map(({ status }) => status);
+    const steps = allStepsOf(cluster, job).map(({ status }) => status);
     const runningMs = steps
       .filter((step) => step.exitCode !== undefined && (step.startTime ?? "") > startTime)
       .reduce((sum, step) => sum + Number(parseTime(step.completionTime)) - Number(parseTime(step.startTime)), 0);
-    const idleMs = world.clock.now() - Number(parseTime(startTime)) - runningMs;
+    const idleMs = cluster.clock.now() - Number(parseTime(startTime)) - runningMs;
     const hasOpenScript = steps.some(({ runName, phase }) => runName !== undefined && !hasEnded(phase));
     const holds = queuedMs <= idleMs + toleranceMs && (queuedSince === undefined || hasOpenScript);
-    world.check("a timeout pauses only while no step runs", holds, job.subject, `${queuedMs} ms, ${queuedSince}`);
+    cluster.check("a timeout pauses only while no step runs", holds, job.subject, `${queuedMs} ms, ${queuedSince}`);
   }
 
   return {
-    change: onRunUpdate((flow, old) => {
-      for (const job of jobsOf(world, flow)) checkPause(job);
-      if (attemptOf(flow) > attemptOf(old)) return;
-      const current = deadlinesOf(world, flow);
-      for (const before of deadlinesOf(world, old).filter(({ isPending }) => isPending)) {
+    change: onRunUpdate((workflowRun, old) => {
+      for (const job of jobsOf(cluster, workflowRun)) checkPause(job);
+      if (attemptOf(workflowRun) > attemptOf(old)) return;
+      const current = deadlinesOf(cluster, workflowRun);
+      for (const before of deadlinesOf(cluster, old).filter(({ isPending }) => isPending)) {
         checkNotLate(before);
         if (!current.some(({ subject, hasFired }) => subject === before.subject && hasFired)) continue;
-        const earlyMs = before.at - world.clock.now();
-        world.check("a timeout does not fire early", earlyMs <= toleranceMs, before.subject, `${earlyMs} ms early`);
+        const earlyMs = before.at - cluster.clock.now();
+        cluster.check("a timeout does not fire early", earlyMs <= toleranceMs, before.subject, `${earlyMs} ms early`);
       }
     }),
     // The agent enforces the timeout of a script, so the step's Run has to have that timeout.
     start({ request }) {
-      const run = world.runOf(request.runUid);
-      const flow = run && ownerOf(world, run);
-      const steps = flow ? jobsOf(world, flow).flatMap((job) => allStepsOf(world, job)) : [];
+      const run = cluster.runOf(request.runUid);
+      const workflowRun = run && ownerOf(cluster, run);
+      const steps = workflowRun ? jobsOf(cluster, workflowRun).flatMap((job) => allStepsOf(cluster, job)) : [];
       const step = steps.find(({ status }) => status.runName === run?.metadata.name);
       const ms = step && timeoutMsOf(step.spec);
       if (step === undefined || ms === undefined) return;
       const timeout = run?.spec.timeout;
-      world.check("a step's Run has the step's timeout", parseDuration(timeout) === ms, step.subject, `${timeout}`);
+      cluster.check("a step's Run has the step's timeout", parseDuration(timeout) === ms, step.subject, `${timeout}`);
     },
   };
 }

@@ -2,22 +2,22 @@
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Rule } from "../rules/rule.ts";
-import { maxSkewMs, type World } from "../world.ts";
+import { maxSkewMs, type SimulatedCluster } from "../world.ts";
 import { onRunUpdate, ownerOf } from "./views.ts";
 
-export const scheduledTimeRule = (world: World): Rule => ({
-  change: onRunUpdate((flow) => {
-    const expected = ownerOf(world, flow)?.spec.scheduledTime;
+export const scheduledTimeRule = (cluster: SimulatedCluster): Rule => ({
+  change: onRunUpdate((workflowRun) => {
+    const expected = ownerOf(cluster, workflowRun)?.spec.scheduledTime;
     if (expected === undefined) return;
-    const { metadata, spec } = flow;
-    world.check("a called run has its caller's scheduled time", spec.scheduledTime === expected, metadata.name, "");
+    const { metadata, spec } = workflowRun;
+    cluster.check("a called run has its caller's scheduled time", spec.scheduledTime === expected, metadata.name, "");
   }),
 });
 
 /** Lists the finished runs that their Workflows do not report yet. */
-export function unreportedResults(world: World): string[] {
-  return world.objects(workflowRuns).flatMap(({ metadata, spec, status }) => {
-    const workflow = world.object(workflows, spec.workflowRef?.name ?? "");
+export function unreportedResults(cluster: SimulatedCluster): string[] {
+  return cluster.objects(workflowRuns).flatMap(({ metadata, spec, status }) => {
+    const workflow = cluster.object(workflows, spec.workflowRef?.name ?? "");
     if (workflow === undefined || metadata.ownerReferences || !hasEnded(status?.phase)) return [];
     const end = Date.parse(status?.completionTime ?? "");
     if (end < Date.parse(workflow.metadata.creationTimestamp ?? "") + maxSkewMs) return [];

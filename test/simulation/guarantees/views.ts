@@ -6,7 +6,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import type { KubeObject } from "#api/meta.ts";
 import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 
 export interface JobView {
   /** The key in `status.jobs`, which is `JOB.INDEX` for an instance of a matrix. */
@@ -41,14 +41,14 @@ export const dependenciesOf = (jobs: WorkflowSpec["jobs"], id: string): string[]
 ];
 
 /** Simulated users never edit the jobs of a Workflow, so its last version is the version that the run uses. */
-export const definitionOf = (world: World, { spec }: WorkflowRun): WorkflowSpec =>
-  world.lastVersion(workflows, spec.workflowRef?.name ?? "")?.spec ?? { jobs: spec.jobs ?? {} };
+export const definitionOf = (cluster: SimulatedCluster, { spec }: WorkflowRun): WorkflowSpec =>
+  cluster.lastVersion(workflows, spec.workflowRef?.name ?? "")?.spec ?? { jobs: spec.jobs ?? {} };
 
-export function jobsOf(world: World, flow: WorkflowRun): JobView[] {
-  const { jobs } = definitionOf(world, flow);
-  return Object.entries(flow.status?.jobs ?? {}).map(([key, status]) => {
+export function jobsOf(cluster: SimulatedCluster, workflowRun: WorkflowRun): JobView[] {
+  const { jobs } = definitionOf(cluster, workflowRun);
+  return Object.entries(workflowRun.status?.jobs ?? {}).map(([key, status]) => {
     const [id = key] = key.split(".");
-    const subject = `WorkflowRun ${flow.metadata.name} job ${key}`;
+    const subject = `WorkflowRun ${workflowRun.metadata.name} job ${key}`;
     const spec = jobs[id];
     if (spec === undefined) throw new Error(`${subject} has no definition`);
     return { key, id, subject, spec, status, isMatrix: id === key && spec.strategy?.matrix !== undefined };
@@ -56,8 +56,8 @@ export function jobsOf(world: World, flow: WorkflowRun): JobView[] {
 }
 
 /** Returns the steps of a job, or of a step that uses an Action. */
-export function stepsOf(world: World, { subject, spec, status }: JobView | StepView): StepView[] {
-  const specs = "steps" in spec ? spec.steps : world.lastVersion(actions, spec.uses ?? "")?.spec.steps;
+export function stepsOf(cluster: SimulatedCluster, { subject, spec, status }: JobView | StepView): StepView[] {
+  const specs = "steps" in spec ? spec.steps : cluster.lastVersion(actions, spec.uses ?? "")?.spec.steps;
   // A job with services has a setup step before the steps that its author wrote.
   const added = Math.max(0, (status.steps?.length ?? 0) - (specs?.length ?? 0));
   return (status.steps ?? []).map((step, index) => ({
@@ -68,32 +68,32 @@ export function stepsOf(world: World, { subject, spec, status }: JobView | StepV
 }
 
 /** Returns the steps of a job, including the steps of its Actions. */
-export const allStepsOf = (world: World, job: JobView): StepView[] =>
-  stepsOf(world, job).flatMap((step) => [step, ...stepsOf(world, step)]);
+export const allStepsOf = (cluster: SimulatedCluster, job: JobView): StepView[] =>
+  stepsOf(cluster, job).flatMap((step) => [step, ...stepsOf(cluster, step)]);
 
 /** Returns the WorkflowRun that created an object, even after that run was deleted. */
-export function ownerOf(world: World, { metadata }: KubeObject): WorkflowRun | undefined {
+export function ownerOf(cluster: SimulatedCluster, { metadata }: KubeObject): WorkflowRun | undefined {
   const reference = metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
-  const owner = reference && world.lastVersion(workflowRuns, reference.name);
+  const owner = reference && cluster.lastVersion(workflowRuns, reference.name);
   return owner?.metadata.uid === reference?.uid ? owner : undefined;
 }
 
 /** Returns a run, followed by the runs that called it. */
-export const withCallers = (world: World, flow: WorkflowRun | undefined): WorkflowRun[] =>
-  flow === undefined ? [] : [flow, ...withCallers(world, ownerOf(world, flow))];
+export const withCallers = (cluster: SimulatedCluster, workflowRun: WorkflowRun | undefined): WorkflowRun[] =>
+  workflowRun === undefined ? [] : [workflowRun, ...withCallers(cluster, ownerOf(cluster, workflowRun))];
 
 /** Whether a run or one of its callers is suspended. A run that is stopping ignores a suspension. */
-export function isSuspended(world: World, flow: WorkflowRun | undefined): boolean {
-  if (flow === undefined || flow.status?.phase === "Stopping") return false;
-  return flow.status?.suspended === true || isSuspended(world, ownerOf(world, flow));
+export function isSuspended(cluster: SimulatedCluster, workflowRun: WorkflowRun | undefined): boolean {
+  if (workflowRun === undefined || workflowRun.status?.phase === "Stopping") return false;
+  return workflowRun.status?.suspended === true || isSuspended(cluster, ownerOf(cluster, workflowRun));
 }
 
 /** Returns the WorkflowActions that a write has applied successfully. */
-export function appliedBy(world: World, flow: WorkflowRun, old: WorkflowRun): WorkflowActionSpec[] {
+export function appliedBy(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: WorkflowRun): WorkflowActionSpec[] {
   const known = new Set(old.status?.appliedActions?.map(({ uid }) => uid));
-  return (flow.status?.appliedActions ?? [])
+  return (workflowRun.status?.appliedActions ?? [])
     .filter(({ uid, outcome }) => outcome === "Succeeded" && !known.has(uid))
-    .flatMap(({ name }) => world.lastVersion(workflowActions, name)?.spec ?? []);
+    .flatMap(({ name }) => cluster.lastVersion(workflowActions, name)?.spec ?? []);
 }
 
 /** Whether a `nodeFieldSelector` matches a job, or the given step of that job. */
@@ -115,37 +115,40 @@ export function selects(selector: string, { id, key, status }: JobView, step?: S
 
 /** Returns a `change` hook that passes on the updates of WorkflowRuns. */
 export const onRunUpdate =
-  (check: (flow: WorkflowRun, old: WorkflowRun) => void) =>
+  (check: (workflowRun: WorkflowRun, old: WorkflowRun) => void) =>
   ({ type, resource, object, previous }: Change): void => {
     if (type !== "MODIFIED" || resource !== resourceOf(workflowRuns)) return;
     check(object as unknown as WorkflowRun, previous as unknown as WorkflowRun);
   };
 
 /** Returns the jobs whose phase a write has changed. A Retry only reopens jobs and renumbers instances, so it has none. */
-export const jobsWithNewPhase = (world: World, flow: WorkflowRun, old: WorkflowRun): JobView[] =>
-  attemptOf(flow) > attemptOf(old)
+export const jobsWithNewPhase = (cluster: SimulatedCluster, workflowRun: WorkflowRun, old: WorkflowRun): JobView[] =>
+  attemptOf(workflowRun) > attemptOf(old)
     ? []
-    : jobsOf(world, flow).filter(({ key, status }) => status.phase !== old.status?.jobs?.[key]?.phase);
+    : jobsOf(cluster, workflowRun).filter(({ key, status }) => status.phase !== old.status?.jobs?.[key]?.phase);
 
 /** Returns the options with which the calling job has asked a child run for its current attempt. */
-export function retryOfCaller(world: World, { metadata, status }: WorkflowRun): WorkflowActionSpec["retry"] {
-  const caller = world.lastVersion(workflowRuns, metadata.ownerReferences?.[0]?.name ?? "");
+export function retryOfCaller(
+  cluster: SimulatedCluster,
+  { metadata, status }: WorkflowRun,
+): WorkflowActionSpec["retry"] {
+  const caller = cluster.lastVersion(workflowRuns, metadata.ownerReferences?.[0]?.name ?? "");
   return Object.values(caller?.status?.jobs ?? {})
     .map(({ opened }) => opened?.call)
     .find((call) => call?.name === metadata.name && call.rootAttempt === status?.rootAttempt);
 }
 
 /** Whether the Retry that began this attempt set `ignoreCleanup`. A child run follows a Retry of its top-level run. */
-export function ignoresCleanup(world: World, flow: WorkflowRun, old: WorkflowRun): boolean {
-  if (retryOfCaller(world, flow) === undefined)
-    return appliedBy(world, flow, old).some(({ retry }) => retry?.ignoreCleanup);
-  return (topLevelRunOf(world, flow).status?.actionHistory ?? [])
-    .filter(({ attempt }) => attempt === flow.status?.rootAttempt)
-    .some(({ name }) => world.lastVersion(workflowActions, name)?.spec.retry?.ignoreCleanup);
+export function ignoresCleanup(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: WorkflowRun): boolean {
+  if (retryOfCaller(cluster, workflowRun) === undefined)
+    return appliedBy(cluster, workflowRun, old).some(({ retry }) => retry?.ignoreCleanup);
+  return (topLevelRunOf(cluster, workflowRun).status?.actionHistory ?? [])
+    .filter(({ attempt }) => attempt === workflowRun.status?.rootAttempt)
+    .some(({ name }) => cluster.lastVersion(workflowActions, name)?.spec.retry?.ignoreCleanup);
 }
 
-function topLevelRunOf(world: World, flow: WorkflowRun): WorkflowRun {
-  const owner = flow.metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
-  const caller = owner && world.lastVersion(workflowRuns, owner.name);
-  return caller ? topLevelRunOf(world, caller) : flow;
+function topLevelRunOf(cluster: SimulatedCluster, workflowRun: WorkflowRun): WorkflowRun {
+  const owner = workflowRun.metadata.ownerReferences?.find(({ kind }) => kind === workflowRuns.kind);
+  const caller = owner && cluster.lastVersion(workflowRuns, owner.name);
+  return caller ? topLevelRunOf(cluster, caller) : workflowRun;
 }

@@ -7,7 +7,7 @@ import type { Change } from "#apiserver/index.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { retryOfCaller } from "../guarantees/views.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** Verbs that succeed without effect if they were already applied. */
@@ -22,22 +22,22 @@ const targetOf = ({ spec, status }: WorkflowAction) => status?.resultingWorkflow
  * Each action has one effect and one result. Every change that only an action can request is written together with that action's
  * record. A record is added only once, and the action's result matches its record.
  */
-export function actionRules(world: World, report: Report): Rule {
+export function actionRules(cluster: SimulatedCluster, report: Report): Rule {
   /** Every record that ever appeared in a status, and all actions, by action UID. */
   const records = new Map<string, AppliedAction>();
-  const asked = new Map<string, WorkflowAction>();
+  const actionsByUid = new Map<string, WorkflowAction>();
 
-  function checkRun(flow: WorkflowRun, old: WorkflowRun | undefined): void {
-    const { status, metadata } = flow;
+  function checkRun(workflowRun: WorkflowRun, old: WorkflowRun | undefined): void {
+    const { status, metadata } = workflowRun;
     if (status === undefined) return;
     const subject = `WorkflowRun ${metadata.name}`;
     const known = new Set(old?.status?.appliedActions?.map(({ uid }) => uid));
     const fresh = (status.appliedActions ?? []).filter(({ uid }) => !known.has(uid));
-    for (const record of fresh) checkRecord(subject, flow, record);
-    const ages = fresh.map(({ uid, name }) => `${asked.get(uid)?.metadata.creationTimestamp} ${name}`);
+    for (const record of fresh) checkRecord(subject, workflowRun, record);
+    const ages = fresh.map(({ uid, name }) => `${actionsByUid.get(uid)?.metadata.creationTimestamp} ${name}`);
     if (!jsonEqual(ages, [...ages].sort())) report("actions are applied by age", subject, ages.join());
     const applied = fresh.filter(({ outcome }) => outcome === "Succeeded").map(({ action }) => action);
-    for (const { what, by } of effects(flow, old?.status, world)) {
+    for (const { what, by } of effects(workflowRun, old?.status, cluster)) {
       if (!by.some((verb) => applied.includes(verb)))
         report("what only an action can do was done by one", subject, `${what}, with ${applied.join() || "none"}`);
     }
@@ -46,24 +46,24 @@ export function actionRules(world: World, report: Report): Rule {
 
   function checkRecord(subject: string, { metadata }: WorkflowRun, record: AppliedAction): void {
     const { uid, name } = record;
-    const action = asked.get(uid);
+    const action = actionsByUid.get(uid);
     const description = `${name} ${record.action} ${record.outcome} ${record.reason ?? ""}`;
     if (records.has(uid)) report("an action is applied once", subject, description);
     records.set(uid, record);
     const phase = action?.status?.phase ?? "Pending";
     if (phase !== "Pending")
-      report("what is answered is not applied any more", subject, `${description}, and it is ${phase}`);
+      report("a completed action is not applied again", subject, `${description}, and it is ${phase}`);
     const workflowRef = action && targetOf(action);
     const verb = action?.spec.action;
-    const isMeant = workflowRef?.name === metadata.name && (workflowRef.uid ?? metadata.uid) === metadata.uid;
-    if (!isMeant || verb !== record.action) report("an action is applied to its target", subject, description);
+    const isIntendedTarget = workflowRef?.name === metadata.name && (workflowRef.uid ?? metadata.uid) === metadata.uid;
+    if (!isIntendedTarget || verb !== record.action) report("an action is applied to its target", subject, description);
   }
 
   /** Checks that the run reflects the last action. */
   function checkOutcome(subject: string, fresh: readonly AppliedAction[], status: WorkflowRunStatus): void {
     const done = fresh.filter(({ outcome }) => outcome === "Succeeded");
     const isSelective = ({ uid }: AppliedAction) => {
-      const { resume, stop } = asked.get(uid)?.spec ?? {};
+      const { resume, stop } = actionsByUid.get(uid)?.spec ?? {};
       return (resume ?? stop)?.nodeFieldSelector !== undefined;
     };
     const last = done.findLast((each) => ["Suspend", "Resume"].includes(each.action) && !isSelective(each));
@@ -82,39 +82,48 @@ export function actionRules(world: World, report: Report): Rule {
 
   function checkAction(action: WorkflowAction, old: WorkflowAction | undefined): void {
     const { metadata, spec, status } = action;
-    asked.set(metadata.uid, action);
+    actionsByUid.set(metadata.uid, action);
     const before = old?.status?.phase ?? "Pending";
     if (before !== "Pending" && !jsonEqual(old?.status, status))
-      report("an answer stays", `WorkflowAction ${metadata.name}`, JSON.stringify([old?.status, status]));
+      report(
+        "an action's result never changes",
+        `WorkflowAction ${metadata.name}`,
+        JSON.stringify([old?.status, status]),
+      );
     if (status === undefined || status.phase === "Pending" || before !== "Pending") return;
     const { phase, reason = "" } = status;
     const subject = `WorkflowAction ${metadata.name} (${spec.action})`;
     const record = records.get(metadata.uid);
-    const flow = world.object(workflowRuns, spec.workflowRef.name);
-    const isTarget = flow !== undefined && (targetOf(action).uid ?? flow.metadata.uid) === flow.metadata.uid;
+    const workflowRun = cluster.object(workflowRuns, spec.workflowRef.name);
+    const isTarget =
+      workflowRun !== undefined && (targetOf(action).uid ?? workflowRun.metadata.uid) === workflowRun.metadata.uid;
     // The record is deleted along with the action's target.
     if (reason === "WorkflowNotFound" && !isTarget) return;
     if (record !== undefined) {
       const matches = phase === record.outcome && (phase === "Succeeded" || reason === record.reason);
       if (!matches)
-        report("an action is told what its record says", subject, `${phase} ${reason}, not ${record.outcome}`);
+        report("an action's status matches its record", subject, `${phase} ${reason}, not ${record.outcome}`);
       return;
     }
     if (phase === "Succeeded" && !repeatable.includes(spec.action))
       report("what changes a run is recorded", subject, `${phase} ${reason}`);
-    if (isTarget) checkReason(subject, reason, flow);
+    if (isTarget) checkReason(subject, reason, workflowRun);
   }
 
   /** Checks the reason of an action without a record against the state of its target. */
-  function checkReason(subject: string, reason: string, flow: WorkflowRun): void {
-    const { creationTimestamp, deletionTimestamp } = flow.metadata;
-    const age = world.clock.now() - (parseTime(creationTimestamp) ?? 0);
+  function checkReason(subject: string, reason: string, workflowRun: WorkflowRun): void {
+    const { creationTimestamp, deletionTimestamp } = workflowRun.metadata;
+    const age = cluster.clock.now() - (parseTime(creationTimestamp) ?? 0);
     // The target did not exist yet when it was looked up.
     const isNew = age < 60_000 + skewMs;
     if (reason === "WorkflowNotFound" && deletionTimestamp === undefined && !isNew)
-      report("a target that exists is found", subject, flow.metadata.name);
-    if (reason === "WorkflowCompleted" && !hasEnded(flow.status?.phase) && (flow.status?.attempt ?? 1) === 1)
-      report("what has not ended is not called completed", subject, `${flow.status?.phase}`);
+      report("a target that exists is found", subject, workflowRun.metadata.name);
+    if (
+      reason === "WorkflowCompleted" &&
+      !hasEnded(workflowRun.status?.phase) &&
+      (workflowRun.status?.attempt ?? 1) === 1
+    )
+      report("what has not ended is not called completed", subject, `${workflowRun.status?.phase}`);
   }
 
   return {
@@ -137,10 +146,10 @@ interface Effect {
 }
 
 /** Whether another run has joined this run's concurrency group later, and cancels the run in progress. */
-function hasSuccessor(world: World, uid: string, status: WorkflowRunStatus | undefined): boolean {
+function hasSuccessor(cluster: SimulatedCluster, uid: string, status: WorkflowRunStatus | undefined): boolean {
   const own = status?.concurrency?.find(({ job }) => job === undefined);
   if (own === undefined) return false;
-  return world
+  return cluster
     .objects(workflowRuns)
     .flatMap((other) => (other.metadata.uid === uid ? [] : (other.status?.concurrency ?? [])))
     .some(
@@ -149,13 +158,13 @@ function hasSuccessor(world: World, uid: string, status: WorkflowRunStatus | und
 }
 
 /** Returns the changes in a write that only users can request. */
-function effects(flow: WorkflowRun, old: WorkflowRunStatus | undefined, world: World): Effect[] {
-  const { status, metadata } = flow;
+function effects(workflowRun: WorkflowRun, old: WorkflowRunStatus | undefined, cluster: SimulatedCluster): Effect[] {
+  const { status, metadata } = workflowRun;
   if (status === undefined) return [];
   const found: Effect[] = [];
-  const isAgain = (status.attempt ?? 1) > (old?.attempt ?? 1);
-  if (isAgain && status.rootAttempt !== old?.rootAttempt && retryOfCaller(world, flow)) return [];
-  if (isAgain) return [{ what: `attempt ${status.attempt}`, by: ["Retry", "Skip"] }];
+  const isNewAttempt = (status.attempt ?? 1) > (old?.attempt ?? 1);
+  if (isNewAttempt && status.rootAttempt !== old?.rootAttempt && retryOfCaller(cluster, workflowRun)) return [];
+  if (isNewAttempt) return [{ what: `attempt ${status.attempt}`, by: ["Retry", "Skip"] }];
   const specChanged = status.observedSpecSuspend !== old?.observedSpecSuspend;
   if (status.suspended && !old?.suspended && !specChanged) found.push({ what: "suspended", by: ["Suspend"] });
   if (!status.suspended && old?.suspended && !specChanged) found.push({ what: "resumed", by: ["Resume"] });
@@ -165,7 +174,7 @@ function effects(flow: WorkflowRun, old: WorkflowRunStatus | undefined, world: W
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
     // A run that ended in the same write has left its group. If it also timed out, no message may mention the later run.
     (hasEnded(status.phase) &&
-      ((status.reason === "TimedOut" && hasSuccessor(world, metadata.uid, old)) ||
+      ((status.reason === "TimedOut" && hasSuccessor(cluster, metadata.uid, old)) ||
         [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? ""))));
   const isReplaced = shutdown === "Stop" && metadata.annotations?.[annotations.replaced] !== undefined;
   const mayEndUnprompted = metadata.ownerReferences !== undefined || isSuperseded || isReplaced;

@@ -28,7 +28,8 @@ export function withArchiveRules(
   const origins = new Map<string, string>();
 
   function continued(change: Change): Change | undefined {
-    const [run, old] = [change.object, change.previous] as unknown as [WorkflowRun, WorkflowRun | undefined];
+    const run = change.object as unknown as WorkflowRun;
+    const old = change.previous as unknown as WorkflowRun | undefined;
     const { metadata, status } = run;
     if (isPlaceholder(run)) return undefined;
     if (hasEnded(status?.phase)) ended.set(`${metadata.uid} ${status?.attempt ?? 1}`, run);
@@ -73,8 +74,8 @@ export function withArchiveRules(
       const { resource, object, previous } = change;
       if (resource === resourceOf(workflowActions))
         checkAction(object as unknown as WorkflowAction, previous as WorkflowAction | undefined);
-      const seen = resource === resourceOf(workflowRuns) ? continued(change) : change;
-      if (seen !== undefined) for (const rule of rules) rule.change?.(seen);
+      const visibleChange = resource === resourceOf(workflowRuns) ? continued(change) : change;
+      if (visibleChange !== undefined) for (const rule of rules) rule.change?.(visibleChange);
     },
     removeStored(runUid) {
       for (const { workflowRun, runs } of archive.records.values()) {

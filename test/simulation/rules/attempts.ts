@@ -6,11 +6,11 @@ import { type ExecutionExit, type ExecutionId, executionKey } from "#runtime/exe
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import type { Script } from "../script.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
 /** Reasons that the controller writes when the Pod was deleted or the state of its agent is unknown. */
-const takenAway = new Set(["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"]);
+const lossReasons = new Set(["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"]);
 
 /** The maximum clock skew between processes. */
 const skewMs = 3000;
@@ -24,7 +24,7 @@ interface Claim {
  * Each attempt starts once, after its claim, on the Pod that claimed it. A Run is reported as finished only after its program
  * has ended, and with the program's actual result.
  */
-export function attemptRules(world: World, report: Report, pods: () => Iterable<PodFacts>): Rule {
+export function attemptRules(cluster: SimulatedCluster, report: Report, pods: () => Iterable<PodFacts>): Rule {
   const starts = new Map<string, number>();
   const claims = new Map<string, Claim>();
   const scripts = new Map<string, Script>();
@@ -38,7 +38,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
 
   function checkStart({ pod, request, script }: Start): void {
     const key = executionKey(request);
-    const run = world.runOf(request.runUid);
+    const run = cluster.runOf(request.runUid);
     const subject = `Run ${run?.metadata.name} attempt ${request.attempt}`;
     const count = (starts.get(key) ?? 0) + 1;
     starts.set(key, count);
@@ -53,7 +53,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
       report("attempts of a Run do not overlap on one Pod", subject, `attempt ${other.attempt} still runs`);
   }
 
-  function checkMove(run: Run, old: Run | undefined): void {
+  function checkTransition(run: Run, old: Run | undefined): void {
     const { status, metadata } = run;
     const subject = `Run ${metadata.name}`;
     const { uid } = metadata;
@@ -68,7 +68,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     }
     if (before.phase === "Pending" && status.phase === "Scheduled") {
       const due = parseTime(before.nextAttemptTime) ?? 0;
-      if (world.clock.now() + skewMs < due)
+      if (cluster.clock.now() + skewMs < due)
         report("a back-off is waited for", subject, `until ${before.nextAttemptTime}`);
       if (run.metadata.deletionTimestamp !== undefined) report("what is being deleted is not placed", subject, "");
     }
@@ -79,7 +79,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     const status = run.status ?? { phase: "Pending" };
     const reason = status.phase === "Pending" ? status.attempts?.at(-1)?.reason : status.reason;
     const id = { runUid, attempt };
-    if (!takenAway.has(reason ?? "")) {
+    if (!lossReasons.has(reason ?? "")) {
       const pod = isRunning(id);
       if (pod !== undefined)
         report("a Run ends after its processes", subject, `${reason}, but attempt ${attempt} runs on ${pod.name}`);
@@ -98,7 +98,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     }
     if (reason === "Timeout" && run.spec.timeout === undefined)
       report("only a limit can be exceeded", subject, description);
-    if (isTerminal(status.phase) && !takenAway.has(reason ?? "") && claims.get(executionKey(id)) === undefined) {
+    if (isTerminal(status.phase) && !lossReasons.has(reason ?? "") && claims.get(executionKey(id)) === undefined) {
       report("an attempt that ended was claimed", subject, description);
     }
   }
@@ -110,7 +110,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     const script = scripts.get(executionKey(id));
     const names = (status.artifactRefs ?? []).map(({ name }) => name).sort();
     if (!jsonEqual(names, [...(script?.artifacts ?? [])].sort())) {
-      report("artifacts are those of the program", subject, `${script?.artifacts}, not ${names}`);
+      report("artifacts match what the program wrote", subject, `${script?.artifacts}, not ${names}`);
     }
   }
 
@@ -121,7 +121,11 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     const written = phase === "Pending" ? {} : (scripts.get(key)?.outputs ?? {});
     const isWhole = phase === "Succeeded" || (phase === "Failed" && reason === "ExitNonZero");
     if (jsonEqual(outputs, written) || (!isWhole && Object.keys(outputs).length === 0)) return;
-    report("outputs are those of the program", subject, `${JSON.stringify(written)}, not ${JSON.stringify(outputs)}`);
+    report(
+      "outputs match what the program wrote",
+      subject,
+      `${JSON.stringify(written)}, not ${JSON.stringify(outputs)}`,
+    );
   }
 
   return {
@@ -131,7 +135,7 @@ export function attemptRules(world: World, report: Report, pods: () => Iterable<
     },
     change({ type, resource, object, previous }: Change) {
       if (resource !== resourceOf(runs) || type === "DELETED") return;
-      checkMove(object as unknown as Run, previous as unknown as Run | undefined);
+      checkTransition(object as unknown as Run, previous as unknown as Run | undefined);
     },
   };
 }

@@ -3,25 +3,25 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { capacityOf } from "#api/runtimes/spec.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** Returns the names of the unfinished Runs and the Bound workspaces on a Pod. */
-export function workOn(world: World, { metadata: { uid } }: Pod): string[] {
+export function workOn(cluster: SimulatedCluster, { metadata: { uid } }: Pod): string[] {
   return [
-    ...world.objects(runs).filter(({ status }) => status?.assignedPodUID === uid && !isTerminal(status.phase)),
-    ...world
+    ...cluster.objects(runs).filter(({ status }) => status?.assignedPodUID === uid && !isTerminal(status.phase)),
+    ...cluster
       .objects(persistentWorkspaces)
       .filter(({ status }) => status?.boundPodUID === uid && status.phase === "Bound"),
   ].map(({ metadata }) => metadata.name);
 }
 
 /** Checks each change to the size of the current ReplicaSet of a Runtime that has autoscaling. */
-export function autoscalingRules(world: World, report: Report): Rule {
+export function autoscalingRules(cluster: SimulatedCluster, report: Report): Rule {
   function check(set: ReplicaSet, before: number): void {
     const { replicas = 1, template } = set.spec;
     const owner = set.metadata.ownerReferences?.[0];
-    const runtime = world.objects(runtimes).find(({ metadata }) => metadata.uid === owner?.uid);
+    const runtime = cluster.objects(runtimes).find(({ metadata }) => metadata.uid === owner?.uid);
     if (runtime?.spec.autoscaling === undefined) return;
     const subject = `ReplicaSet ${set.metadata.name}`;
     if (replicas > runtime.spec.autoscaling.maxReplicas) {
@@ -33,11 +33,11 @@ export function autoscalingRules(world: World, report: Report): Rule {
       JSON.parse(template.metadata?.annotations?.[annotations.capacity] ?? "{}").runs ===
         capacityOf(runtime.spec)?.runs;
     if (!isCurrent || replicas >= before) return;
-    const living = world
+    const livePods = cluster
       .objects(pods)
       .filter(({ metadata }) => metadata.ownerReferences?.[0]?.uid === set.metadata.uid && !metadata.deletionTimestamp);
-    for (const pod of living.filter(({ metadata }) => metadata.annotations?.[annotations.deletionCost])) {
-      const work = workOn(world, pod);
+    for (const pod of livePods.filter(({ metadata }) => metadata.annotations?.[annotations.deletionCost])) {
+      const work = workOn(cluster, pod);
       if (work.length > 0) report("autoscaling removes only idle Pods", `Pod ${pod.metadata.name}`, work.join());
     }
   }

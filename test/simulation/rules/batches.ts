@@ -8,7 +8,7 @@ import { readResults } from "#runtime/agent/batches/read-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { indexesOf, sizeOf, span, subtract } from "#util/index-set.ts";
 import { failsAlways } from "../item-worker.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 const ledgerOf = (batch: Batch) => readLedger(batch.status?.ledger, completionsOf(listedSpec(batch)));
@@ -18,7 +18,8 @@ export function batchRules(report: Report): Rule {
   return {
     change({ resource, object, previous }) {
       if (resource !== resourceOf(batches) || previous === undefined) return;
-      const [batch, old] = [object, previous] as unknown as [Batch, Batch];
+      const batch = object as unknown as Batch;
+      const old = previous as unknown as Batch;
       const ledger = ledgerOf(batch);
       const completions = completionsOf(listedSpec(batch));
       const succeeded = succeededOf(ledger, completions);
@@ -43,20 +44,23 @@ export function batchRules(report: Report): Rule {
 }
 
 /** Returns what is still in progress. When nothing is, it also checks that each finished index has exactly one, correct result. */
-export async function unsettledBatches(world: World, storeIn: (claim: string) => ArtifactStore): Promise<string[]> {
-  const open = [...world.objects(batches).filter((batch) => !isBatchDone(batch)), ...world.objects(runs)];
+export async function unsettledBatches(
+  cluster: SimulatedCluster,
+  storeIn: (claim: string) => ArtifactStore,
+): Promise<string[]> {
+  const open = [...cluster.objects(batches).filter((batch) => !isBatchDone(batch)), ...cluster.objects(runs)];
   if (open.length > 0) return open.map(({ kind, metadata, status }) => `${kind} ${metadata.name} is ${status?.phase}`);
-  for (const batch of world.objects(batches)) {
+  for (const batch of cluster.objects(batches)) {
     const ledger = ledgerOf(batch);
     const items = linesOf(batch.spec.items?.inline ?? "");
     const finished = subtract(span(0, items.length), unfinishedOf(ledger));
     const expected = [...indexesOf(finished)].map((index) => [index, String(index), failsAlways(items[index] ?? "")]);
     const failed = [...indexesOf(finished)].filter((index) => failsAlways(items[index] ?? ""));
     if (failed.join() !== [...indexesOf(ledger.failed)].join()) {
-      world.report("the status lists the items that failed", `Batch ${batch.metadata.name}`, failed.join());
+      cluster.report("the status lists the items that failed", `Batch ${batch.metadata.name}`, failed.join());
     }
     const claim = /^claim (.+)/.exec(ledger.store ?? "")?.[1];
-    const current = world.object(runtimes, batch.spec.runtime)?.spec.artifactStore?.filesystem?.volumeClaimName;
+    const current = cluster.object(runtimes, batch.spec.runtime)?.spec.artifactStore?.filesystem?.volumeClaimName;
     const isKept = conditionOf(batch.status?.conditions, "ResultsKept")?.status === "True";
     if (isKept !== (claim !== undefined && claim === current)) {
       return [`ResultsKept of Batch ${batch.metadata.name} is ${isKept}, but its store is ${ledger.store}`];
@@ -68,7 +72,7 @@ export async function unsettledBatches(world: World, storeIn: (claim: string) =>
       if (order === "finished") results.sort((a, b) => a.index - b.index);
       const found = JSON.stringify(results.map(({ index, stdout, error }) => [index, stdout, error !== undefined]));
       if (found !== JSON.stringify(expected)) {
-        world.report("each finished index has exactly one result", `Batch ${batch.metadata.name} by ${order}`, found);
+        cluster.report("each finished index has exactly one result", `Batch ${batch.metadata.name} by ${order}`, found);
       }
     }
   }

@@ -25,7 +25,7 @@ import { executionKey } from "#runtime/executor-client.ts";
 import { parseTime } from "#util/time.ts";
 import { actionTtlSeconds } from "../components.ts";
 import { ownerOf } from "../guarantees/views.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { workOn } from "./autoscaling.ts";
 import type { PodFacts } from "./rule.ts";
 
@@ -33,15 +33,15 @@ import type { PodFacts } from "./rule.ts";
  * Lists what has not converged after the faults have stopped. Everything must have finished or be waiting with an accurate
  * reason. The check uses only the objects, not the code that produced them.
  */
-export async function unsettled(world: World, machines: readonly PodFacts[]): Promise<string[]> {
+export async function unsettled(cluster: SimulatedCluster, machines: readonly PodFacts[]): Promise<string[]> {
   return [
-    ...world.objects(runs).flatMap((run) => runProblem(world, run) ?? []),
-    ...world.objects(workflowRuns).flatMap((flow) => recordProblem(flow) ?? []),
-    ...world.objects(workflowActions).flatMap((action) => actionProblem(world, action) ?? []),
-    ...world.objects(runtimes).flatMap((runtime) => poolProblems(world, runtime)),
-    ...leftovers(world),
-    ...machines.flatMap((machine) => strayPrograms(world, machine)),
-    ...(await Promise.all(machines.map((machine) => strayFiles(world, machine)))).flat(),
+    ...cluster.objects(runs).flatMap((run) => runProblem(cluster, run) ?? []),
+    ...cluster.objects(workflowRuns).flatMap((workflowRun) => recordProblem(workflowRun) ?? []),
+    ...cluster.objects(workflowActions).flatMap((action) => actionProblem(cluster, action) ?? []),
+    ...cluster.objects(runtimes).flatMap((runtime) => poolProblems(cluster, runtime)),
+    ...leftovers(cluster),
+    ...machines.flatMap((machine) => strayPrograms(cluster, machine)),
+    ...(await Promise.all(machines.map((machine) => strayFiles(cluster, machine)))).flat(),
   ];
 }
 
@@ -54,32 +54,32 @@ const isReady = (pod: Pod) =>
   conditionOf(pod.status.conditions, "Ready")?.status === "True";
 
 /** As in a real cluster, terminated Pods remain as objects until they are deleted. */
-const isLiving = ({ status }: Pod) => status?.phase !== "Failed" && status?.phase !== "Succeeded";
+const isLive = ({ status }: Pod) => status?.phase !== "Failed" && status?.phase !== "Succeeded";
 
 const isShared = ({ metadata }: KubeObject) => metadata.labels?.[labels.isolation] === undefined;
 
-const podsOf = (world: World, runtime: string) =>
-  world.objects(pods).filter((pod) => pod.metadata.labels?.[labels.runtime] === runtime && isLiving(pod));
+const podsOf = (cluster: SimulatedCluster, runtime: string) =>
+  cluster.objects(pods).filter((pod) => pod.metadata.labels?.[labels.runtime] === runtime && isLive(pod));
 
 /** Returns undefined if the Run has finished or is waiting for the reason that it reports. */
-function runProblem(world: World, run: Run): string | undefined {
+function runProblem(cluster: SimulatedCluster, run: Run): string | undefined {
   const { phase, reason, message } = run.status ?? { phase: "Pending" };
   if (isTerminal(phase)) return undefined;
   const summary = `Run ${run.metadata.name} is ${phase} ${reason ?? "without a reason"} (${message ?? ""})`;
   if (phase !== "Pending") return summary;
-  if (hasEnded(ownerOf(world, run)?.status?.phase)) return `${summary}, but its WorkflowRun has ended`;
-  const why = obstacles(world, run);
+  if (hasEnded(ownerOf(cluster, run)?.status?.phase)) return `${summary}, but its WorkflowRun has ended`;
+  const why = obstacles(cluster, run);
   if (why.length === 0) return `${summary}, but nothing is in its way`;
   return why.some((each) => each === reason) ? undefined : `${summary}, but the reason is ${why.join(" or ")}`;
 }
 
 /** Returns the reasons why the Run cannot be placed even when no other Run is running. */
-function obstacles(world: World, run: Run): WaitingReason[] {
-  const runtime = world.object(runtimes, run.spec.runtime);
+function obstacles(cluster: SimulatedCluster, run: Run): WaitingReason[] {
+  const runtime = cluster.object(runtimes, run.spec.runtime);
   if (runtime === undefined) return ["RuntimeNotFound"];
-  const workspace = world.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
+  const workspace = cluster.object(persistentWorkspaces, run.spec.workspace?.name ?? "");
   const isTied = run.spec.workspace !== undefined && !(workspace && awaitsFirstRun(workspace));
-  let candidatePods = podsOf(world, run.spec.runtime).filter((pod) => isReady(pod) && (isShared(pod) || isTied));
+  let candidatePods = podsOf(cluster, run.spec.runtime).filter((pod) => isReady(pod) && (isShared(pod) || isTied));
   if (isTied) {
     if (workspace === undefined) return ["WorkspaceNotFound"];
     const { phase, boundPodUID } = workspace.status ?? {};
@@ -111,12 +111,12 @@ function recordProblem({ metadata, status }: WorkflowRun): string | undefined {
 }
 
 /** Returns undefined if the action has completed and has not been kept too long. */
-function actionProblem(world: World, { metadata, spec, status }: WorkflowAction): string | undefined {
+function actionProblem(cluster: SimulatedCluster, { metadata, spec, status }: WorkflowAction): string | undefined {
   const summary = `WorkflowAction ${metadata.name} is ${status?.phase ?? "Pending"}`;
   if (status === undefined || status.phase === "Pending") return summary;
   // The archive records who acted on a run, so an action is kept until its run is archived.
-  if (world.archive && world.object(workflowRuns, spec.workflowRef.name)) return undefined;
-  const age = world.clock.now() - (parseTime(status.completionTime) ?? 0);
+  if (cluster.archive && cluster.object(workflowRuns, spec.workflowRef.name)) return undefined;
+  const age = cluster.clock.now() - (parseTime(status.completionTime) ?? 0);
   return age > actionTtlSeconds * 1000 + collectionMs ? `${summary} since ${status.completionTime}` : undefined;
 }
 
@@ -127,22 +127,22 @@ const fits = (requests: Amounts, capacity: Amounts) =>
   Object.entries(requests).every(([name, amount]) => amount <= (capacity[name] ?? 0));
 
 /** Returns the size that a pool must have when no Run is active. */
-function settledSize(world: World, { metadata, spec }: Runtime): number {
+function settledSize(cluster: SimulatedCluster, { metadata, spec }: Runtime): number {
   const policy = autoscalingOf(spec);
   if (policy === undefined) return replicasOf(spec);
-  const holders = podsOf(world, metadata.name)
+  const holders = podsOf(cluster, metadata.name)
     .filter(isShared)
-    .filter((pod) => workOn(world, pod).length > 0).length;
+    .filter((pod) => workOn(cluster, pod).length > 0).length;
   return Math.max(policy.minReplicas, holders, Math.ceil(policy.spareSlots / (capacityOf(spec)?.runs ?? 1)));
 }
 
 /** Checks that the pool has the requested size, is up to date, and reports that. */
-function poolProblems(world: World, runtime: Runtime): string[] {
+function poolProblems(cluster: SimulatedCluster, runtime: Runtime): string[] {
   const { name, uid, generation } = runtime.metadata;
-  const wanted = settledSize(world, runtime);
-  const all = podsOf(world, name).filter(isShared);
+  const wanted = settledSize(cluster, runtime);
+  const all = podsOf(cluster, name).filter(isShared);
   const ready = all.filter(isReady);
-  const sets = world
+  const sets = cluster
     .objects(replicaSets)
     .filter(isShared)
     .filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid) === true);
@@ -166,7 +166,7 @@ function poolProblems(world: World, runtime: Runtime): string[] {
 }
 
 /** Lists objects that are stuck in deletion or whose owner was deleted. */
-function leftovers(world: World): string[] {
+function leftovers(cluster: SimulatedCluster): string[] {
   const kinds: readonly ResourceType<KubeObject>[] = [
     runs,
     batches,
@@ -178,7 +178,7 @@ function leftovers(world: World): string[] {
     replicaSets,
     controllerRevisions,
   ] as readonly ResourceType<KubeObject>[];
-  const all = kinds.flatMap((kind) => world.objects(kind).map((object) => ({ kind: kind.kind, object })));
+  const all = kinds.flatMap((kind) => cluster.objects(kind).map((object) => ({ kind: kind.kind, object })));
   const uids = new Set(all.map(({ object }) => object.metadata.uid));
   return all.flatMap(({ kind, object: { metadata } }) => {
     const what = `${kind} ${metadata.name}`;
@@ -190,36 +190,36 @@ function leftovers(world: World): string[] {
 }
 
 /** Lists programs that are running although their Run's status does not show it. */
-function strayPrograms(world: World, machine: PodFacts): string[] {
+function strayPrograms(cluster: SimulatedCluster, machine: PodFacts): string[] {
   return machine.running.map((id) => {
-    const status = world.runOf(id.runUid)?.status;
+    const status = cluster.runOf(id.runUid)?.status;
     return `${executionKey(id)} runs on ${machine.name}, and its Run says ${status?.phase} ${status?.attempt}`;
   });
 }
 
 /** Lists stray files. A live Pod may hold only the files of its bound workspaces and of waiting Runs, not of finished Runs. */
-async function strayFiles(world: World, machine: PodFacts): Promise<string[]> {
-  const pod = world.objects(pods).find(({ metadata }) => metadata.uid === machine.uid);
+async function strayFiles(cluster: SimulatedCluster, machine: PodFacts): Promise<string[]> {
+  const pod = cluster.objects(pods).find(({ metadata }) => metadata.uid === machine.uid);
   if (pod === undefined) return [`Pod ${machine.name} is gone, its directory is not`];
-  if (!isLiving(pod)) return [];
+  if (!isLive(pod)) return [];
   const list = async (path: string) => {
     const found = await machine.files.list(`${machine.files.root}/${path}`, 10_000).catch(() => []);
     return found.map(({ name }) => name);
   };
   const waiting = new Set(
-    world
+    cluster
       .objects(runs)
       .filter(({ status }) => (status?.phase ?? "Pending") === "Pending")
       .map(({ metadata }) => metadata.uid),
   );
   const ofRuns = [...(await list("runs")), ...(await list(".kruntimes/runs"))];
   const ofWorkspaces = (await list("persistent")).filter(
-    (name) => world.object(persistentWorkspaces, name)?.status?.boundPodUID !== machine.uid,
+    (name) => cluster.object(persistentWorkspaces, name)?.status?.boundPodUID !== machine.uid,
   );
   return [
     ...ofRuns
       .filter((uid) => !waiting.has(uid))
-      .map((uid) => `files of Run ${world.runOf(uid)?.metadata.name} are left on ${machine.name}`),
+      .map((uid) => `files of Run ${cluster.runOf(uid)?.metadata.name} are left on ${machine.name}`),
     ...ofWorkspaces.map((name) => `files of workspace ${name} are left on ${machine.name}`),
   ];
 }

@@ -6,16 +6,16 @@ import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { controllerRevisions, pods } from "#kube/builtin.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-export const replicasOf = (world: World, owner: FunctionResource): Run[] =>
-  world.objects(runs).filter((run) => isReplicaOf(run, owner));
+export const replicasOf = (cluster: SimulatedCluster, owner: FunctionResource): Run[] =>
+  cluster.objects(runs).filter((run) => isReplicaOf(run, owner));
 
 const hashOf = ({ metadata }: Run) => metadata.labels?.[labels.functionRevision];
 
 /** Rollouts never abort a call, never deploy a revision that has not loaded, and leave a bounded number of objects. */
-export function functionRules(world: World, report: Report): Rule {
+export function functionRules(cluster: SimulatedCluster, report: Report): Rule {
   const loaded = new Set<string | undefined>();
 
   function checkRun(run: Run, old: Run | undefined): void {
@@ -24,9 +24,11 @@ export function functionRules(world: World, report: Report): Rule {
     if (old !== undefined && acceptsCalls(old) && run.spec.termination?.mode === "Immediate") {
       report("a replica that accepts calls is drained, not cancelled", subject, "");
     }
-    const owner = world.object(functions, run.metadata.labels?.[labels.function] ?? "");
+    const owner = cluster.object(functions, run.metadata.labels?.[labels.function] ?? "");
     if (old !== undefined || owner === undefined) return;
-    const live = replicasOf(world, owner).filter(({ spec, status }) => !spec.termination && !isTerminal(status?.phase));
+    const live = replicasOf(cluster, owner).filter(
+      ({ spec, status }) => !spec.termination && !isTerminal(status?.phase),
+    );
     // The simulated Functions have at most three replicas, each with a stand-in and a replacement for the stand-in.
     if (live.length > 9)
       report("the number of replicas is bounded", subject, live.map(({ metadata }) => metadata.name).join(", "));
@@ -38,7 +40,7 @@ export function functionRules(world: World, report: Report): Rule {
     if (revisions.length > (spec.revisionHistoryLimit ?? 5) + 2) report("the history is bounded", subject, "");
     for (const { number, hash, name, deployed } of revisions) {
       if (deployed && !loaded.has(hash)) report("only a revision that has loaded is deployed", subject, `${number}`);
-      if (metadata.deletionTimestamp === undefined && world.object(controllerRevisions, name) === undefined) {
+      if (metadata.deletionTimestamp === undefined && cluster.object(controllerRevisions, name) === undefined) {
         report("every revision in the history can be restored", subject, name);
       }
     }
@@ -54,24 +56,24 @@ export function functionRules(world: World, report: Report): Rule {
 }
 
 /** Lists what has not converged after the faults and the calls have stopped, on a Runtime that has enough slots. */
-export function unsettledFunctions(world: World): string[] {
-  const owners = world.objects(functions);
-  const orphans = [...world.objects(runs), ...world.objects(controllerRevisions)].filter(
+export function unsettledFunctions(cluster: SimulatedCluster): string[] {
+  const owners = cluster.objects(functions);
+  const orphans = [...cluster.objects(runs), ...cluster.objects(controllerRevisions)].filter(
     (object) => !owners.some((owner) => isReplicaOf(object, owner)),
   );
   return [
     ...orphans.map(({ metadata }) => `${metadata.name} has outlived its Function`),
     ...owners.flatMap((owner) =>
-      problemsOf(world, owner).map((problem) => `Function ${owner.metadata.name} ${problem}`),
+      problemsOf(cluster, owner).map((problem) => `Function ${owner.metadata.name} ${problem}`),
     ),
   ];
 }
 
-function problemsOf(world: World, owner: FunctionResource): string[] {
+function problemsOf(cluster: SimulatedCluster, owner: FunctionResource): string[] {
   const { metadata, spec, status } = owner;
   if (metadata.deletionTimestamp !== undefined) return ["is still being deleted"];
   if (status === undefined || status.observedGeneration !== metadata.generation) return ["has an outdated status"];
-  const replicas = replicasOf(world, owner);
+  const replicas = replicasOf(cluster, owner);
   const ready = replicas.filter(acceptsCalls);
   const deployed = status.revisions?.find(({ number }) => number === status.deployedRevision);
   const isStopped = spec.replicas === 0 && spec.autoscaling === undefined;
@@ -80,7 +82,7 @@ function problemsOf(world: World, owner: FunctionResource): string[] {
   const outdated = ready.filter((run) => hashOf(run) !== status.revisions?.at(-1)?.hash).length;
   const wanted = isBroken && deployed === undefined ? Math.min(outdated, spec.replicas ?? 0) : spec.replicas;
   const isOnDrainingPod = (run: Run) =>
-    world.object(pods, run.status?.assignedPod ?? "")?.metadata.annotations?.[annotations.draining] !== undefined;
+    cluster.object(pods, run.status?.assignedPod ?? "")?.metadata.annotations?.[annotations.draining] !== undefined;
   const claims = {
     [`has ${ready.length} ready replicas, not ${wanted}`]: ready.length === wanted,
     [`reports ${status.readyReplicas} ready replicas`]: status.readyReplicas === ready.length,

@@ -5,7 +5,7 @@ import { kindLifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
-import { maxSkewMs, type World } from "../world.ts";
+import { maxSkewMs, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 const models = new Map<string, ReturnType<typeof describe>>(
@@ -29,7 +29,7 @@ const lengthOf = ({ entries, dropped }: Timeline): number => entries.length + dr
  * Compares the timeline of an object with each write that the API server commits. A write must keep the earlier entries, and add
  * exactly the transitions from the old phase to the new phase, each with its real writer and time.
  */
-export function historyRules(world: World, report: Report): Rule {
+export function historyRules(cluster: SimulatedCluster, report: Report): Rule {
   /** When each object was created or last changed its phase, by UID. */
   const enteredAt = new Map<string, number>();
 
@@ -39,11 +39,11 @@ export function historyRules(world: World, report: Report): Rule {
       .get(kind)
       ?.transitions.find(({ from, to, event }) => from === entry.from && to === entry.to && event === entry.event);
     if (!transition?.writers.some((writer) => writer === entry.writer)) return "is not in the statechart";
-    if (!world.network.hasSentStatus(processOf[entry.writer ?? ""] ?? "", previous.metadata))
+    if (!cluster.network.hasSentStatus(processOf[entry.writer ?? ""] ?? "", previous.metadata))
       return "has another writer";
     const time = parseTime(entry.time) ?? Number.NaN;
     const earliest = (enteredAt.get(previous.metadata.uid) ?? 0) - toleranceMs;
-    return time >= earliest && time <= world.clock.now() + toleranceMs ? undefined : "happened at another time";
+    return time >= earliest && time <= cluster.clock.now() + toleranceMs ? undefined : "happened at another time";
   }
 
   function check(kind: string, previous: KubeObject, object: KubeObject): void {
@@ -74,7 +74,7 @@ export function historyRules(world: World, report: Report): Rule {
       if (change.type === "DELETED" || !models.has(kind)) return;
       if (previous !== undefined) check(kind, previous, object);
       if (previous === undefined || phaseOf(previous) !== phaseOf(object)) {
-        enteredAt.set(object.metadata.uid, world.clock.now());
+        enteredAt.set(object.metadata.uid, cluster.clock.now());
       }
     },
   };

@@ -8,31 +8,31 @@ import { describe } from "#machines/lib/describe.ts";
 import { type TransitionTable, transitionTable } from "#machines/lib/transition-table.ts";
 import { jsonEqual } from "#util/json.ts";
 import { type JobView, jobsOf, type StepView, stepsOf } from "../guarantees/views.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
-interface Chart {
+interface StatechartRules {
   readonly table: TransitionTable;
   readonly terminal: ReadonlySet<string>;
 }
 
-function chart(name: string): Chart {
+function statechart(name: string): StatechartRules {
   const model = describe(lifecycle(name).machine);
   const terminal = model.states.filter(({ tags }) => tags.includes("terminal"));
   return { table: transitionTable(model), terminal: new Set(terminal.map((state) => state.name)) };
 }
 
-const charts = {
-  run: chart("run"),
-  workspace: chart("persistent-workspace"),
-  workflowRun: chart("workflow-run"),
-  job: chart("job"),
-  call: chart("job-workflow"),
-  matrix: chart("job-matrix"),
-  actionStep: chart("step-action"),
-  step: chart("step"),
-  gate: chart("step-gate"),
-  action: chart("workflow-action"),
+const statecharts = {
+  run: statechart("run"),
+  workspace: statechart("persistent-workspace"),
+  workflowRun: statechart("workflow-run"),
+  job: statechart("job"),
+  call: statechart("job-workflow"),
+  matrix: statechart("job-matrix"),
+  actionStep: statechart("step-action"),
+  step: statechart("step"),
+  gate: statechart("step-gate"),
+  action: statechart("workflow-action"),
 };
 
 /** Kinds whose status never changes once it is terminal, including its times, counts and waiting reasons. */
@@ -54,9 +54,9 @@ const isAgain = (old: Status | undefined, next: Status): boolean =>
  * Phases follow the statecharts, including job and step phases, which the API server does not check. A terminal status does not
  * change, and attempts and assignment epochs never decrease.
  */
-export function phaseRules(world: World, report: Report): Rule {
-  function check(name: keyof typeof charts, subject: string, old: Status | undefined, next: Status): void {
-    const { table, terminal } = charts[name];
+export function phaseRules(cluster: SimulatedCluster, report: Report): Rule {
+  function check(name: keyof typeof statecharts, subject: string, old: Status | undefined, next: Status): void {
+    const { table, terminal } = statecharts[name];
     const from = old?.phase ?? table.initial;
     const allowed = [...(table.moves[from] ?? []), ...(table.reopens[from] ?? [])];
     if (!allowed.includes(next.phase)) report("phases move along the charts", subject, `${from} to ${next.phase}`);
@@ -78,8 +78,8 @@ export function phaseRules(world: World, report: Report): Rule {
       report("the assignment epoch rises by one", subject, `${before.epoch} to ${assignmentEpoch}`);
     }
     if (attempt > before.attempt + 1) report("the attempt rises by one", subject, `${before.attempt} to ${attempt}`);
-    if (charts.run.terminal.has(status.phase) !== (status.completionTime !== undefined)) {
-      report("what has ended says when", subject, `${status.phase} ${status.completionTime}`);
+    if (statecharts.run.terminal.has(status.phase) !== (status.completionTime !== undefined)) {
+      report("a finished object has a completion time", subject, `${status.phase} ${status.completionTime}`);
     }
   }
 
@@ -93,8 +93,8 @@ export function phaseRules(world: World, report: Report): Rule {
     }
   }
 
-  function checkWorkflowRun(flow: WorkflowRun, old: WorkflowRun | undefined): void {
-    const { metadata, status } = flow;
+  function checkWorkflowRun(workflowRun: WorkflowRun, old: WorkflowRun | undefined): void {
+    const { metadata, status } = workflowRun;
     if (status === undefined) return;
     check(
       "workflowRun",
@@ -103,9 +103,9 @@ export function phaseRules(world: World, report: Report): Rule {
       withoutActions(status),
     );
     const before = old?.status?.jobs ?? {};
-    const isRetry = isAgain(old?.status, status) && charts.workflowRun.terminal.has(old?.status?.phase ?? "");
+    const isRetry = isAgain(old?.status, status) && statecharts.workflowRun.terminal.has(old?.status?.phase ?? "");
     // A Retry reopens jobs and renumbers the instances of a matrix. `guarantees/retries.ts` checks the jobs that it keeps.
-    for (const job of isRetry ? [] : jobsOf(world, flow)) checkJob(job, before[job.key]);
+    for (const job of isRetry ? [] : jobsOf(cluster, workflowRun)) checkJob(job, before[job.key]);
     for (const id of Object.keys(before).filter((key) => !(isRetry && key.includes(".")))) {
       if (status.jobs?.[id] === undefined) report("no job is forgotten", `WorkflowRun ${metadata.name}`, id);
     }
@@ -117,7 +117,7 @@ export function phaseRules(world: World, report: Report): Rule {
   }
 
   function checkSteps(parent: JobView | StepView, old: readonly StepStatus[] | undefined): void {
-    for (const step of stepsOf(world, parent)) {
+    for (const step of stepsOf(cluster, parent)) {
       const { subject, spec, status } = step;
       const before = old?.find(({ name }) => name === status.name);
       if (before && before.phase !== "Waiting" && status.phase === "Waiting")

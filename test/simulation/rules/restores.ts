@@ -1,10 +1,10 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** A program in a restored workspace finds every file that programs wrote to the original, on any Pod. */
-export function restoreRules(world: World, report: Report): Rule {
+export function restoreRules(cluster: SimulatedCluster, report: Report): Rule {
   /** The contents of the files by relative path, for each workspace name. */
   const contents = new Map<string, Map<string, string>>();
   return {
@@ -18,8 +18,8 @@ export function restoreRules(world: World, report: Report): Rule {
       contents.get(name)?.set(file, Buffer.from(content).toString());
     },
     start({ pod, request }) {
-      const name = world.runOf(request.runUid)?.spec.workspace?.name ?? "";
-      if (world.object(persistentWorkspaces, name)?.spec.restoreFrom === undefined) return;
+      const name = cluster.runOf(request.runUid)?.spec.workspace?.name ?? "";
+      if (cluster.object(persistentWorkspaces, name)?.spec.restoreFrom === undefined) return;
       for (const [file, text] of contents.get(name) ?? []) {
         const read = pod.files.readFile(`${pod.files.root}/persistent/${name}/${file}`, 10_000);
         void read

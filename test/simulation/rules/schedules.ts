@@ -7,7 +7,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import { entryKey } from "../workloads/schedules.ts";
-import { maxSkewMs, resourceOf, type World } from "../world.ts";
+import { maxSkewMs, resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 import { currentVersion, type Entry, minute, type ScheduledRun, trackEdits } from "./schedule-model.ts";
 
@@ -20,14 +20,14 @@ const cleanupMs = 5 * minute;
 const isStoppedBySchedule = ({ metadata }: WorkflowRun) => metadata.annotations?.[annotations.replaced] !== undefined;
 
 export class ScheduleRules implements Rule {
-  readonly #world: World;
+  readonly #cluster: SimulatedCluster;
   readonly #report: Report;
   readonly #retentionSeconds: number;
   readonly #entries: Entry[] = [];
 
-  constructor(world: World, report: Report, retentionSeconds = Infinity) {
+  constructor(cluster: SimulatedCluster, report: Report, retentionSeconds = Infinity) {
     this.#retentionSeconds = retentionSeconds;
-    this.#world = world;
+    this.#cluster = cluster;
     this.#report = report;
     this.#checkPunctuality();
   }
@@ -66,12 +66,12 @@ export class ScheduleRules implements Rule {
   }
 
   get #now(): number {
-    return this.#world.clock.now();
+    return this.#cluster.clock.now();
   }
 
   /** The earliest time at which a write that commits now can have been decided. Stale caches are no excuse. */
   get #decidedAfter(): number {
-    const { counts } = this.#world.faults;
+    const { counts } = this.#cluster.faults;
     return this.#now - reactionMs - (counts.has("lateCommit") ? 45_000 : 0) - (counts.has("requestDelay") ? 20_000 : 0);
   }
 
@@ -81,10 +81,10 @@ export class ScheduleRules implements Rule {
 
   /** Until the first fault, every run must start on time. */
   #checkPunctuality(): void {
-    if (this.#world.faults.counts.size > 0) return;
+    if (this.#cluster.faults.counts.size > 0) return;
     for (const problem of this.#entries.flatMap((entry) => this.#overdue(entry)))
       this.#report("a scheduled run starts on time", problem, "");
-    this.#world.clock.after(5000, () => this.#checkPunctuality());
+    this.#cluster.clock.after(5000, () => this.#checkPunctuality());
   }
 
   /** Describes the entry's latest time, if its run is missing and has no reason to wait. */
@@ -105,7 +105,7 @@ export class ScheduleRules implements Rule {
     const isInterrupted = entry.runs.some(
       ({ object, deletedAt = 0 }) => deletedAt > time && !hasEnded(object.status?.phase),
     );
-    const canExpire = concurrencyPolicy !== "Replace" || isInterrupted || this.#world.faults.counts.size > 0;
+    const canExpire = concurrencyPolicy !== "Replace" || isInterrupted || this.#cluster.faults.counts.size > 0;
     if (canExpire && this.#now >= time + startingDeadlineSeconds * 1000) return [];
     return [`${entry.key} (${concurrencyPolicy}) has no run for ${new Date(time).toISOString()}`];
   }
@@ -124,7 +124,7 @@ export class ScheduleRules implements Rule {
       run = { object, time, createdAt: this.#now, activeSince: undefined, phases: new Set() };
       if (metadata.annotations?.[annotations.restoredFrom] === undefined) {
         const problem = this.#checkStart(entry, run);
-        this.#world.check(
+        this.#cluster.check(
           "a scheduled run follows its entry's policy",
           !problem,
           `WorkflowRun ${metadata.name}`,
@@ -186,21 +186,21 @@ export class ScheduleRules implements Rule {
   /** Returns the rule that the deletion of the run violates. */
   #checkDeletion(entry: Entry, run: ScheduledRun): string | undefined {
     const { metadata, status } = run.object;
-    if (!this.#world.network.isDeleting(metadata.name)) {
+    if (!this.#cluster.network.isDeleting(metadata.name)) {
       // This is the exception that the manual describes.
-      const recorded = this.#world.object(workflows, entry.workflow)?.status?.schedules ?? [];
+      const recorded = this.#cluster.object(workflows, entry.workflow)?.status?.schedules ?? [];
       const id = metadata.labels?.[labels.scheduleId];
       const isRecorded = recorded.some((each) => each.id === id && Date.parse(each.lastScheduleTime ?? "") >= run.time);
-      const { counts } = this.#world.faults;
+      const { counts } = this.#cluster.faults;
       run.isUnconfirmed =
         counts.size > 0 && (!isRecorded || (counts.has("lateCommit") && run.createdAt > this.#decidedAfter));
       return undefined;
     }
     if (!hasEnded(status?.phase)) return "a schedule deletes only runs that have ended";
     // With an archive, the cluster's retention also deletes runs.
-    if (isStoppedBySchedule(run.object) || this.#world.archive !== undefined) return undefined;
+    if (isStoppedBySchedule(run.object) || this.#cluster.archive !== undefined) return undefined;
     const ttlSeconds =
-      this.#world.lastVersion(workflows, entry.workflow)?.spec.ttlSecondsAfterFinished ?? this.#retentionSeconds;
+      this.#cluster.lastVersion(workflows, entry.workflow)?.spec.ttlSecondsAfterFinished ?? this.#retentionSeconds;
     if (
       this.#now + reactionMs >=
       Math.min(run.endedAt ?? 0, Date.parse(status?.completionTime ?? "")) + ttlSeconds * 1000

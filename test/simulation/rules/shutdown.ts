@@ -29,21 +29,21 @@ export function shutdownRules(report: Report): Rule {
     if (status.shutdown !== undefined) {
       if (status.phase === "Succeeded") report("a run that was stopped has not succeeded", subject, `${status.reason}`);
       if (status.phase !== "Stopping" && status.phase !== "Failed")
-        report("a run that is asked to end does not go on", subject, status.phase);
+        report("a run that is asked to end does not continue", subject, status.phase);
     }
     checkNewWork(subject, status, old);
   }
 
   function checkNewWork(subject: string, status: WorkflowRunStatus, old: WorkflowRunStatus): void {
     for (const [id, job] of Object.entries(status.jobs ?? {})) {
-      const fresh = begun(job, old.jobs?.[id]);
+      const fresh = startedWork(job, old.jobs?.[id]);
       // A matrix only lists its instances.
       if (fresh === undefined || job.instances !== undefined) continue;
-      const what = `${fresh}: ${JSON.stringify(old.jobs?.[id])} to ${JSON.stringify(job)}`;
+      const details = `${fresh}: ${JSON.stringify(old.jobs?.[id])} to ${JSON.stringify(job)}`;
       const isHeld = old.phase === "Suspended" && status.phase === "Suspended";
-      if (isHeld) report("nothing new begins in a suspended run", `${subject} job ${id}`, what);
+      if (isHeld) report("nothing new begins in a suspended run", `${subject} job ${id}`, details);
       if (status.shutdown === "Terminate")
-        report("nothing new begins in a terminated run", `${subject} job ${id}`, what);
+        report("nothing new begins in a terminated run", `${subject} job ${id}`, details);
     }
   }
 
@@ -75,7 +75,7 @@ export function shutdownRules(report: Report): Rule {
 }
 
 /** Returns what has changed from waiting to running, which is the job itself or a step. */
-function begun(job: JobStatus, old: JobStatus | undefined): string | undefined {
+function startedWork(job: JobStatus, old: JobStatus | undefined): string | undefined {
   const isWaiting = (phase: string | undefined) => phase === undefined || phase === "Waiting" || phase === "Queued";
   if (isActive(job) && isWaiting(old?.phase)) return "it";
   const step = job.steps?.find((each) => {

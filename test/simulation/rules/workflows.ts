@@ -8,11 +8,11 @@ import { isActive, isBad } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
 import { hasStatusFunction } from "../guarantees/conditions.ts";
 import { attemptOf, hasPassed, type JobView, jobsOf, needsOf, type StepView, stepsOf } from "../guarantees/views.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** A group's status matches its members, each child is named in a stored status, and a step's status matches its Run. */
-export function workflowRules(world: World, report: Report): Rule {
+export function workflowRules(cluster: SimulatedCluster, report: Report): Rule {
   /** Child Runs by name, including deleted Runs. */
   const children = new Map<string, Run>();
   /** The child names that a stored status has held, by WorkflowRun UID. Includes attempts that a Retry replaced. */
@@ -27,10 +27,10 @@ export function workflowRules(world: World, report: Report): Rule {
     }
   }
 
-  function checkStatus(flow: WorkflowRun, old: WorkflowRun | undefined): void {
-    const { metadata, status } = flow;
+  function checkStatus(workflowRun: WorkflowRun, old: WorkflowRun | undefined): void {
+    const { metadata, status } = workflowRun;
     if (status === undefined || status === old?.status) return;
-    const jobs = jobsOf(world, flow);
+    const jobs = jobsOf(cluster, workflowRun);
     if (
       hasEnded(status.phase) &&
       status.reason !== "InvalidWorkflow" &&
@@ -38,7 +38,7 @@ export function workflowRules(world: World, report: Report): Rule {
     ) {
       report("a workflow ends after its jobs", `WorkflowRun ${metadata.name}`, status.phase);
     }
-    const isRetry = old !== undefined && attemptOf(flow) > attemptOf(old);
+    const isRetry = old !== undefined && attemptOf(workflowRun) > attemptOf(old);
     for (const job of jobs) {
       if (!isRetry) checkSteps(job, old?.status?.jobs?.[job.key]?.steps);
       const open = needsOf(job.spec).filter((id) => {
@@ -57,7 +57,7 @@ export function workflowRules(world: World, report: Report): Rule {
     const fail = (rule: string) =>
       report(rule, parent.subject, steps.map((step) => `${step.name} ${step.phase}`).join(", "));
     if (hasEnded(phase) && steps.some((step) => !hasEnded(step.phase))) fail("a job ends after its steps");
-    for (const [index, step] of stepsOf(world, parent).entries()) {
+    for (const [index, step] of stepsOf(cluster, parent).entries()) {
       const { subject, spec, status } = step;
       const earlier = isActive(status) || status.phase === "Succeeded" ? steps.slice(0, index) : [];
       if (earlier.some((each) => !hasEnded(each.phase))) fail("steps of a job follow one another");
@@ -80,12 +80,12 @@ export function workflowRules(world: World, report: Report): Rule {
     // A step whose Run was deleted or never created has no exit code.
     const reported = step.exitCode === undefined ? (step.outputs ?? {}) : (run?.status?.outputs ?? {});
     if (!jsonEqual(step.outputs ?? {}, reported) || (Object.keys(reported).length > 0 && run === undefined))
-      report("outputs of a step are those of its Run", subject, description);
+      report("a step's outputs match its Run's outputs", subject, description);
     if (
       isBad(step) &&
       run !== undefined &&
       !isTerminal(run.status?.phase) &&
-      world.object(runs, run.metadata.name) !== undefined
+      cluster.object(runs, run.metadata.name) !== undefined
     ) {
       if (step.reason !== "ChildRefused" && step.reason !== "WorkspaceLost" && step.reason !== "NameCollision") {
         report("a step ends after its Run", subject, description);

@@ -5,14 +5,14 @@ import { persistentWorkspaces, runs } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
 import { runLayout, workspaceLayout } from "#files/layout.ts";
 import { artifactContent } from "../script.ts";
-import { resourceOf, type World } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
 /**
  * Shared files remain for the next Run on the same Pod, are removed only when unused, and belong to the workspace that they were
  * written for.
  */
-export function workspaceRules(world: World, report: Report): Rule {
+export function workspaceRules(cluster: SimulatedCluster, report: Report): Rule {
   /** Where each workspace was bound, by UID, including deleted workspaces. */
   const boundTo = new Map<string, string>();
   /** The files that programs left in each workspace, by Pod UID and workspace name. */
@@ -31,17 +31,17 @@ export function workspaceRules(world: World, report: Report): Rule {
     if (name === undefined || path !== workspaceLayout(pod.files.root, name).directory) return;
     const subject = `PersistentWorkspace ${name} on ${pod.name}`;
     for (const id of pod.running) {
-      const run = world.runOf(id.runUid);
+      const run = cluster.runOf(id.runUid);
       if (run?.spec.workspace?.name === name)
         report("nothing runs in a directory that is removed", subject, `Run ${run.metadata.name}`);
     }
     const hadFiles = contents.delete(keyOf(pod, name));
     if (!hadFiles) return;
-    const workspace = world.object(persistentWorkspaces, name);
+    const workspace = cluster.object(persistentWorkspaces, name);
     if (workspace?.status?.boundPodUID === pod.uid && workspace.metadata.deletionTimestamp === undefined) {
       report("files go only with their workspace", subject, JSON.stringify(workspace.status));
     }
-    for (const run of world.objects(runs)) {
+    for (const run of cluster.objects(runs)) {
       const { phase, assignedPodUID } = run.status ?? {};
       if (
         run.spec.workspace?.name === name &&
@@ -49,7 +49,7 @@ export function workspaceRules(world: World, report: Report): Rule {
         assignedPodUID === pod.uid &&
         isSame(workspace, run)
       ) {
-        report("no files go while a Run that uses them is at work", subject, `Run ${run.metadata.name}`);
+        report("no files are removed while a running Run uses them", subject, `Run ${run.metadata.name}`);
       }
     }
   }
@@ -59,7 +59,7 @@ export function workspaceRules(world: World, report: Report): Rule {
     workspace === undefined || (workspace.metadata.creationTimestamp ?? "") <= (run.metadata.creationTimestamp ?? "");
 
   function checkStart({ pod, request }: Start): void {
-    const run = world.runOf(request.runUid);
+    const run = cluster.runOf(request.runUid);
     if (run === undefined) return;
     const subject = `Run ${run.metadata.name}`;
     void checkInputs(pod, run, request.attempt, subject);
@@ -125,7 +125,7 @@ export function workspaceRules(world: World, report: Report): Rule {
     },
     podRemoved(pod) {
       if (pod.running.length > 0) {
-        report("a Pod's directory goes after its processes", `Pod ${pod.name}`, JSON.stringify(pod.running));
+        report("a Pod's directory is removed after its processes exit", `Pod ${pod.name}`, JSON.stringify(pod.running));
       }
       for (const key of contents.keys()) if (key.startsWith(`${pod.uid}/`)) contents.delete(key);
     },

@@ -1,32 +1,32 @@
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { SimArchive } from "../sim-archive.ts";
-import type { World } from "../world.ts";
+import type { SimulatedCluster } from "../world.ts";
 import { randomRecovery } from "./actions.ts";
-import { Person } from "./person.ts";
+import { SimulatedUser } from "./person.ts";
 
 /** Retries archived runs, reuses their names and restarts the database, until the faults end. */
-export function useArchive(world: World, archive: SimArchive): void {
-  const person = new Person(world, "archive");
-  const { dice } = person;
+export function useArchive(cluster: SimulatedCluster, archive: SimArchive): void {
+  const user = new SimulatedUser(cluster, "archive");
+  const { random } = user;
 
   async function act(): Promise<void> {
     if (archive.records.size === 0) return;
-    const { workflowRun } = dice.pick([...archive.records.values()]);
+    const { workflowRun } = random.pick([...archive.records.values()]);
     const { name, uid } = workflowRun.metadata;
-    if (dice.chance(0.1) && world.object(workflowRuns, name) === undefined) {
+    if (random.chance(0.1) && cluster.object(workflowRuns, name) === undefined) {
       const jobs = { other: { "runs-on": "absent", steps: [{ name: "step1", run: "sim lasts 1" }] } };
-      await person.create(workflowRuns, { metadata: { name }, spec: { jobs, timeout: "5s" } });
+      await user.create(workflowRuns, { metadata: { name }, spec: { jobs, timeout: "5s" } });
     }
-    for (let count = dice.int(1, 2); count > 0; count--) {
-      const spec = { workflowRef: { name, uid }, ...randomRecovery(person, workflowRun) };
-      await person.create(workflowActions, { metadata: { name: person.name("again") }, spec });
+    for (let count = random.int(1, 2); count > 0; count--) {
+      const spec = { workflowRef: { name, uid }, ...randomRecovery(user, workflowRun) };
+      await user.create(workflowActions, { metadata: { name: user.name("again") }, spec });
     }
   }
 
   function next(): void {
-    world.clock.after(dice.withMean(4000), () => {
-      archive.isDown = world.faults.active && dice.chance(0.2);
-      if (world.faults.active) void act().then(next);
+    cluster.clock.after(random.withMean(4000), () => {
+      archive.isDown = cluster.faults.active && random.chance(0.2);
+      if (cluster.faults.active) void act().then(next);
     });
   }
   next();

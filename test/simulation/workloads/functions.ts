@@ -5,8 +5,8 @@ import { functions, runs, runtimes } from "#api/resources.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { timestamp } from "#util/time.ts";
-import type { World } from "../world.ts";
-import { Person } from "./person.ts";
+import type { SimulatedCluster } from "../world.ts";
+import { SimulatedUser } from "./person.ts";
 import { changePool, createClaim, createPool, scalePool } from "./pools.ts";
 
 const runtime = "large";
@@ -14,7 +14,15 @@ const names = ["alpha", "beta"];
 const meanPauseMs = 3000;
 
 /** The user actions, with their relative frequencies. */
-const deeds = { deploy: 8, scale: 3, call: 6, delete: 1, deleteReplica: 1, changePool: 1.5, scalePool: 1 } as const;
+const operationWeights = {
+  deploy: 8,
+  scale: 3,
+  call: 6,
+  delete: 1,
+  deleteReplica: 1,
+  changePool: 1.5,
+  scalePool: 1,
+} as const;
 
 /** Returns a template whose replicas load in the given time. Without a time, they fail to load. */
 export function templateOf(runtime: string, version: string, loadMs?: number): FunctionTemplate {
@@ -24,7 +32,7 @@ export function templateOf(runtime: string, version: string, loadMs?: number): F
 }
 
 /** Reports calls in flight by Function UID, as a router does. */
-export async function reportCalls({ user, clock }: World, calls: Record<string, number>): Promise<void> {
+export async function reportCalls({ user, clock }: SimulatedCluster, calls: Record<string, number>): Promise<void> {
   const data = { router: JSON.stringify({ time: timestamp(clock.now()), calls }) };
   try {
     await user.of(configMaps).create({ metadata: demandRef(), data });
@@ -36,73 +44,73 @@ export async function reportCalls({ user, clock }: World, calls: Record<string, 
 
 /** Simulates the users who deploy, scale and call Functions. */
 export class FunctionWorkload {
-  readonly #person: Person;
+  readonly #user: SimulatedUser;
   readonly #limit: number;
   done = 0;
 
   /** @param limit the number of actions after which the users stop, used to shrink a failing seed */
-  constructor(world: World, limit: number) {
-    this.#person = new Person(world, "function users");
+  constructor(cluster: SimulatedCluster, limit: number) {
+    this.#user = new SimulatedUser(cluster, "function users");
     this.#limit = limit;
   }
 
   async begin(): Promise<void> {
-    await createClaim(this.#person);
-    await createPool(this.#person, runtime);
+    await createClaim(this.#user);
+    await createPool(this.#user, runtime);
     for (const name of names) await this.#deploy(name);
     this.#next();
   }
 
   /** Gives the Runtime enough Pods for all replicas. */
   async end(): Promise<void> {
-    await this.#person.patch(runtimes, runtime, { spec: { replicas: 3 } });
+    await this.#user.patch(runtimes, runtime, { spec: { replicas: 3 } });
   }
 
   #next(): void {
-    const { world, dice } = this.#person;
-    world.clock.after(dice.withMean(meanPauseMs), () => {
-      if (!world.faults.active || this.done >= this.#limit) return;
+    const { cluster, random } = this.#user;
+    cluster.clock.after(random.withMean(meanPauseMs), () => {
+      if (!cluster.faults.active || this.done >= this.#limit) return;
       this.done++;
-      void this.#do(dice.weighted(deeds), dice.pick(names)).then(() => this.#next());
+      void this.#perform(random.weighted(operationWeights), random.pick(names)).then(() => this.#next());
     });
   }
 
-  async #do(deed: keyof typeof deeds, name: string): Promise<void> {
-    const person = this.#person;
-    const { world, dice } = person;
-    switch (deed) {
+  async #perform(operation: keyof typeof operationWeights, name: string): Promise<void> {
+    const user = this.#user;
+    const { cluster, random } = user;
+    switch (operation) {
       case "deploy":
         return this.#deploy(name);
       case "scale":
-        return person.patch(functions, name, { spec: { replicas: dice.int(0, 3) } });
+        return user.patch(functions, name, { spec: { replicas: random.int(0, 3) } });
       case "call":
         return reportCalls(
-          world,
-          Object.fromEntries(world.objects(functions).map((one) => [one.metadata.uid, dice.int(0, 12)])),
+          cluster,
+          Object.fromEntries(cluster.objects(functions).map((one) => [one.metadata.uid, random.int(0, 12)])),
         );
       case "delete":
-        return person.delete(functions, name);
+        return user.delete(functions, name);
       case "deleteReplica": {
-        const replica = person.any(runs, ({ metadata }) => metadata.labels?.[labels.function] === name);
-        return replica && person.delete(runs, replica.metadata.name);
+        const replica = user.any(runs, ({ metadata }) => metadata.labels?.[labels.function] === name);
+        return replica && user.delete(runs, replica.metadata.name);
       }
       case "changePool":
-        return changePool(person);
+        return changePool(user);
       case "scalePool":
-        return scalePool(person);
+        return scalePool(user);
       default:
-        deed satisfies never;
+        operation satisfies never;
     }
   }
 
   /** There are few versions, so that some deployments are rollbacks. Version 0 is broken. */
   async #deploy(name: string): Promise<void> {
-    const { world, dice } = this.#person;
-    const version = dice.int(0, 4);
+    const { cluster, random } = this.#user;
+    const version = random.int(0, 4);
     const template = templateOf(runtime, `version ${version}`, version === 0 ? undefined : version * 500);
-    if (world.object(functions, name) !== undefined) return this.#person.patch(functions, name, { spec: { template } });
+    if (cluster.object(functions, name) !== undefined) return this.#user.patch(functions, name, { spec: { template } });
     const size: Partial<FunctionSpec> =
       name === "alpha" ? { replicas: 2 } : { replicas: 0, autoscaling: { maxReplicas: 3, idleTimeout: "10s" } };
-    return this.#person.create(functions, { metadata: { name }, spec: { ...size, revisionHistoryLimit: 1, template } });
+    return this.#user.create(functions, { metadata: { name }, spec: { ...size, revisionHistoryLimit: 1, template } });
   }
 }

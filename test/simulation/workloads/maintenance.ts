@@ -3,32 +3,32 @@ import { runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { sleep } from "#system/ports.ts";
 import type { Nodes } from "../nodes.ts";
-import type { World } from "../world.ts";
-import { Person } from "./person.ts";
+import type { SimulatedCluster } from "../world.ts";
+import { SimulatedUser } from "./person.ts";
 import { poolNames, pools } from "./pools.ts";
 
 /** Turns on saving, and keeps deleting Pods with notice and draining their nodes. */
-export async function useSaving(world: World, nodes: Nodes): Promise<void> {
-  const person = new Person(world, "maintenance");
-  const { dice } = person;
+export async function useSaving(cluster: SimulatedCluster, nodes: Nodes): Promise<void> {
+  const user = new SimulatedUser(cluster, "maintenance");
+  const { random } = user;
   for (const name of poolNames.filter((name) => pools[name].store))
-    await person.patch(runtimes, name, { spec: { saveWorkspaces: true } });
+    await user.patch(runtimes, name, { spec: { saveWorkspaces: true } });
 
   /** Some drains are abandoned before they evict a Pod. */
   async function drain(node: string): Promise<void> {
     if (!(await nodes.cordon(node))) return;
-    await sleep(world.clock, dice.int(1000, 40_000));
-    const evicted = dice.chance(0.7) ? world.objects(pods).filter(({ spec }) => spec.nodeName === node) : [];
-    for (const { metadata } of evicted) await person.delete(pods, metadata.name);
+    await sleep(cluster.clock, random.int(1000, 40_000));
+    const evicted = random.chance(0.7) ? cluster.objects(pods).filter(({ spec }) => spec.nodeName === node) : [];
+    for (const { metadata } of evicted) await user.delete(pods, metadata.name);
     await nodes.uncordon(node);
   }
 
   function disrupt(): void {
-    if (!world.faults.active) return;
-    const pod = person.any(pods, ({ metadata }) => metadata.deletionTimestamp === undefined);
-    if (pod?.spec.nodeName !== undefined && dice.chance(0.5)) void drain(pod.spec.nodeName);
-    else if (pod !== undefined) void person.delete(pods, pod.metadata.name);
-    world.clock.after(dice.withMean(8000), disrupt);
+    if (!cluster.faults.active) return;
+    const pod = user.any(pods, ({ metadata }) => metadata.deletionTimestamp === undefined);
+    if (pod?.spec.nodeName !== undefined && random.chance(0.5)) void drain(pod.spec.nodeName);
+    else if (pod !== undefined) void user.delete(pods, pod.metadata.name);
+    cluster.clock.after(random.withMean(8000), disrupt);
   }
   disrupt();
 }
@@ -41,15 +41,15 @@ const steps = [
 ];
 
 /** Adds a job with a gate, and leaves all gates unanswered until their jobs have released their Pods. */
-export async function neglectGates(
-  world: World,
+export async function leaveGatesWaiting(
+  cluster: SimulatedCluster,
   runtime: string,
   elapse: (ms: number) => Promise<void>,
 ): Promise<void> {
-  const person = new Person(world, "long gates");
+  const user = new SimulatedUser(cluster, "long gates");
   const metadata = { name: "release" };
-  await person.create(workflowRuns, { metadata, spec: { jobs: { deploy: { "runs-on": runtime, steps } } } });
+  await user.create(workflowRuns, { metadata, spec: { jobs: { deploy: { "runs-on": runtime, steps } } } });
   await elapse(12 * 60_000);
-  const action = person.dice.pick(["Resume", "Stop"]);
-  await person.create(workflowActions, { metadata, spec: { workflowRef: metadata, action } });
+  const action = user.random.pick(["Resume", "Stop"]);
+  await user.create(workflowActions, { metadata, spec: { workflowRef: metadata, action } });
 }

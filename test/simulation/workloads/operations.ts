@@ -1,26 +1,41 @@
-import type { World } from "../world.ts";
-import { answerGate, askMuch, askOnce, changeSpec, deleteAction, resumeAll, retryRun } from "./actions.ts";
-import { Person } from "./person.ts";
+import type { SimulatedCluster } from "../world.ts";
+import {
+  answerGate,
+  changeSpec,
+  createAction,
+  createActionBurst,
+  deleteAction,
+  resumeAll,
+  retryRun,
+} from "./actions.ts";
+import { SimulatedUser } from "./person.ts";
 
 /** Mean milliseconds between two user actions. */
 const meanPauseMs = 2000;
 
 /** The operations on existing runs, with their relative frequencies. */
-const deeds = { askOnce: 14, askMuch: 3, answerGate: 16, retryRun: 8, changeSpec: 1.5, deleteAction: 1.5 } as const;
+const operationWeights = {
+  createAction: 14,
+  createActionBurst: 3,
+  answerGate: 16,
+  retryRun: 8,
+  changeSpec: 1.5,
+  deleteAction: 1.5,
+} as const;
 
-const work = { answerGate, retryRun, askOnce, askMuch, changeSpec, deleteAction };
+const work = { answerGate, retryRun, createAction, createActionBurst, changeSpec, deleteAction };
 
 /** Simulates users who suspend, resume, stop and retry other users' runs. */
 export class Operations {
-  readonly #world: World;
-  readonly #person: Person;
+  readonly #cluster: SimulatedCluster;
+  readonly #user: SimulatedUser;
   readonly #limit: number;
   #done = 0;
 
   /** @param limit the number of actions after which the users stop */
-  constructor(world: World, limit: number) {
-    this.#world = world;
-    this.#person = new Person(world, "operators");
+  constructor(cluster: SimulatedCluster, limit: number) {
+    this.#cluster = cluster;
+    this.#user = new SimulatedUser(cluster, "operators");
     this.#limit = limit;
   }
 
@@ -29,16 +44,16 @@ export class Operations {
   }
 
   begin(): void {
-    const { clock, faults } = this.#world;
-    clock.after(this.#person.dice.withMean(meanPauseMs), () => {
+    const { clock, faults } = this.#cluster;
+    clock.after(this.#user.random.withMean(meanPauseMs), () => {
       if (!faults.active || this.#done >= this.#limit) return;
       this.#done++;
-      void work[this.#person.dice.weighted(deeds)](this.#person).then(() => this.begin());
+      void work[this.#user.random.weighted(operationWeights)](this.#user).then(() => this.begin());
     });
   }
 
-  /** Resumes most of the work that is waiting for a person. */
+  /** Resumes most of the work that is waiting for a user. */
   async end(): Promise<void> {
-    await resumeAll(this.#person);
+    await resumeAll(this.#user);
   }
 }

@@ -1,18 +1,18 @@
 import type { KubeObject, New } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound, StatusError } from "#kube/transport.ts";
-import type { Dice } from "../dice.ts";
-import { namespace, type World } from "../world.ts";
+import type { RandomStream } from "../dice.ts";
+import { namespace, type SimulatedCluster } from "../world.ts";
 
 /** A simulated user who creates, changes and deletes objects, and tolerates losing races. */
-export class Person {
-  readonly world: World;
-  readonly dice: Dice;
+export class SimulatedUser {
+  readonly cluster: SimulatedCluster;
+  readonly random: RandomStream;
   #count = 0;
 
-  constructor(world: World, purpose: string) {
-    this.world = world;
-    this.dice = world.faults.dice(purpose);
+  constructor(cluster: SimulatedCluster, purpose: string) {
+    this.cluster = cluster;
+    this.random = cluster.faults.random(purpose);
   }
 
   /** Returns a unique name. */
@@ -21,41 +21,41 @@ export class Person {
   }
 
   async create<T extends KubeObject>(kind: ResourceType<T>, object: New<NoInfer<T>>): Promise<void> {
-    const of = kind.kind === "WorkflowAction" ? ` ${JSON.stringify("spec" in object ? object.spec : {})}` : "";
-    await this.#tried(`creates ${kind.kind} ${object.metadata.name}${of}`, async () => {
-      await this.world.user.of(kind).create({ ...object, metadata: { ...object.metadata, namespace } });
+    const details = kind.kind === "WorkflowAction" ? ` ${JSON.stringify("spec" in object ? object.spec : {})}` : "";
+    await this.#attempt(`creates ${kind.kind} ${object.metadata.name}${details}`, async () => {
+      await this.cluster.user.of(kind).create({ ...object, metadata: { ...object.metadata, namespace } });
     });
   }
 
   async patch<T extends KubeObject>(kind: ResourceType<T>, name: string, patch: unknown): Promise<void> {
-    await this.#tried(`patches ${kind.kind} ${name}`, async () => {
-      await this.world.user.of(kind).patch({ name, namespace }, patch);
+    await this.#attempt(`patches ${kind.kind} ${name}`, async () => {
+      await this.cluster.user.of(kind).patch({ name, namespace }, patch);
     });
   }
 
   async delete<T extends KubeObject>(kind: ResourceType<T>, name: string): Promise<void> {
-    this.world.deletedByUser.add(name);
-    await this.#tried(`deletes ${kind.kind} ${name}`, () => this.world.user.of(kind).delete({ name, namespace }));
+    this.cluster.deletedByUser.add(name);
+    await this.#attempt(`deletes ${kind.kind} ${name}`, () => this.cluster.user.of(kind).delete({ name, namespace }));
   }
 
   /** Picks a random object of the kind. */
   any<T extends KubeObject>(kind: ResourceType<T>, where: (object: T) => boolean = () => true): T | undefined {
-    const all = this.world.objects(kind).filter(where);
-    return all.length === 0 ? undefined : this.dice.pick(all);
+    const candidates = this.cluster.objects(kind).filter(where);
+    return candidates.length === 0 ? undefined : this.random.pick(candidates);
   }
 
-  async #tried(what: string, deed: () => Promise<void>): Promise<void> {
-    this.world.trace.add(`somebody ${what}`);
+  async #attempt(description: string, operation: () => Promise<void>): Promise<void> {
+    this.cluster.trace.add(`somebody ${description}`);
     try {
-      await deed();
+      await operation();
     } catch (error) {
       // Admission correctly rejects (422) a reference to a workspace or Workflow that was just deleted.
-      const refused =
+      const rejected =
         error instanceof StatusError &&
         error.code === 422 &&
         /spec\.((workspace|workflowRef)\.name|jobs\.\S+\.uses)/.test(error.message);
-      if (refused || isNotFound(error) || isConflict(error)) return;
-      this.world.report("what people ask for is accepted", what, String(error));
+      if (rejected || isNotFound(error) || isConflict(error)) return;
+      this.cluster.report("user requests are accepted", description, String(error));
     }
   }
 }

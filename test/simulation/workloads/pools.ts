@@ -1,7 +1,7 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import type { Person } from "./person.ts";
+import type { SimulatedUser } from "./person.ts";
 
 /** The pools of the simulation: two that share an artifact store, and one without. */
 export const pools = {
@@ -30,61 +30,65 @@ function specOf(name: PoolName, drainSeconds: number): RuntimeSpec {
   };
 }
 
-export async function createClaim(person: Person, name = claimName): Promise<void> {
+export async function createClaim(user: SimulatedUser, name = claimName): Promise<void> {
   const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
-  await person.create(persistentVolumeClaims, { metadata: { name }, spec });
+  await user.create(persistentVolumeClaims, { metadata: { name }, spec });
 }
 
-export async function createPool(person: Person, name: PoolName, autoscaling = false): Promise<void> {
-  const { dice } = person;
-  const spec = specOf(name, dice.int(5, 40));
+export async function createPool(user: SimulatedUser, name: PoolName, autoscaling = false): Promise<void> {
+  const { random } = user;
+  const spec = specOf(name, random.int(5, 40));
   // Without `minReplicas`, changes to `replicas` move the minimum.
   const scaled = autoscaling && {
     replicas: 0,
-    autoscaling: { maxReplicas: dice.int(3, 5), spareSlots: dice.pick([0, 0, 1]), idleTimeout: `${dice.int(1, 8)}s` },
+    autoscaling: {
+      maxReplicas: random.int(3, 5),
+      spareSlots: random.pick([0, 0, 1]),
+      idleTimeout: `${random.int(1, 8)}s`,
+    },
   };
-  await person.create(runtimes, { metadata: { name }, spec: { ...spec, ...scaled } });
+  await user.create(runtimes, { metadata: { name }, spec: { ...spec, ...scaled } });
 }
 
 /** Changes the number of Pods, possibly to zero. */
-export async function scalePool(person: Person): Promise<void> {
-  const runtime = person.any(runtimes);
+export async function scalePool(user: SimulatedUser): Promise<void> {
+  const runtime = user.any(runtimes);
   if (runtime === undefined) return;
-  await person.patch(runtimes, runtime.metadata.name, { spec: { replicas: person.dice.int(0, 3) } });
+  await user.patch(runtimes, runtime.metadata.name, { spec: { replicas: user.random.int(0, 3) } });
 }
 
 /** Changes the template, which replaces all Pods. */
-export async function changePool(person: Person): Promise<void> {
-  const runtime = person.any(runtimes);
+export async function changePool(user: SimulatedUser): Promise<void> {
+  const runtime = user.any(runtimes);
   if (runtime === undefined) return;
-  const container = { name: "runtime", image: `bash:${person.name("5")}` };
-  await person.patch(runtimes, runtime.metadata.name, { spec: { template: { spec: { containers: [container] } } } });
+  const container = { name: "runtime", image: `bash:${user.name("5")}` };
+  await user.patch(runtimes, runtime.metadata.name, { spec: { template: { spec: { containers: [container] } } } });
 }
 
 /** Adds, changes or removes the artifact store, so that the Pods have different stores until the rollout ends. */
-export async function changeStore(person: Person, name: PoolName): Promise<void> {
-  const artifactStore = person.dice.pick([storeIn(claimName), storeIn(otherClaimName), null]);
-  await person.patch(runtimes, name, { spec: { artifactStore } });
+export async function changeStore(user: SimulatedUser, name: PoolName): Promise<void> {
+  const artifactStore = user.random.pick([storeIn(claimName), storeIn(otherClaimName), null]);
+  await user.patch(runtimes, name, { spec: { artifactStore } });
 }
 
 /** Changes the capacity of each Pod, which replaces all Pods. */
-export async function resizePool(person: Person): Promise<void> {
-  const runtime = person.any(runtimes);
+export async function resizePool(user: SimulatedUser): Promise<void> {
+  const runtime = user.any(runtimes);
   if (runtime === undefined) return;
-  const resources = { runs: person.dice.int(1, 4) };
-  await person.patch(runtimes, runtime.metadata.name, { spec: { capacity: { resources } } });
+  const resources = { runs: user.random.int(1, 4) };
+  await user.patch(runtimes, runtime.metadata.name, { spec: { capacity: { resources } } });
 }
 
 /** Deletes or recreates the one pool that no workflow needs for artifacts. */
-export async function togglePool(person: Person): Promise<void> {
-  if (person.world.object(runtimes, "bare") === undefined) await createPool(person, "bare");
-  else await person.delete(runtimes, "bare");
+export async function togglePool(user: SimulatedUser): Promise<void> {
+  if (user.cluster.object(runtimes, "bare") === undefined) await createPool(user, "bare");
+  else await user.delete(runtimes, "bare");
 }
 
 /** At the end, usually gives every existing pool at least one Pod. */
-export async function reopenPools(person: Person): Promise<void> {
-  for (const { metadata, spec } of person.world.objects(runtimes)) {
-    if (spec.replicas === 0 && person.dice.chance(0.7))
-      await person.patch(runtimes, metadata.name, { spec: { replicas: 1 } });
+export async function reopenPools(user: SimulatedUser): Promise<void> {
+  for (const { metadata, spec } of user.cluster.objects(runtimes)) {
+    if (spec.replicas === 0 && user.random.chance(0.7))
+      await user.patch(runtimes, metadata.name, { spec: { replicas: 1 } });
   }
 }

@@ -5,69 +5,69 @@ import { actions, batches, persistentWorkspaces, runs, workflowRuns, workflows }
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { generateWithCleanup } from "#test/workflows/generator/pipeline.ts";
-import type { Dice } from "../dice.ts";
+import type { RandomStream } from "../dice.ts";
 import { needsOf, ownerOf } from "../guarantees/views.ts";
-import type { Person } from "./person.ts";
+import type { SimulatedUser } from "./person.ts";
 
 const cleanupStep = { id: "cleanup", if: "always()", run: "sim lasts 500" };
 const approvalStep = { id: "approval", suspend: { duration: "2s" } };
 
 /** Starts a generated workflow, after creating the Actions and Workflows that it uses. */
-export async function createWorkflowRun(person: Person, runtimeNames: readonly string[]): Promise<void> {
+export async function createWorkflowRun(user: SimulatedUser, runtimeNames: readonly string[]): Promise<void> {
   // A separate random stream keeps a change to the generator from shifting the other users' actions.
-  const dice = person.world.faults.dice("workflows");
-  const runtimes = [...runtimeNames, ...dice.some(["absent"], 0.03)];
-  const program = generateWithCleanup(dice, person.world.faults.dice("cleanup"), {
-    name: person.name("workflow"),
+  const random = user.cluster.faults.random("workflows");
+  const runtimes = [...runtimeNames, ...random.some(["absent"], 0.03)];
+  const program = generateWithCleanup(random, user.cluster.faults.random("cleanup"), {
+    name: user.name("workflow"),
     runtimes,
     groupPrefix: "shared",
   });
-  // A few members would rarely meet, so every fourth world puts most runs and jobs in two groups, which can deadlock.
-  const grouping = person.world.seed % 4 === 0 ? 0.4 : 0;
+  // A few members would rarely meet, so every fourth simulation puts most runs and jobs in two groups, which can deadlock.
+  const grouping = user.cluster.seed % 4 === 0 ? 0.4 : 0;
   for (const [name, spec] of Object.entries(program.actions)) {
-    const steps = [...spec.steps, ...dice.some([cleanupStep], 0.4)];
-    await person.create(actions, { metadata: { name }, spec: { ...spec, steps } });
+    const steps = [...spec.steps, ...random.some([cleanupStep], 0.4)];
+    await user.create(actions, { metadata: { name }, spec: { ...spec, steps } });
   }
   for (const [name, spec] of Object.entries(program.workflows)) {
-    const jobs = withRequests(person.world.faults.dice("requests"), withHazards(dice, spec.jobs, grouping));
-    const ttl = dice.chance(0.1) && { ttlSecondsAfterFinished: dice.int(0, 40) };
-    await person.create(workflows, {
+    const jobs = withRequests(user.cluster.faults.random("requests"), withHazards(random, spec.jobs, grouping));
+    const ttl = random.chance(0.1) && { ttlSecondsAfterFinished: random.int(0, 40) };
+    await user.create(workflows, {
       metadata: { name },
-      spec: { ...spec, ...ttl, ...randomGroup(dice, grouping / 2), jobs },
+      spec: { ...spec, ...ttl, ...randomGroup(random, grouping / 2), jobs },
     });
   }
   const spec = {
-    ...(dice.chance(0.15) && { timeout: `${dice.int(15, 60)}s` }),
-    ...(dice.chance(0.2) && { ttlSecondsAfterFinished: dice.int(0, 40) }),
-    ...(dice.chance(grouping) && { parallelism: 1 }),
-    ...(dice.chance(0.06) ? { workflowRef: { name: "missing" } } : program.run),
+    ...(random.chance(0.15) && { timeout: `${random.int(15, 60)}s` }),
+    ...(random.chance(0.2) && { ttlSecondsAfterFinished: random.int(0, 40) }),
+    ...(random.chance(grouping) && { parallelism: 1 }),
+    ...(random.chance(0.06) ? { workflowRef: { name: "missing" } } : program.run),
   };
-  await person.create(workflowRuns, { metadata: { name: person.name("flow") }, spec });
+  await user.create(workflowRuns, { metadata: { name: user.name("flow") }, spec });
 }
 
 /** Adds gates, cleanup steps, shared files, contested groups and programs that misbehave. */
-function withHazards(dice: Dice, jobs: WorkflowSpec["jobs"], grouping: number): WorkflowSpec["jobs"] {
+function withHazards(random: RandomStream, jobs: WorkflowSpec["jobs"], grouping: number): WorkflowSpec["jobs"] {
   const extendStep = (step: StepSpec): StepSpec => {
-    if (step.suspend && dice.chance(0.15))
+    if (step.suspend && random.chance(0.15))
       return { ...step, suspend: { approvers: { users: ["alice"] }, ...step.suspend } };
     if (step.run === undefined) return step;
     const failures = [
-      ...dice.some(["sim ignores-sigterm"], 0.1),
-      ...dice.some(["sim killed-by SIGKILL", "sim cannot-start"], 0.01),
+      ...random.some(["sim ignores-sigterm"], 0.1),
+      ...random.some(["sim killed-by SIGKILL", "sim cannot-start"], 0.01),
     ];
     return { ...step, run: [step.run, `sim file ${step.id}.txt was here`, ...failures].join("\n") };
   };
   const needed = Object.values(jobs).flatMap(needsOf);
   const extend = (id: string, job: JobSpec): JobSpec => ({
-    // A retry is most likely to go wrong around a person's decision.
-    ...((job.uses || job.steps?.some(({ suspend }) => suspend)) && dice.chance(0.4) && { retry: { attempts: 2 } }),
+    // A retry is most likely to go wrong around a user's decision.
+    ...((job.uses || job.steps?.some(({ suspend }) => suspend)) && random.chance(0.4) && { retry: { attempts: 2 } }),
     ...job,
-    ...randomGroup(dice, grouping),
+    ...randomGroup(random, grouping),
     ...(job.steps && {
       steps: [
         ...job.steps.map(extendStep),
-        ...dice.some([approvalStep], needed.includes(id) ? 0.4 : 0),
-        ...dice.some([cleanupStep], 0.1),
+        ...random.some([approvalStep], needed.includes(id) ? 0.4 : 0),
+        ...random.some([cleanupStep], 0.1),
       ],
     }),
   });
@@ -75,46 +75,46 @@ function withHazards(dice: Dice, jobs: WorkflowSpec["jobs"], grouping: number): 
 }
 
 /** Lets some jobs on the large Runtime compete for its one GPU per Pod. */
-function withRequests(dice: Dice, jobs: WorkflowSpec["jobs"]): WorkflowSpec["jobs"] {
+function withRequests(random: RandomStream, jobs: WorkflowSpec["jobs"]): WorkflowSpec["jobs"] {
   const extend = (job: JobSpec): JobSpec =>
-    job.steps && job["runs-on"] === "large" && !job.isolation && dice.chance(0.2)
+    job.steps && job["runs-on"] === "large" && !job.isolation && random.chance(0.2)
       ? { ...job, resources: { requests: { gpu: 1 } } }
       : job;
   return Object.fromEntries(Object.entries(jobs).map(([id, job]) => [id, extend(job)]));
 }
 
-function randomGroup(dice: Dice, probability: number): Pick<JobSpec, "concurrency"> {
-  if (!dice.chance(probability)) return {};
-  const policy = dice.pick([{}, { "cancel-in-progress": true }, { queue: "max" }, { limit: 2 }]);
-  return { concurrency: { group: dice.pick(["east", "west"]), ...policy } };
+function randomGroup(random: RandomStream, probability: number): Pick<JobSpec, "concurrency"> {
+  if (!random.chance(probability)) return {};
+  const policy = random.pick([{}, { "cancel-in-progress": true }, { queue: "max" }, { limit: 2 }]);
+  return { concurrency: { group: random.pick(["east", "west"]), ...policy } };
 }
 
 /** Starts another run with the spec of an earlier run, whose Workflow may have been deleted. */
-export async function repeatWorkflowRun(person: Person): Promise<void> {
-  const flow = person.any(workflowRuns, ({ metadata, spec }) => !metadata.ownerReferences && !spec.shutdown);
-  if (flow !== undefined)
-    await person.create(workflowRuns, { metadata: { name: person.name("flow") }, spec: flow.spec });
+export async function repeatWorkflowRun(user: SimulatedUser): Promise<void> {
+  const workflowRun = user.any(workflowRuns, ({ metadata, spec }) => !metadata.ownerReferences && !spec.shutdown);
+  if (workflowRun !== undefined)
+    await user.create(workflowRuns, { metadata: { name: user.name("flow") }, spec: workflowRun.spec });
 }
 
-export async function deleteWorkflowRun(person: Person): Promise<void> {
-  const flow = person.any(workflowRuns, ({ status }) => person.dice.chance(0.7) || hasEnded(status?.phase));
-  if (flow !== undefined) await person.delete(workflowRuns, flow.metadata.name);
+export async function deleteWorkflowRun(user: SimulatedUser): Promise<void> {
+  const workflowRun = user.any(workflowRuns, ({ status }) => user.random.chance(0.7) || hasEnded(status?.phase));
+  if (workflowRun !== undefined) await user.delete(workflowRuns, workflowRun.metadata.name);
 }
 
 /** Deletes a step's Run, a workspace, a Batch or a child run that an unfinished run is using. */
-export async function deleteChild(person: Person): Promise<void> {
-  const kind = person.dice.pick([runs, persistentWorkspaces, batches, workflowRuns]) as ResourceType<KubeObject>;
-  const child = person.any(kind, (object) => {
-    const owner = ownerOf(person.world, object);
+export async function deleteChild(user: SimulatedUser): Promise<void> {
+  const kind = user.random.pick([runs, persistentWorkspaces, batches, workflowRuns]) as ResourceType<KubeObject>;
+  const child = user.any(kind, (object) => {
+    const owner = ownerOf(user.cluster, object);
     const { status } = object as { status?: { completionTime?: string } };
     return owner !== undefined && !hasEnded(owner.status?.phase) && status?.completionTime === undefined;
   });
-  if (child !== undefined) await person.delete(kind, child.metadata.name);
+  if (child !== undefined) await user.delete(kind, child.metadata.name);
 }
 
 /** Deletes a Workflow or an Action. */
-export async function deleteTemplate(person: Person): Promise<void> {
-  const kind = person.dice.pick([workflows, workflows, actions]) as ResourceType<KubeObject>;
-  const template = person.any(kind);
-  if (template !== undefined) await person.delete(kind, template.metadata.name);
+export async function deleteTemplate(user: SimulatedUser): Promise<void> {
+  const kind = user.random.pick([workflows, workflows, actions]) as ResourceType<KubeObject>;
+  const template = user.any(kind);
+  if (template !== undefined) await user.delete(kind, template.metadata.name);
 }

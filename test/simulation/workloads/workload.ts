@@ -1,6 +1,6 @@
 import { runs } from "#api/resources.ts";
-import type { World } from "../world.ts";
-import { Person } from "./person.ts";
+import type { SimulatedCluster } from "../world.ts";
+import { SimulatedUser } from "./person.ts";
 import {
   changePool,
   createClaim,
@@ -18,7 +18,7 @@ import { createWorkflowRun, deleteChild, deleteTemplate, deleteWorkflowRun, repe
 const meanPauseMs = 2000;
 
 /** The user actions, with their relative frequencies. */
-const deeds = {
+const operationWeights = {
   createRun: 30,
   createRuns: 2,
   createWorkspace: 6,
@@ -36,19 +36,19 @@ const deeds = {
   resizePool: 0.3,
   togglePool: 0.5,
 } as const;
-type Deed = keyof typeof deeds;
+type Operation = keyof typeof operationWeights;
 
 /** Simulates the users of a cluster. */
 export class Workload {
-  readonly #world: World;
-  readonly #person: Person;
+  readonly #cluster: SimulatedCluster;
+  readonly #user: SimulatedUser;
   readonly #limit: number;
   #done = 0;
 
   /** @param limit the number of actions after which the users stop, used to shrink a failing seed */
-  constructor(world: World, limit: number) {
-    this.#world = world;
-    this.#person = new Person(world, "people");
+  constructor(cluster: SimulatedCluster, limit: number) {
+    this.#cluster = cluster;
+    this.#user = new SimulatedUser(cluster, "people");
     this.#limit = limit;
   }
 
@@ -58,69 +58,69 @@ export class Workload {
 
   /** Creates the pools and some initial work. */
   async begin(autoscaling: boolean): Promise<void> {
-    await createClaim(this.#person);
-    for (const name of poolNames) await createPool(this.#person, name, autoscaling);
-    await createWorkspace(this.#person, poolNames);
-    await createWorkflowRun(this.#person, poolNames);
+    await createClaim(this.#user);
+    for (const name of poolNames) await createPool(this.#user, name, autoscaling);
+    await createWorkspace(this.#user, poolNames);
+    await createWorkflowRun(this.#user, poolNames);
     this.#next();
   }
 
   /** Reopens everything that is closed, so that waiting work can continue. */
   async end(): Promise<void> {
-    await reopenPools(this.#person);
+    await reopenPools(this.#user);
   }
 
   #next(): void {
-    const { clock, faults } = this.#world;
-    clock.after(this.#person.dice.withMean(meanPauseMs), () => {
+    const { clock, faults } = this.#cluster;
+    clock.after(this.#user.random.withMean(meanPauseMs), () => {
       if (!faults.active || this.#done >= this.#limit) return;
       this.#done++;
-      void this.#do(this.#person.dice.weighted(deeds)).then(() => this.#next());
+      void this.#perform(this.#user.random.weighted(operationWeights)).then(() => this.#next());
     });
   }
 
-  async #do(deed: Deed): Promise<void> {
-    const person = this.#person;
-    switch (deed) {
+  async #perform(operation: Operation): Promise<void> {
+    const user = this.#user;
+    switch (operation) {
       case "createRun":
-        return createRun(person, poolNames);
+        return createRun(user, poolNames);
       case "createRuns":
-        for (let count = person.dice.int(3, 12); count > 0; count--) await createRun(person, poolNames);
+        for (let count = user.random.int(3, 12); count > 0; count--) await createRun(user, poolNames);
         return;
       case "createWorkspace":
-        return createWorkspace(person, poolNames);
+        return createWorkspace(user, poolNames);
       case "repeatWorkflowRun":
-        return repeatWorkflowRun(person);
+        return repeatWorkflowRun(user);
       case "createWorkflowRun":
-        return createWorkflowRun(person, poolNames);
+        return createWorkflowRun(user, poolNames);
       case "cancelRun":
-        return cancelRun(person);
+        return cancelRun(user);
       case "deleteRun":
-        return deleteRun(person);
+        return deleteRun(user);
       case "touchRun": {
         // Another user's write between a read and a write causes conflicts.
-        const run = person.any(runs);
+        const run = user.any(runs);
         if (run === undefined) return;
-        return person.patch(runs, run.metadata.name, { metadata: { annotations: { touched: person.name("by") } } });
+        return user.patch(runs, run.metadata.name, { metadata: { annotations: { touched: user.name("by") } } });
       }
       case "deleteWorkspace":
-        return deleteWorkspace(person);
+        return deleteWorkspace(user);
       case "deleteWorkflowRun":
-        return deleteWorkflowRun(person);
+        return deleteWorkflowRun(user);
       case "deleteChild":
-        return deleteChild(person);
+        return deleteChild(user);
       case "deleteTemplate":
-        return deleteTemplate(person);
+        return deleteTemplate(user);
       case "scalePool":
-        return scalePool(person);
+        return scalePool(user);
       case "changePool":
-        return changePool(person);
+        return changePool(user);
       case "resizePool":
-        return resizePool(person);
+        return resizePool(user);
       case "togglePool":
-        return togglePool(person);
+        return togglePool(user);
       default:
-        deed satisfies never;
+        operation satisfies never;
     }
   }
 }

@@ -13,7 +13,7 @@ export interface S3Request {
   readonly body: Buffer;
 }
 
-export interface S3Answer {
+export interface S3Response {
   readonly code: number;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Buffer;
@@ -31,7 +31,7 @@ const xml = (name: string, members: object, inner = "") =>
 const hash = (algorithm: string, bytes: Buffer, as: "hex" | "base64") => createHash(algorithm).update(bytes).digest(as);
 const etagOf = (bytes: Buffer) => `"${hash("md5", bytes, "hex")}"`;
 
-export const refusal = (code: number, name: string, message = name): S3Answer => ({
+export const refusal = (code: number, name: string, message = name): S3Response => ({
   code,
   body: xml("Error", { Code: name, Message: message }),
 });
@@ -50,7 +50,7 @@ export class S3Objects {
   readonly uploads = new Map<string, { readonly key: string; readonly parts: Buffer[] }>();
   #ids = 0;
 
-  answer(request: S3Request): S3Answer {
+  answer(request: S3Request): S3Response {
     const { operation, key, query, headers, body } = request;
     const isWhole =
       headers["x-amz-content-sha256"] === hash("sha256", body, "hex") ||
@@ -80,7 +80,7 @@ export class S3Objects {
     }
   }
 
-  #get({ key, headers }: S3Request): S3Answer {
+  #get({ key, headers }: S3Request): S3Response {
     const object = this.objects.get(key);
     if (object === undefined) return refusal(404, "NoSuchKey");
     const etag = etagOf(object);
@@ -90,7 +90,7 @@ export class S3Objects {
     return { code: 206, headers: { etag }, body: object.subarray(Number(first), Number(last) + 1) };
   }
 
-  #list(prefix: string, after: string): S3Answer {
+  #list(prefix: string, after: string): S3Response {
     const all = [...this.objects]
       .filter(([key]) => key.startsWith(prefix) && key > after)
       .sort(([a], [b]) => (a < b ? -1 : 1));
@@ -102,7 +102,7 @@ export class S3Objects {
     return { code: 200, body: xml("ListBucketResult", more, contents.join("")) };
   }
 
-  #inParts({ operation, key, query, body }: S3Request): S3Answer {
+  #inParts({ operation, key, query, body }: S3Request): S3Response {
     if (operation === "ListMultipartUploads") {
       const open = [...this.uploads].filter(([, upload]) => upload.key.startsWith(query.get("prefix") ?? ""));
       const listed = open.map(([id, upload]) =>

@@ -4,13 +4,13 @@ import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import type { KeyPair } from "#process/http-server.ts";
-import { operationOf, type S3Answer, S3Objects, type S3Request } from "./objects.ts";
+import { operationOf, S3Objects, type S3Request, type S3Response } from "./objects.ts";
 
 /**
  * A fault is a different response, a reset before the body is read, no response, a response that stalls halfway, or a corrupted
  * request byte.
  */
-export type S3Fault = S3Answer | "reset" | "stall" | "half" | "damage";
+export type S3Fault = S3Response | "reset" | "stall" | "half" | "damage";
 
 /** A local S3 server with scripted failures. */
 export class ScriptedS3 extends S3Objects implements AsyncDisposable {

@@ -1,5 +1,5 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 import type { Scope } from "./scope.ts";
 
 /** Every generated Workflow and Action declares these inputs. */
@@ -17,13 +17,13 @@ export const inputScope: Scope = {
 };
 
 /** Generates values for some of the declared inputs. */
-export function generateInputs(dice: Dice): Record<string, string | number | boolean> {
+export function generateInputs(random: RandomStream): Record<string, string | number | boolean> {
   const values = {
-    text: dice.pick(["red", "green", "blue"]),
-    flag: dice.chance(0.3),
-    count: dice.int(1, 3),
-    target: dice.pick(["test", "live", "live"]),
-    list: dice.pick(["[]", "[2]", "[2,1]", "[3,1]", "[1,2,3]"]),
+    text: random.pick(["red", "green", "blue"]),
+    flag: random.chance(0.3),
+    count: random.int(1, 3),
+    target: random.pick(["test", "live", "live"]),
+    list: random.pick(["[]", "[2]", "[2,1]", "[3,1]", "[1,2,3]"]),
   };
-  return Object.fromEntries(dice.some(Object.entries(values), 0.35));
+  return Object.fromEntries(random.some(Object.entries(values), 0.35));
 }

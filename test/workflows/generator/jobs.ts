@@ -1,5 +1,5 @@
 import type { JobSpec } from "#api/kinds/job.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 import { generateInputs, inputScope } from "./inputs.ts";
 import {
   embed,
@@ -52,10 +52,10 @@ const matrixScope: Scope = {
 };
 
 export function generateJobs(context: GeneratorContext, owner: JobOwner): GeneratedJob[] {
-  const { dice } = context;
+  const { random } = context;
   const jobs: GeneratedJob[] = [];
-  for (const id of ["a", "b", "c", "d"].slice(0, owner.depth === 0 ? dice.int(2, 4) : dice.int(1, 2))) {
-    jobs.push(generateJob(context, owner, id, dice.some(jobs, 0.5)));
+  for (const id of ["a", "b", "c", "d"].slice(0, owner.depth === 0 ? random.int(2, 4) : random.int(1, 2))) {
+    jobs.push(generateJob(context, owner, id, random.some(jobs, 0.5)));
   }
   return jobs;
 }
@@ -66,15 +66,15 @@ function generateJob(
   id: string,
   needs: readonly GeneratedJob[],
 ): GeneratedJob {
-  const { dice, wants } = context;
+  const { random, wants } = context;
   // Some jobs read no input, so that a Retry with other inputs has results to keep.
   const outer = mergeScopes(
     runScope,
-    ...(owner.hasInputs && dice.chance(0.6) ? [inputScope] : []),
+    ...(owner.hasInputs && random.chance(0.6) ? [inputScope] : []),
     ...needs.map(scopeOf),
   );
-  const isMatrix = dice.chance(owner.depth === 0 ? 0.22 : 0.08);
-  const isCall = owner.depth < maxDepth && dice.chance(singleFilesOf(needs).length > 0 ? 0.3 : 0.13);
+  const isMatrix = random.chance(owner.depth === 0 ? 0.22 : 0.08);
+  const isCall = owner.depth < maxDepth && random.chance(singleFilesOf(needs).length > 0 ? 0.3 : 0.13);
   const scope = isMatrix ? mergeScopes(outer, matrixScope) : outer;
   const generate = isCall ? generateCall : wants("batch", 0.07) ? generateBatch : generateStepsJob;
   const job = generate(context, { id, owner, needs, scope, isMatrix });
@@ -82,13 +82,13 @@ function generateJob(
   const tests = outer.tests.map((test) => (isMatrix && runScope.tests.includes(test) ? "true" : test));
   const spec: JobSpec = {
     ...(needs.length > 0 && { needs: needs.map((need) => need.id) }),
-    ...(dice.chance(needs.length > 0 ? 0.5 : 0.12) && { if: generateCondition(dice, { ...outer, tests }) }),
-    ...(isMatrix && { strategy: generateStrategy(dice, owner, needs) }),
-    ...(dice.chance(0.2) && generateRetryPolicy(dice, job.spec.batch ? "batch" : "job")),
-    ...(dice.chance(0.12) && generateTolerance(dice, scope)),
+    ...(random.chance(needs.length > 0 ? 0.5 : 0.12) && { if: generateCondition(random, { ...outer, tests }) }),
+    ...(isMatrix && { strategy: generateStrategy(random, owner, needs) }),
+    ...(random.chance(0.2) && generateRetryPolicy(random, job.spec.batch ? "batch" : "job")),
+    ...(random.chance(0.12) && generateTolerance(random, scope)),
     // A caller that shared a group with the jobs that it calls would wait for itself.
     ...(wants("concurrency", owner.grouping) && generateConcurrency(context, isCall ? `calls${owner.depth}` : "jobs")),
-    ...(!isCall && dice.chance(0.08) && generateRequests(dice, scope)),
+    ...(!isCall && random.chance(0.08) && generateRequests(random, scope)),
     ...job.spec,
   };
   const downloads = isMatrix ? job.downloads?.flatMap((download) => [download, gathering(download)]) : undefined;
@@ -96,8 +96,8 @@ function generateJob(
 }
 
 /** The amounts fit on any Runtime, because the interpreter does not model waiting for capacity. A computed amount can be invalid. */
-function generateRequests(dice: Dice, scope: Scope): Pick<JobSpec, "resources"> {
-  const runs = dice.pick([1, embed(`(${dice.pick(scope.tests)}) && '1' || 'many'`)]);
+function generateRequests(random: RandomStream, scope: Scope): Pick<JobSpec, "resources"> {
+  const runs = random.pick([1, embed(`(${random.pick(scope.tests)}) && '1' || 'many'`)]);
   return { resources: { requests: { runs, memory: "0Gi" } } };
 }
 
@@ -119,27 +119,27 @@ const scopeOf = ({ id, output, spec }: GeneratedJob): Scope => ({
 });
 
 function generateStrategy(
-  dice: Dice,
+  random: RandomStream,
   owner: JobOwner,
   needs: readonly GeneratedJob[],
 ): NonNullable<JobSpec["strategy"]> {
   const lists = needs.filter(({ spec }) => spec.outputs?.list).map(({ id }) => `needs.${id}.outputs.list`);
   if (owner.hasInputs) lists.push("inputs.list");
-  const isComputed = lists.length > 0 && dice.chance(0.5);
+  const isComputed = lists.length > 0 && random.chance(0.5);
   const matrix = {
-    size: isComputed ? embed(`fromJSON(${dice.pick(lists)})`) : [1, 2, 3].slice(0, dice.int(2, 3)),
+    size: isComputed ? embed(`fromJSON(${random.pick(lists)})`) : [1, 2, 3].slice(0, random.int(2, 3)),
     // The axes are in alphabetical order, because Kubernetes does not keep the order of keys.
-    ...(dice.chance(0.15) && {
+    ...(random.chance(0.15) && {
       system: ["linux", "mac"],
-      exclude: [dice.pick([{ size: 1, system: "mac" }, { system: "Linux" }])],
+      exclude: [random.pick([{ size: 1, system: "mac" }, { system: "Linux" }])],
     }),
-    ...(dice.chance(0.2) && { include: [dice.pick([{ size: 4 }, { size: 2, extra: "two" }, { extra: "all" }])] }),
+    ...(random.chance(0.2) && { include: [random.pick([{ size: 4 }, { size: 2, extra: "two" }, { extra: "all" }])] }),
   };
   return {
     matrix,
-    ...(isComputed && dice.chance(0.7) && { "allow-empty": true }),
-    ...(dice.chance(0.4) && { "fail-fast": dice.chance(0.2) }),
-    ...(dice.chance(0.3) && { "max-parallel": dice.int(1, 2) }),
+    ...(isComputed && random.chance(0.7) && { "allow-empty": true }),
+    ...(random.chance(0.4) && { "fail-fast": random.chance(0.2) }),
+    ...(random.chance(0.3) && { "max-parallel": random.int(1, 2) }),
   };
 }
 
@@ -153,14 +153,14 @@ export const singleFilesOf = (jobs: readonly GeneratedJob[]): { from: string }[]
 const inputFilesOf = ({ depth }: JobOwner) => (depth > 0 ? [{ from: "inputs.file" }] : []);
 
 function generateCall(
-  { dice, addWorkflow, returningFile }: GeneratorContext,
+  { random, addWorkflow, returningFile }: GeneratorContext,
   { id, owner, needs, scope }: JobPosition,
 ): GeneratedJob {
   const files = [...singleFilesOf(needs), ...inputFilesOf(owner)];
   const inputs = {
-    ...generateInputs(dice),
-    text: generateValue(dice, scope),
-    ...(files.length > 0 && { file: dice.pick(files) }),
+    ...generateInputs(random),
+    text: generateValue(random, scope),
+    ...(files.length > 0 && { file: random.pick(files) }),
   };
   const uses = addWorkflow(owner.depth + 1);
   const downloads = [".result", ""].map((name) => ({ from: `jobs.${id}.artifacts${name}`, path: id }));
@@ -169,7 +169,7 @@ function generateCall(
 
 /** As in test/simulation/item-worker.ts, an item is a duration in milliseconds, and fails if it ends in 7. */
 function generateBatch(
-  { dice, runtimes, wants }: GeneratorContext,
+  { random, runtimes, wants }: GeneratorContext,
   { id, owner, needs, scope }: JobPosition,
 ): GeneratedJob {
   const source = needs.find(({ hasItems }) => hasItems);
@@ -177,19 +177,19 @@ function generateBatch(
     run: 'case "$1" in *7) exit 1 ;; esac',
     ...(source
       ? { itemsFrom: `jobs.${source.id}.artifacts.items` }
-      : dice.pick([{ items: "1\n2" }, { items: "[1,7]" }, { completions: 2 }])),
-    ...(dice.chance(0.3) && { parallelism: 1 }),
-    ...(dice.chance(0.2) && { backoffLimitPerIndex: 1 }),
-    ...(dice.chance(0.2) && { maxFailedIndexes: 1 }),
-    ...(dice.chance(0.2) && { itemTimeout: "1m" }),
+      : random.pick([{ items: "1\n2" }, { items: "[1,7]" }, { completions: 2 }])),
+    ...(random.chance(0.3) && { parallelism: 1 }),
+    ...(random.chance(0.2) && { backoffLimitPerIndex: 1 }),
+    ...(random.chance(0.2) && { maxFailedIndexes: 1 }),
+    ...(random.chance(0.2) && { itemTimeout: "1m" }),
     ...(wants("artifacts", 0.2) && { artifacts: true }),
   };
-  const env = { SAW: `${owner.name}/${id}/batch,${generateValue(dice, scope)}` };
-  return { id, output: dice.pick(["succeeded", "failed"]), spec: { "runs-on": dice.pick(runtimes), env, batch } };
+  const env = { SAW: `${owner.name}/${id}/batch,${generateValue(random, scope)}` };
+  return { id, output: random.pick(["succeeded", "failed"]), spec: { "runs-on": random.pick(runtimes), env, batch } };
 }
 
 function generateStepsJob(context: GeneratorContext, { id, owner, needs, scope, isMatrix }: JobPosition): GeneratedJob {
-  const { dice, runtimes, wants } = context;
+  const { random, runtimes, wants } = context;
   const hasFile = wants("artifacts", owner.depth > 0 ? 0.5 : 0.3);
   const hasItems = !hasFile && !isMatrix && wants("artifacts", 0.15);
   const { steps, output } = generateSteps(context, {
@@ -207,13 +207,13 @@ function generateStepsJob(context: GeneratorContext, { id, owner, needs, scope, 
     ],
   });
   const spec: JobSpec = {
-    "runs-on": dice.pick(runtimes),
-    ...generateEnv(dice, "job", scope),
-    ...(dice.chance(0.15) && generateTimeout(dice)),
+    "runs-on": random.pick(runtimes),
+    ...generateEnv(random, "job", scope),
+    ...(random.chance(0.15) && generateTimeout(random)),
     ...(wants("isolation", 0.04) && { isolation: "Pod" as const }),
     outputs: {
       value: output,
-      ...(dice.chance(0.4) && { list: dice.pick(["[2,1]", "[]", `[${embed("run.attempt")},5]`]) }),
+      ...(random.chance(0.4) && { list: random.pick(["[2,1]", "[]", `[${embed("run.attempt")},5]`]) }),
     },
     steps,
   };

@@ -1,6 +1,6 @@
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 import { declaredInputs, generateInputs, inputScope } from "./inputs.ts";
 import { type GeneratedJob, generateJobs, type JobOwner, singleFilesOf } from "./jobs.ts";
 import { embed, type Feature, type GeneratorContext, generateConcurrency, generateEnv } from "./scope.ts";
@@ -33,19 +33,19 @@ export interface ProgramOptions {
 }
 
 /** Generates a valid program from the keys that affect control flow or data. */
-export function generateProgram(dice: Dice, options: ProgramOptions): Program {
+export function generateProgram(random: RandomStream, options: ProgramOptions): Program {
   const { name, runtimes, groupPrefix = name, approvers = false, without = [] } = options;
   const actions: Record<string, ActionSpec> = {};
   const workflows: Record<string, WorkflowSpec> = {};
   // Groups are concentrated in a few programs, because scattered members would never meet.
-  const grouping = dice.chance(0.2) ? 0.6 : 0;
+  const grouping = random.chance(0.2) ? 0.6 : 0;
   let count = 0;
   const context: GeneratorContext = {
-    dice,
+    random,
     runtimes,
     groupPrefix,
     approvers,
-    wants: (feature, probability) => dice.chance(probability) && !without.includes(feature),
+    wants: (feature, probability) => random.chance(probability) && !without.includes(feature),
     returningFile: new Set(),
     addAction() {
       const action = `${name}-action${++count}`;
@@ -59,34 +59,35 @@ export function generateProgram(dice: Dice, options: ProgramOptions): Program {
     },
   };
   const run: WorkflowRunSpec = {
-    ...(dice.chance(0.15)
+    ...(random.chance(0.15)
       ? { jobs: specsOf(generateJobs(context, { name, depth: 0, grouping, hasInputs: false })) }
-      : { workflowRef: { name: context.addWorkflow(0) }, inputs: { text: "red", ...generateInputs(dice) } }),
-    ...(dice.chance(0.15) && { timeout: `${dice.int(1, 12)}750ms` }),
-    ...(dice.chance(grouping > 0 ? 0.4 : 0.1) && { parallelism: dice.int(1, 2) }),
-    ...(dice.chance(0.04) && { suspend: true }),
+      : { workflowRef: { name: context.addWorkflow(0) }, inputs: { text: "red", ...generateInputs(random) } }),
+    ...(random.chance(0.15) && { timeout: `${random.int(1, 12)}750ms` }),
+    ...(random.chance(grouping > 0 ? 0.4 : 0.1) && { parallelism: random.int(1, 2) }),
+    ...(random.chance(0.04) && { suspend: true }),
   };
-  if (dice.chance(0.5)) run.scheduledTime = "2026-03-01T00:30:00+01:00";
-  for (const workflow of Object.values(workflows)) if (dice.chance(0.1)) workflow.timeout = `${dice.int(1, 12)}250ms`;
+  if (random.chance(0.5)) run.scheduledTime = "2026-03-01T00:30:00+01:00";
+  for (const workflow of Object.values(workflows))
+    if (random.chance(0.1)) workflow.timeout = `${random.int(1, 12)}250ms`;
   return { actions, workflows, run };
 }
 
 const specsOf = (jobs: readonly GeneratedJob[]) => Object.fromEntries(jobs.map(({ id, spec }) => [id, spec]));
 
 function generateWorkflow(context: GeneratorContext, owner: JobOwner): WorkflowSpec {
-  const { dice, wants } = context;
+  const { random, wants } = context;
   const jobs = generateJobs(context, owner);
-  const { id, output } = dice.pick(jobs);
+  const { id, output } = random.pick(jobs);
   const files = singleFilesOf(jobs);
-  const result = owner.depth > 0 && files.length > 0 && dice.pick(files);
+  const result = owner.depth > 0 && files.length > 0 && random.pick(files);
   if (result) context.returningFile.add(owner.name);
   const declarations = {
     inputs: { ...declaredInputs, ...(owner.depth > 0 && { file: { type: "artifact" as const } }) },
     outputs: { value: { value: embed(`jobs.${id}.outputs.${output}`) }, ...(result && { result }) },
   };
   return {
-    ...(dice.chance(0.1) ? { on: { workflow_call: declarations } } : declarations),
-    ...generateEnv(dice, "workflow", inputScope),
+    ...(random.chance(0.1) ? { on: { workflow_call: declarations } } : declarations),
+    ...generateEnv(random, "workflow", inputScope),
     ...(wants("concurrency", owner.grouping) && generateConcurrency(context, `runs${owner.depth}`)),
     jobs: specsOf(jobs),
   };
@@ -103,7 +104,7 @@ function generateAction(context: GeneratorContext, label: string): ActionSpec {
   return {
     inputs: declaredInputs,
     outputs: { value: { value: output } },
-    ...generateEnv(context.dice, "action", inputScope),
+    ...generateEnv(context.random, "action", inputScope),
     steps,
   };
 }

@@ -1,5 +1,5 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 import { generateInputs } from "./inputs.ts";
 
 export type RetrySpec = NonNullable<WorkflowActionSpec["retry"]>;
@@ -21,23 +21,23 @@ const keptWork = {
 };
 
 /** Generates the options of a Retry. Most selectors match a job that failed. */
-export function generateRetry(dice: Dice, { all, failed, hasInputs }: RetryTargets): RetrySpec {
+export function generateRetry(random: RandomStream, { all, failed, hasInputs }: RetryTargets): RetrySpec {
   const options = {
-    ...(hasInputs && dice.chance(0.4) && { inputs: generateInputs(dice) }),
-    ...keptWork[dice.weighted({ items: 2, both: 1, steps: 2, stepsAfterCleanup: 1, nothing: 4 })],
+    ...(hasInputs && random.chance(0.4) && { inputs: generateInputs(random) }),
+    ...keptWork[random.weighted({ items: 2, both: 1, steps: 2, stepsAfterCleanup: 1, nothing: 4 })],
   };
-  if (all.length === 0 || dice.chance(failed.length > 0 ? 0.5 : 0.2)) return options;
-  const id = dice.pick(failed.length > 0 && dice.chance(0.7) ? failed : all);
+  if (all.length === 0 || random.chance(failed.length > 0 ? 0.5 : 0.2)) return options;
+  const id = random.pick(failed.length > 0 && random.chance(0.7) ? failed : all);
   return {
     ...options,
-    nodeFieldSelector: dice.chance(0.1) ? "type=Job" : dice.pick([`name=${id}`, `job=${id.split(".")[0]}`]),
-    ...(dice.chance(failed.includes(id) ? 0.5 : 0.9) && { restartSuccessful: true }),
+    nodeFieldSelector: random.chance(0.1) ? "type=Job" : random.pick([`name=${id}`, `job=${id.split(".")[0]}`]),
+    ...(random.chance(failed.includes(id) ? 0.5 : 0.9) && { restartSuccessful: true }),
   };
 }
 
 /** Generates a Skip of a job or an instance. Most Skips supply the declared outputs, with a value that can also be a matrix. */
-export function generateSkip(dice: Dice, id: string, outputs: readonly string[]): SkipSpec {
-  const supplied = dice.chance(id.includes(".") ? 0.5 : 0.9) ? outputs : [];
+export function generateSkip(random: RandomStream, id: string, outputs: readonly string[]): SkipSpec {
+  const supplied = random.chance(id.includes(".") ? 0.5 : 0.9) ? outputs : [];
   return {
     nodeFieldSelector: `name=${id}`,
     outputParameters: Object.fromEntries(supplied.map((name) => [name, "[7]"])),

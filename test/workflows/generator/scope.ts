@@ -1,12 +1,12 @@
 import type { JobSpec } from "#api/kinds/job.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 
 /** Features that not every test environment can run. Long steps outlast the five minutes for cleanup. */
 export type Feature = "isolation" | "batch" | "artifacts" | "concurrency" | "longSteps";
 
 /** What all parts of one generated program share. */
 export interface GeneratorContext {
-  readonly dice: Dice;
+  readonly random: RandomStream;
   readonly runtimes: readonly string[];
   readonly groupPrefix: string;
   readonly approvers: boolean;
@@ -40,11 +40,11 @@ export const mergeScopes = (...scopes: readonly Scope[]): Scope => ({
 
 export const embed = (expression: string): string => `\${{ ${expression} }}`;
 
-export const generateValue = (dice: Dice, scope: Scope): string => embed(dice.pick(scope.values));
+export const generateValue = (random: RandomStream, scope: Scope): string => embed(random.pick(scope.values));
 
-export function generateCondition(dice: Dice, scope: Scope): string {
-  const test = dice.pick(scope.tests);
-  const status = dice.pick([
+export function generateCondition(random: RandomStream, scope: Scope): string {
+  const test = random.pick(scope.tests);
+  const status = random.pick([
     "always()",
     "always()",
     "always()",
@@ -56,16 +56,16 @@ export function generateCondition(dice: Dice, scope: Scope): string {
     "success() || failure()",
     "!failure() && !cancelled()",
   ]);
-  return dice.pick([status, status, status, status, test, `!(${test})`, `(${status}) && ${test}`]);
+  return random.pick([status, status, status, status, test, `!(${test})`, `(${status}) && ${test}`]);
 }
 
 /** Every level sets the same variable, so that its value shows which level takes precedence. */
-export const generateEnv = (dice: Dice, level: string, scope: Scope) =>
-  dice.chance(0.2) && { env: { LEVEL: `${level}-${generateValue(dice, scope)}` } };
+export const generateEnv = (random: RandomStream, level: string, scope: Scope) =>
+  random.chance(0.2) && { env: { LEVEL: `${level}-${generateValue(random, scope)}` } };
 
 /** Timeouts fall between the durations of steps, which are whole seconds. The longest timeout lets a long step clean up. */
-export const generateTimeout = (dice: Dice) =>
-  dice.pick([
+export const generateTimeout = (random: RandomStream) =>
+  random.pick([
     { timeout: "1500ms" },
     { timeout: "2500ms" },
     { timeout: "6500ms" },
@@ -74,9 +74,9 @@ export const generateTimeout = (dice: Dice) =>
   ]);
 
 /** Generated scripts exit with 1 or 3. */
-export function generateRetryPolicy(dice: Dice, owner: "step" | "job" | "batch") {
-  const attempts = dice.int(2, 3);
-  const { reasons, exitCodes, ...delays } = dice.pick<Omit<NonNullable<JobSpec["retry"]>, "attempts">>([
+export function generateRetryPolicy(random: RandomStream, owner: "step" | "job" | "batch") {
+  const attempts = random.int(2, 3);
+  const { reasons, exitCodes, ...delays } = random.pick<Omit<NonNullable<JobSpec["retry"]>, "attempts">>([
     { backoff: "2s" },
     { backoff: "2s" },
     { backoff: "2s", maxBackoff: "3s" },
@@ -92,12 +92,12 @@ export function generateRetryPolicy(dice: Dice, owner: "step" | "job" | "batch")
   return { retry: { attempts, ...delays, ...selection } };
 }
 
-export const generateTolerance = (dice: Dice, scope: Scope) => ({
-  "continue-on-error": dice.chance(0.7) || embed(dice.pick(scope.tests)),
+export const generateTolerance = (random: RandomStream, scope: Scope) => ({
+  "continue-on-error": random.chance(0.7) || embed(random.pick(scope.tests)),
 });
 
 /** All members of a group have the same policy, because the policy is part of the group's name. */
-export function generateConcurrency({ dice, groupPrefix }: GeneratorContext, members: string) {
+export function generateConcurrency({ random, groupPrefix }: GeneratorContext, members: string) {
   const group = `${groupPrefix}-${members}`;
   const policies = {
     queue: { group: `${group}-queue`, queue: "max" },
@@ -105,5 +105,5 @@ export function generateConcurrency({ dice, groupPrefix }: GeneratorContext, mem
     replace: group,
     limit: { group: `${group}-limit`, limit: 2 },
   };
-  return { concurrency: policies[dice.weighted({ queue: 3, limit: 3, cancel: 1, replace: 1 })] };
+  return { concurrency: policies[random.weighted({ queue: 3, limit: 3, cancel: 1, replace: 1 })] };
 }

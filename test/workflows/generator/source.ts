@@ -1,5 +1,5 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 import { sourceFile } from "../facts.ts";
 import type { Program } from "./program.ts";
 
@@ -7,20 +7,20 @@ import type { Program } from "./program.ts";
  * Gives some Workflows a source, whose code file contains the `path`. Every script overwrites that file, so an execution shows
  * whether the source was missing, belonged to another Workflow, was shared with another job, or arrived a second time.
  */
-export function addSources(dice: Dice, program: Program): void {
-  if (!dice.chance(0.4)) return;
+export function addSources(random: RandomStream, program: Program): void {
+  if (!random.chance(0.4)) return;
   for (const [name, workflow] of Object.entries(program.workflows)) {
-    if (dice.chance(0.25)) continue;
+    if (random.chance(0.25)) continue;
     workflow.source = { path: `source-of-${name}` };
     for (const [id, job] of Object.entries(workflow.jobs)) {
-      if (job.uses === undefined && dice.chance(0.3)) job.source = dice.pick(["none", "files"] as const);
+      if (job.uses === undefined && random.chance(0.3)) job.source = random.pick(["none", "files"] as const);
       addEdits(id, job.steps);
     }
   }
   for (const [name, action] of Object.entries(program.actions)) addEdits(name, action.steps);
   for (const { source } of Object.values(program.workflows)) {
-    if (source === undefined || dice.chance(0.5)) continue;
-    source.install = { language: "python", ...(dice.chance(0.5) && { timeout: "5m", env: { PIP_RETRIES: 1 } }) };
+    if (source === undefined || random.chance(0.5)) continue;
+    source.install = { language: "python", ...(random.chance(0.5) && { timeout: "5m", env: { PIP_RETRIES: 1 } }) };
   }
 }
 

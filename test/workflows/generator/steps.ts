@@ -33,18 +33,18 @@ const jobScope: Scope = { values: ["job.attempt", "job.status"], tests: ["job.at
 
 /** Returns the steps, and a template that reads an output of one of them. */
 export function generateSteps(context: GeneratorContext, owner: StepOwner): { steps: StepSpec[]; output: string } {
-  const { dice } = context;
+  const { random } = context;
   const steps: StepSpec[] = [];
   const outputs: string[] = [];
   let scope = mergeScopes(owner.scope, jobScope);
-  const count = dice.int(1, 3);
+  const count = random.int(1, 3);
   for (let index = 1; index <= count; index++) {
-    const kind = owner.kind === "action" ? "script" : dice.weighted({ script: 7, gate: 1.3, action: 1.2 });
-    const isPlainGate = kind === "gate" && dice.chance(0.4);
+    const kind = owner.kind === "action" ? "script" : random.weighted({ script: 7, gate: 1.3, action: 1.2 });
+    const isPlainGate = kind === "gate" && random.chance(0.4);
     const id = `${kind}${index}${isPlainGate ? plainGateSuffix : ""}`;
     steps.push({
       id,
-      ...(dice.chance(index === 1 ? 0.1 : 0.45) && { if: generateCondition(dice, scope) }),
+      ...(random.chance(index === 1 ? 0.1 : 0.45) && { if: generateCondition(random, scope) }),
       ...(kind === "gate" ? generateGate(context, isPlainGate) : generateWork(context, { ...owner, scope }, kind, id)),
     });
     const output = isPlainGate ? `steps.${id}.outcome` : `steps.${id}.outputs.${kind === "gate" ? "ok" : "value"}`;
@@ -54,14 +54,14 @@ export function generateSteps(context: GeneratorContext, owner: StepOwner): { st
       tests: [kind === "gate" && !isPlainGate ? `${output} == 'yes'` : `steps.${id}.outcome == 'failure'`],
     });
   }
-  return { steps, output: embed(dice.pick(outputs)) };
+  return { steps, output: embed(random.pick(outputs)) };
 }
 
-function generateGate({ dice, approvers }: GeneratorContext, isPlain: boolean): StepSpec {
-  const ok = { options: ["yes", "no"], ...(dice.chance(0.8) && { default: dice.pick(["yes", "no"]) }) };
+function generateGate({ random, approvers }: GeneratorContext, isPlain: boolean): StepSpec {
+  const ok = { options: ["yes", "no"], ...(random.chance(0.8) && { default: random.pick(["yes", "no"]) }) };
   const outputs = !isPlain && { outputs: { ok } };
-  if (approvers && dice.chance(0.25)) {
-    const restriction = dice.pick([
+  if (approvers && random.chance(0.25)) {
+    const restriction = random.pick([
       { users: ["alice"] },
       { users: ["carol"] },
       { groups: ["release"] },
@@ -70,47 +70,49 @@ function generateGate({ dice, approvers }: GeneratorContext, isPlain: boolean): 
     // The duration ends a gate that nobody is allowed to approve.
     return { suspend: { ...outputs, approvers: restriction, duration: "5s" } };
   }
-  return { suspend: { ...outputs, ...(dice.chance(0.4) && { duration: dice.pick(["1s", "5s"]) }) } };
+  return { suspend: { ...outputs, ...(random.chance(0.4) && { duration: random.pick(["1s", "5s"]) }) } };
 }
 
 function generateWork(context: GeneratorContext, owner: StepOwner, kind: "script" | "action", id: string): StepSpec {
-  const { dice } = context;
+  const { random } = context;
   const { scope, downloads } = owner;
-  const download = downloads.length > 0 && dice.chance(0.5) && dice.pick(downloads);
+  const download = downloads.length > 0 && random.chance(0.5) && random.pick(downloads);
   const common = {
-    ...generateEnv(dice, id, scope),
-    ...(dice.chance(kind === "action" ? 0.3 : 0.1) && generateTimeout(dice)),
-    ...(dice.chance(0.15) && generateTolerance(dice, scope)),
+    ...generateEnv(random, id, scope),
+    ...(random.chance(kind === "action" ? 0.3 : 0.1) && generateTimeout(random)),
+    ...(random.chance(0.15) && generateTolerance(random, scope)),
     ...(download && { artifacts: [{ ...download, path: `${id}-${download.path}` }] }),
   };
   return kind === "action"
-    ? { ...common, uses: context.addAction(), with: { ...generateInputs(dice), text: generateValue(dice, scope) } }
+    ? { ...common, uses: context.addAction(), with: { ...generateInputs(random), text: generateValue(random, scope) } }
     : {
         ...common,
-        ...(dice.chance(0.2) && generateRetryPolicy(dice, "step")),
+        ...(random.chance(0.2) && generateRetryPolicy(random, "step")),
         run: generateScript(context, owner, id),
       };
 }
 
 /** Generates a script in the language of test/simulation/script.ts. Its output `saw` has its name and the values that it read. */
 function generateScript(
-  { dice, wants }: GeneratorContext,
+  { random, wants }: GeneratorContext,
   { kind, label, scope, uploads }: StepOwner,
   id: string,
 ): string {
   const instance = kind === "matrix" ? [embed("matrix.size")] : [];
-  const saw = [`${label}/${id}`, ...instance, `"\${LEVEL}"`, ...dice.some(scope.values, 0.2).map(embed)];
-  const lines = [`sim output saw ${saw.join(",")}`, ...dice.some(uploads, 0.8)];
-  if (dice.chance(0.97)) lines.push(`sim output value ${id}-${generateValue(dice, scope)}`);
-  if (dice.chance(0.15)) lines.push(`sim env LEVEL file-${generateValue(dice, scope)}`);
+  const saw = [`${label}/${id}`, ...instance, `"\${LEVEL}"`, ...random.some(scope.values, 0.2).map(embed)];
+  const lines = [`sim output saw ${saw.join(",")}`, ...random.some(uploads, 0.8)];
+  if (random.chance(0.97)) lines.push(`sim output value ${id}-${generateValue(random, scope)}`);
+  if (random.chance(0.15)) lines.push(`sim env LEVEL file-${generateValue(random, scope)}`);
   // Instances take different times, so that fail-fast has a predictable result.
   if (kind === "matrix") lines.push(`sim lasts ${instance}000`);
   else if (wants("longSteps", 0.01)) lines.push("sim lasts 400000");
-  else if (dice.chance(0.55)) lines.push(`sim lasts ${dice.int(2, 5)}000`);
-  if (dice.chance(0.25)) {
-    const tests = ["run.attempt == 1", "job.attempt == 1", dice.pick(scope.tests)];
+  else if (random.chance(0.55)) lines.push(`sim lasts ${random.int(2, 5)}000`);
+  if (random.chance(0.25)) {
+    const tests = ["run.attempt == 1", "job.attempt == 1", random.pick(scope.tests)];
     if (kind === "matrix") tests.push("matrix.size == 1 && run.attempt == 1", "matrix.size == 2 && job.attempt == 1");
-    lines.push(dice.pick(["sim exits 3", "sim fails-until 2", ...tests.map((test) => `sim fails-if ${embed(test)}`)]));
+    lines.push(
+      random.pick(["sim exits 3", "sim fails-until 2", ...tests.map((test) => `sim fails-if ${embed(test)}`)]),
+    );
   }
   return lines.join("\n");
 }

@@ -1,6 +1,6 @@
 /** A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions. */
 
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
 import type { Attempt, Scenario } from "../scenario.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
@@ -27,8 +27,8 @@ export interface Prediction {
   readonly applied: ReadonlySet<string>;
 }
 
-/** Returns one result that the manual allows. Other dice give another result only if it depends on timing. */
-export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs: number): Prediction {
+/** Returns one result that the manual allows. Another random stream gives another result only if it depends on timing. */
+export function interpret({ program, attempts }: Scenario, random: RandomStream, latencyMs: number): Prediction {
   const { jobs, workflowRef, inputs = {} } = program.run;
   const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);
   let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);
@@ -48,7 +48,7 @@ export function interpret({ program, attempts }: Scenario, dice: Dice, latencyMs
       continue;
     }
     stored = next;
-    const time = new Timeline(dice, latencyMs);
+    const time = new Timeline(random, latencyMs);
     const outcome = runAttempt(
       {
         program,

@@ -7,12 +7,12 @@ import { declarationsOf } from "./values.ts";
 
 /** Returns the values and artifacts that a job passes in `with`. */
 export function argumentsOf(run: Pick<RunState, "jobs" | "inputs">, job: JobSpec, contexts: Contexts): Strings {
-  const given = Object.entries(job.with ?? {}).flatMap(([name, value]) => {
+  const args = Object.entries(job.with ?? {}).flatMap(([name, value]) => {
     const { from } = Object(value);
     if (from === undefined) return Object.entries(renderAll({ [name]: value }, contexts));
     return findDownloads(run, [{ from, path: "" }]).map((download) => [name, download.slice("=".length)]);
   });
-  return Object.fromEntries(given);
+  return Object.fromEntries(args);
 }
 
 /** Adds the artifact outputs to the result of a run. The run fails if a job succeeded without storing its output. */

@@ -66,8 +66,8 @@ function* moveIfReplaced({ run, workspace, isCancelled }: StepScope): Task {
   yield anyOf(isCancelled, run.time.possibleLatency(15));
 }
 
-export const downloadsOf = ({ batch, steps = [], with: given = {} }: JobSpec): NonNullable<StepSpec["artifacts"]> => [
-  ...[batch?.itemsFrom, ...Object.values(given).map((value) => Object(value).from)].flatMap((from) =>
+export const downloadsOf = ({ batch, steps = [], with: input = {} }: JobSpec): NonNullable<StepSpec["artifacts"]> => [
+  ...[batch?.itemsFrom, ...Object.values(input).map((value) => Object(value).from)].flatMap((from) =>
     from ? { from, path: "" } : [],
   ),
   ...steps.flatMap(({ artifacts = [] }) => artifacts),

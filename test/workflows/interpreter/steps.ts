@@ -148,9 +148,9 @@ function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task
 function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {
   const { run } = scope;
   const action = required(run.program.actions[required(step.uses)]);
-  const given = tryEvaluate(() => renderAll(step.with, scope.contexts));
-  if (given === undefined) return { phase: "Failed" };
-  const contexts = { run: scope.contexts.run, inputs: resolveInputs(action, given) };
+  const args = tryEvaluate(() => renderAll(step.with, scope.contexts));
+  if (args === undefined) return { phase: "Failed" };
+  const contexts = { run: scope.contexts.run, inputs: resolveInputs(action, args) };
   const env = { ...scope.env, ...renderEnv(action.env, contexts) };
   const timeout = run.time.after(timeoutOf(step));
   let wasCancelled = false;

@@ -1,4 +1,4 @@
-import type { Dice } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/dice.ts";
 
 export type Predicate = () => boolean;
 
@@ -10,16 +10,16 @@ export const never: Predicate = () => false;
 /** Runs tasks in imaginary time. The manual promises no latencies, and no order for simultaneous events, so both are random. */
 export class Timeline {
   now = 0;
-  readonly #dice: Dice;
+  readonly #random: RandomStream;
   readonly #latencyMs: number;
   /** The order of the file is the most likely order, which random choices would rarely produce. */
   readonly #isOrdered: boolean;
   readonly #waiting = new Map<Task, Predicate>();
   readonly #deadlines = new Set<number>();
 
-  constructor(dice: Dice, latencyMs: number) {
-    this.#dice = dice;
-    this.#isOrdered = dice.chance(0.6);
+  constructor(random: RandomStream, latencyMs: number) {
+    this.#random = random;
+    this.#isOrdered = random.chance(0.6);
     this.#latencyMs = latencyMs;
   }
 
@@ -43,21 +43,21 @@ export class Timeline {
 
   /** Like {@link latency}, for requests that are not always needed. */
   possibleLatency(requests: number): Predicate {
-    return this.latency(this.#dice.chance(0.5) ? requests : 0);
+    return this.latency(this.#random.chance(0.5) ? requests : 0);
   }
 
   /** Chooses the items that have finished when their work is interrupted. */
   drawFinished<T>(items: readonly T[]): T[] {
-    return items.filter(() => this.#dice.chance(0.3));
+    return items.filter(() => this.#random.chance(0.3));
   }
 
   /** Chooses whether a Batch still had items to start when it was suspended. */
   drawHasItemsLeft(): boolean {
-    return this.#dice.chance(0.5);
+    return this.#random.chance(0.5);
   }
 
   drawLatency(requests: number): number {
-    return this.#dice.withMean(requests * this.#latencyMs);
+    return this.#random.withMean(requests * this.#latencyMs);
   }
 
   /** Starts a task, and returns a predicate that becomes true when the task has finished. */
@@ -75,7 +75,7 @@ export class Timeline {
         if (isReady()) ready.push(task);
       });
       if (ready[0]) {
-        const task = this.#isOrdered ? ready[0] : this.#dice.pick(ready);
+        const task = this.#isOrdered ? ready[0] : this.#random.pick(ready);
         const next = task.next();
         if (next.done) this.#waiting.delete(task);
         else this.#waiting.set(task, next.value);

@@ -9,9 +9,9 @@ type Declarations = Pick<WorkflowSpec, "inputs" | "outputs">;
 export const declarationsOf = (spec: WorkflowSpec): Declarations =>
   (spec.on as { workflow_call?: Declarations } | undefined)?.workflow_call ?? spec;
 
-export function resolveInputs({ inputs = {} }: Declarations, given: Contexts): Contexts {
+export function resolveInputs({ inputs = {} }: Declarations, provided: Contexts): Contexts {
   const entries = Object.entries(inputs).map(([name, input]) => {
-    const text = String(given[name] ?? input.default ?? input.options?.[0] ?? "");
+    const text = String(provided[name] ?? input.default ?? input.options?.[0] ?? "");
     return [name, input.type === "boolean" ? text === "true" : input.type === "number" ? Number(text) : text];
   });
   return Object.fromEntries(entries);

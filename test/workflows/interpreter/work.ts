@@ -108,7 +108,7 @@ function* runCall(
   runWorkflow: RunWorkflow,
 ): Task<JobResult> {
   const workflow = required(run.program.workflows[name]);
-  const given = argumentsOf(run, job, contexts);
+  const args = argumentsOf(run, job, contexts);
   run.applied.add("job: calls a Workflow");
   function* propagateStop(): Task {
     yield isCancelled;
@@ -116,7 +116,7 @@ function* runCall(
   }
   const timeoutMs = timeoutOf(workflow);
   const hasTimedOut = run.time.after(timeoutMs && timeoutMs + run.time.drawLatency(1));
-  const fresh = newRunState(workflow, resolveInputs(declarationsOf(workflow), given), run.scheduledTime);
+  const fresh = newRunState(workflow, resolveInputs(declarationsOf(workflow), args), run.scheduledTime);
   const { next = fresh } = run.continuedCalls.get(key) ?? {};
   run.continuedCalls.delete(key);
   const called = jsonEqual(next.inputs, fresh.inputs) ? next : fresh;

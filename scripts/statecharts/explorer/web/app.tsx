@@ -2,7 +2,7 @@ import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine } from "xstate";
 import { currentState } from "#machines/lib/substates.ts";
-import type { ChartData, ExplorerData, Location, RevisionData, Side } from "../data.ts";
+import type { ExplorerData, Location, RevisionData, Side, StatechartData } from "../data.ts";
 import { replay, routesFrom, send } from "../simulate.ts";
 import { Canvas } from "./canvas.tsx";
 import { Simulator } from "./simulator.tsx";
@@ -72,7 +72,7 @@ function App({ data, machines }: { readonly data: ExplorerData; readonly machine
 interface ExplorerProps {
   readonly name: string;
   readonly revision: RevisionData;
-  readonly data: ChartData | undefined;
+  readonly data: StatechartData | undefined;
   readonly lifecycle: Lifecycle | undefined;
 }
 

@@ -1,10 +1,10 @@
 import { type ComponentChild, h } from "preact";
 import { useRef, useState } from "preact/hooks";
 import { type CreateElement, drawDiagram } from "#machines/lib/diagram.ts";
-import { type ChartData, collapsibleStates, layoutKey } from "../data.ts";
+import { collapsibleStates, layoutKey, type StatechartData } from "../data.ts";
 
 interface Props {
-  readonly data: ChartData;
+  readonly data: StatechartData;
   readonly current: string;
   /** The flattened transitions that a sample event can trigger now. */
   readonly enabled: readonly string[];

@@ -1,8 +1,8 @@
 import type { NestedTransition } from "#machines/lib/hierarchy.ts";
-import type { ChangedCode, ChartData, Location, RevisionData } from "../data.ts";
+import type { ChangedCode, Location, RevisionData, StatechartData } from "../data.ts";
 
 interface Props {
-  readonly data: ChartData;
+  readonly data: StatechartData;
   readonly files: RevisionData["files"];
   /** The IDs of the selected flattened transitions. */
   readonly selected: readonly string[];
@@ -17,13 +17,13 @@ const titleOf = ({ from, event, guard, changesState, to }: NestedTransition) =>
 export function TransitionDetails(props: Props) {
   const { data, selected, onSelect } = props;
   const { transitions } = data.chart;
-  const shown = transitions.filter(({ flatIds }) => flatIds.some((id) => selected.includes(id)));
+  const selectedTransitions = transitions.filter(({ flatIds }) => flatIds.some((id) => selected.includes(id)));
   const changeOf = ({ flatIds }: NestedTransition) => flatIds.map((id) => data.transitions[id]?.change).find(Boolean);
   return (
     <section aria-label="Transitions">
       <select
         aria-label="Transition"
-        value={shown.length === 1 ? shown[0]?.id : ""}
+        value={selectedTransitions.length === 1 ? selectedTransitions[0]?.id : ""}
         onChange={({ currentTarget }) =>
           onSelect(transitions.find(({ id }) => id === currentTarget.value)?.flatIds ?? [])
         }
@@ -36,7 +36,7 @@ export function TransitionDetails(props: Props) {
           </option>
         ))}
       </select>
-      {shown.map((transition) => {
+      {selectedTransitions.map((transition) => {
         const { id, flatIds, description, writers, reasons, effects, event } = transition;
         const { source, actions = [] } = data.transitions[flatIds[0] ?? ""] ?? {};
         const change = changeOf(transition);
