@@ -1,6 +1,7 @@
 import { type SnapshotFrom, setup } from "xstate";
 import { BatchStatus } from "#api/kinds/batch.ts";
 import type { StoredTypes } from "../lib/meta.ts";
+import { stay } from "../lib/observe.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import * as updates from "./status.ts";
@@ -172,6 +173,7 @@ export const batchMachine = base.createMachine({
         ITEMS_SEEN: [
           {
             guard: { type: "hasActiveChunks", params: ({ event }) => event },
+            actions: stay,
             description: "The Batch waits for its active chunks to end.",
             meta: { writer: "controller" },
           },

@@ -1,6 +1,7 @@
 import { setup } from "xstate";
 import { ConcurrencyStatus } from "#api/kinds/workflow-run.ts";
 import type { StoredTypes } from "../lib/meta.ts";
+import { stay } from "../lib/observe.ts";
 import { stored } from "../lib/persist.ts";
 import { clip } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -167,6 +168,7 @@ export const concurrencyMachine = setup({
           },
           {
             guard: { type: "previousWorkMayBeRunning", params: ({ event }) => event },
+            actions: stay,
             description: "The group is not free until the work of its previous members has ended.",
             meta: { writer: "controller" },
           },

@@ -8,6 +8,7 @@ import { awaitsNeeds, type CommonJobEvent, failsByIf, finished, needsGuards, ski
 import * as updates from "../job/status.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
+import { stay } from "../lib/observe.ts";
 import { stored } from "../lib/persist.ts";
 import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
@@ -152,6 +153,7 @@ export const jobMatrixMachine = setup({
           },
           {
             guard: { type: "anInstanceIsUnfinished", params: ({ event }) => event },
+            actions: stay,
             description: "The job waits for all of its instances.",
             meta: { writer: "controller" },
           },

@@ -22,6 +22,7 @@ import * as updates from "../job/status.ts";
 import { type InstanceFailedReason, instanceFailedReasons } from "../job-matrix/machine.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
+import { stay } from "../lib/observe.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { type AbsenceEvent, childGuards, followsChild } from "../work/child.ts";
@@ -158,6 +159,7 @@ export const jobWorkflowMachine = setup({
         RUNTIME_MISSING: [
           {
             guard: "isAlreadyReported",
+            actions: stay,
             description: "The job keeps waiting for the Runtime.",
             meta: { writer: "controller" },
           },

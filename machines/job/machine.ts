@@ -1,6 +1,7 @@
 import type { SnapshotFrom } from "xstate";
 import { JobStatus } from "#api/kinds/workflow-run.ts";
 import { withParent } from "../lib/flatten.ts";
+import { stay } from "../lib/observe.ts";
 import { stored } from "../lib/persist.ts";
 import { write } from "../lib/write.ts";
 import { followsSteps, withCause } from "../work/chain.ts";
@@ -38,6 +39,7 @@ export const jobMachine = jobSetup.createMachine({
           ...skipsByIf,
           {
             guard: { type: "runIsSuspended", params: ({ event }) => event },
+            actions: stay,
             description: "The job waits for a Resume before it requests a workspace.",
             meta: { writer: "controller" },
           },
@@ -46,6 +48,7 @@ export const jobMachine = jobSetup.createMachine({
         GROUP_NOT_HELD: awaitsGroup,
         BACKLOG_SEEN: {
           guard: { type: "backlogIsFull", params: ({ event }) => event },
+          actions: stay,
           description: "The job lets the started jobs finish first. It has no workspace yet.",
           meta: { writer: "controller" },
         },

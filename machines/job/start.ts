@@ -3,6 +3,7 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { selectsFailure } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { stay } from "../lib/observe.ts";
 import { write } from "../lib/write.ts";
 import type { CannotStartReason } from "../step/status.ts";
 import { firstFailure, wasInterrupted } from "../work/derive.ts";
@@ -170,6 +171,7 @@ export const awaitsNeeds = {
     },
     {
       guard: { type: "aNeedIsUnfinished", params: facts<Needs> },
+      actions: stay,
       description:
         "The job waits for the Git source and for all jobs in `needs`, even if one has failed, so that a cleanup job never starts early.",
       meta: { writer: "controller" },
@@ -185,6 +187,7 @@ export const awaitsGroup = {
 
 export const awaitsSlot = {
   guard: { type: "noSlotOrBackingOff", params: facts<SlotFacts> },
+  actions: stay,
   description:
     "The job waits for a slot under spec.parallelism and max-parallel, for a Resume, or for the time of its next attempt.",
   meta: { writer: "controller" },

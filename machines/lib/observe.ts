@@ -36,6 +36,12 @@ export function* reportedEvents<M extends AnyStateMachine, Observed>(
   }
 }
 
+/**
+ * The action of a transition that changes nothing, and only keeps the state's later events from being considered.
+ * XState treats a transition without a target or an action as forbidden, so {@link nextEvent} would skip its event.
+ */
+export function stay(): void {}
+
 /** Returns the first reported event that a transition accepts. The observers of later events do not run. */
 export function nextEvent<M extends AnyStateMachine, Observed>(
   machine: M,
@@ -45,7 +51,7 @@ export function nextEvent<M extends AnyStateMachine, Observed>(
   writer?: Writer,
 ): EventFromLogic<M> | undefined {
   for (const event of reportedEvents(machine, snapshot, observers, observed, writer)) {
-    if (machine.getTransitionData(snapshot, event).length > 0) return event;
+    if ((snapshot as AnyMachineSnapshot).can(event)) return event;
   }
   return undefined;
 }

@@ -1,8 +1,14 @@
-import type { AnyStateMachine, EmittedFrom, EventFromLogic, SnapshotFrom } from "xstate";
+import {
+  type AnyStateMachine,
+  type EmittedFrom,
+  type EventFromLogic,
+  type ExecutableActionObject,
+  type SnapshotFrom,
+  transition,
+} from "xstate";
 import { finish, type Work } from "#util/work.ts";
 import type { TransitionMeta, Writer } from "./meta.ts";
 import { nextEvent, type Observers } from "./observe.ts";
-import { scopeOf } from "./scope.ts";
 
 /** A change from one state to another that an event caused. */
 export interface TakenTransition {
@@ -51,16 +57,15 @@ export function step<M extends AnyStateMachine>(
   snapshot: SnapshotFrom<M>,
   event: EventFromLogic<M>,
 ): Settled<M> {
-  const effects: EmittedFrom<M>[] = [];
-  const next = machine.transition(snapshot, event, {
-    ...scopeOf(machine),
-    actionExecutor({ type, params }) {
-      if (type === "xstate.emit") effects.push((params as { event: EmittedFrom<M> }).event);
-    },
-  }) as SnapshotFrom<M>;
+  const [next, actions] = transition(machine, snapshot, event);
+  const effects = emittedEvents<EmittedFrom<M>>(actions);
   const taken =
     next === snapshot ? [] : transitionBetween(machine, snapshot, next, (event as { readonly type: string }).type);
   return { snapshot: next, effects, changed: next !== snapshot, taken };
+}
+
+function emittedEvents<Event>(actions: readonly ExecutableActionObject[]): Event[] {
+  return actions.filter(({ type }) => type === "xstate.emit").map(({ params }) => (params as { event: Event }).event);
 }
 
 function transitionBetween(

@@ -1,5 +1,7 @@
 /** Decides whether the next step of a job or an Action waits, is skipped or starts. */
+
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { stay } from "../lib/observe.ts";
 import { write } from "../lib/write.ts";
 import { type CleanupFacts, isCleanupAllowed, isPastCleanupDeadline } from "../work/cleanup.ts";
 import { facts, type IfResult, ifGuards } from "../work/start.ts";
@@ -55,6 +57,7 @@ function skipAfterFailure(fields: updates.StepFields, { failedStep, now }: StepS
 export const awaitsStart = [
   {
     guard: { type: "jobIsHeldOrEnding", params: facts<StepStartFacts> },
+    actions: stay,
     description: "No step starts while the run is suspended, or while the job is ending without cleanup.",
     meta: { writer: "controller" },
   },
