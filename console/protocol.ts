@@ -27,7 +27,7 @@ export type {
   WorkflowOutline,
   WorkflowPermissions,
 } from "./schemas.ts";
-export type { Ask, LogTopic, Selection, TerminalNotice } from "./socket-schemas.ts";
+export type { LogTopic, Selection, TerminalNotice, TopicRequest } from "./socket-schemas.ts";
 export type { Watchable } from "./watchable.ts";
 
 /** A message to the page with a batch of changes to objects of one kind. */

@@ -45,8 +45,8 @@ export const topicRequests = {
   watch: Type.Object({ id, watch: Selection }),
   log: Type.Object({ id, log: LogTopic }),
 };
-export const Ask = Type.Union([topicRequests.end, topicRequests.watch, topicRequests.log]);
-export type Ask = Infer<typeof Ask>;
+export const TopicRequest = Type.Union([topicRequests.end, topicRequests.watch, topicRequests.log]);
+export type TopicRequest = Infer<typeof TopicRequest>;
 
 export const Changes = Type.Object(
   {

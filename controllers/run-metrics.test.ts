@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { runs, runtimes } from "#api/resources.ts";
-import type { Shown } from "#process/metrics.ts";
+import type { ExposedMetric } from "#process/metrics.ts";
 import { exposition } from "#process/registry.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
@@ -9,7 +9,7 @@ import { runMetrics } from "./run-metrics.ts";
 test("a Run is counted once, with its waits, its reason and the delay in observing its end", async () => {
   const plane = new ControlPlane();
   onTestFinished(() => plane.stop());
-  let collect = (): Shown[] => [];
+  let collect = (): ExposedMetric[] => [];
   await plane.start(({ clock }, informers) => {
     collect = runMetrics(informers, clock);
     return [];

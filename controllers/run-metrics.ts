@@ -2,7 +2,7 @@ import { isTerminal } from "#api/runs/spec.ts";
 import { capacityOf } from "#api/runtimes/spec.ts";
 import { runFailureReasons } from "#api/status/reasons.ts";
 import { conditionOf } from "#kube/builtin.ts";
-import { by, type Metric, type Shown } from "#process/metrics.ts";
+import { by, type ExposedMetric, type Metric } from "#process/metrics.ts";
 import { bytes, seconds } from "#process/registry.ts";
 import type { Clock } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
@@ -22,7 +22,10 @@ function counts(known: readonly string[]) {
  * Collects metrics for all Runs. Call it after the caches have synced. Durations are measured on one clock from when a Run was
  * first observed, because `creationTimestamp` has only whole seconds.
  */
-export function runMetrics({ runs, runtimes }: Pick<Informers, "runs" | "runtimes">, clock: Clock): () => Shown[] {
+export function runMetrics(
+  { runs, runtimes }: Pick<Informers, "runs" | "runtimes">,
+  clock: Clock,
+): () => ExposedMetric[] {
   const queue = seconds(
     "kruntimes_run_queue_seconds",
     "Time from the creation of a Run until it is first assigned to a Pod.",

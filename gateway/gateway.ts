@@ -65,15 +65,15 @@ export async function startGateway(options: GatewayOptions): Promise<GatewayServ
         callers,
         clock,
         random,
-        ending: shutdown.signal,
+        shutdownSignal: shutdown.signal,
       });
-      addFunctionManagementRoutes(gateway, { callers, clock, random, ending: shutdown.signal });
+      addFunctionManagementRoutes(gateway, { callers, clock, random, shutdownSignal: shutdown.signal });
       addPortRoutes(gateway, { access, client, clock, portSite: options.portSite, sessionsRequireCreate });
-      addResourceRoutes(gateway, { callers, clock, ending: shutdown.signal });
+      addResourceRoutes(gateway, { callers, clock, shutdownSignal: shutdown.signal });
       const { deliveryMonitor: monitor = new DeliveryMonitor(options), deliveryLimits: limits } = options;
       addWebhookRoute(gateway, { callers, clock, monitor, limits });
       addUploadRoutes(gateway, { callers, clock });
-      addTaskRoutes(gateway, { callers, clock, random, ending: shutdown.signal });
+      addTaskRoutes(gateway, { callers, clock, random, shutdownSignal: shutdown.signal });
     },
   });
   return {

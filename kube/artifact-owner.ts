@@ -2,7 +2,7 @@ import { type ArtifactLifetime, callerOf, lifetimeOf } from "#api/artifacts/expi
 import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
 
@@ -20,7 +20,7 @@ export async function readArtifactOwner(
   signal?: AbortSignal,
 ): Promise<Run | WorkflowRun | undefined> {
   const { namespace = "" } = holder.metadata;
-  const read = (name: string) => orNothing(client.of(workflowRuns).get({ namespace, name }, signal));
+  const read = (name: string) => ignoreNotFound(client.of(workflowRuns).get({ namespace, name }, signal));
   let current: Run | WorkflowRun | undefined = holder;
   for (let level = 0; current !== undefined && level < maxCallers; level++) {
     const caller = callerOf(current);

@@ -3,14 +3,14 @@ import { type Event, events } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
 function setup() {
   const clock = new VirtualClock();
-  const api = new TinyApi();
+  const api = new FakeApi();
   const client = createClient(memoryTransport(api, clock));
   const logs: string[] = [];
   const log = (message: string) => logs.push(message);

@@ -7,7 +7,7 @@ import { type ConfigMap, configMaps, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { type HttpTransportOptions, httpTransport } from "#kube/http-transport.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { isWatch, RoughServer, sendJson, sendStatus } from "#kube/testing/rough-server.ts";
+import { FaultyServer, isWatch, sendJson, sendStatus } from "#kube/testing/faulty-server.ts";
 import { isConflict, isNotFound, StatusError, type Transport, TransportError } from "#kube/transport.ts";
 import { systemClock } from "#system/clock.ts";
 import { silentLogger } from "#system/silent-logger.ts";
@@ -20,8 +20,8 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-async function faultyServer(...args: ConstructorParameters<typeof RoughServer>): Promise<RoughServer> {
-  const server = await new RoughServer(...args).start();
+async function faultyServer(...args: ConstructorParameters<typeof FaultyServer>): Promise<FaultyServer> {
+  const server = await new FaultyServer(...args).start();
   cleanups.push(() => server.stop());
   return server;
 }

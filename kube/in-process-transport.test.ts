@@ -3,7 +3,7 @@ import { type ConfigMap, configMaps } from "#kube/builtin.ts";
 import { createClient, listAll } from "#kube/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
 import { limitTransport } from "#kube/limit-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, isGone, TransportError } from "#kube/transport.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
@@ -12,7 +12,7 @@ const map = (name: string): ConfigMap => ({ metadata: { uid: "uid", name, namesp
 
 function setup(handler?: Partial<ApiHandler>) {
   const clock = new VirtualClock();
-  const api = new TinyApi();
+  const api = new FakeApi();
   const server: ApiHandler = {
     handle: (request) => api.handle(request),
     watch: (request) => api.watch(request),

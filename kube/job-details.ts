@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WatchEvent } from "#api/meta.ts";
 import { applyChanges, type JobStatuses, pageName } from "#api/workflows/job-changes.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
@@ -60,7 +60,7 @@ export async function loadJobDetails(
       pages.push(cached);
       continue;
     }
-    const changes = (await orNothing(revisions.get({ namespace, name }, signal)))?.data?.changes;
+    const changes = (await ignoreNotFound(revisions.get({ namespace, name }, signal)))?.data?.changes;
     if (typeof changes !== "string" || pageName(uid, changes) !== name) return run;
     const page = tryOrUndefined(() => nextPage(pages, name, changes));
     if (page === undefined) return run;

@@ -8,7 +8,7 @@ import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { RoughServer, sendStatus } from "#kube/testing/rough-server.ts";
+import { FaultyServer, sendStatus } from "#kube/testing/faulty-server.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
@@ -51,7 +51,7 @@ function connect(file: string, clock = new VirtualClock()) {
 test("certificate and key files next to the kubeconfig can be replaced while it is in use", async () => {
   const ca = makeCertificate("authority");
   const serving = makeCertificate("server", ca);
-  const server = await new RoughServer({
+  const server = await new FaultyServer({
     key: serving.key,
     cert: serving.cert,
     ca: ca.cert,
@@ -94,7 +94,7 @@ test("certificate and key files next to the kubeconfig can be replaced while it 
 });
 
 test("an exec plugin runs once for many calls, and again when its token is rejected", async () => {
-  const server = await new RoughServer().start();
+  const server = await new FaultyServer().start();
   cleanups.push(() => server.stop());
   let valid = "token-1";
   server.always(
@@ -129,7 +129,7 @@ test("an exec plugin runs once for many calls, and again when its token is rejec
 });
 
 test("a token file is reread as soon as its token is rejected", async () => {
-  const server = await new RoughServer().start();
+  const server = await new FaultyServer().start();
   cleanups.push(() => server.stop());
   let valid = "one";
   server.always(
@@ -240,7 +240,7 @@ test("a token file works with impersonation, including groups, uid and extra fie
 });
 
 test("repeated headers arrive as repeated headers", async () => {
-  const server = await new RoughServer().start();
+  const server = await new FaultyServer().start();
   cleanups.push(() => server.stop());
   const { write } = await directory();
   const user = { token: "t", as: "ann", "as-groups": ["ops", "dev"] };
@@ -281,7 +281,7 @@ test("a plugin receives the cluster information, and is resolved from its kubeco
 });
 
 test("a plugin may take longer than a call, because it has a separate timeout", async () => {
-  const server = await new RoughServer().start();
+  const server = await new FaultyServer().start();
   cleanups.push(() => server.stop());
   const clock = new VirtualClock();
   const transport = httpTransport({

@@ -4,7 +4,7 @@ import { type Lease, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { createLeaseElection, type Leadership, type LeaseOptions } from "#kube/lease.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, TransportError } from "#kube/transport.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import { silentLogger } from "#system/silent-logger.ts";
@@ -15,7 +15,7 @@ const ref = { namespace: "system", name: "scheduler" };
 
 function cluster() {
   const clock = new VirtualClock();
-  const api = new TinyApi();
+  const api = new FakeApi();
   const direct = createClient(memoryTransport(api, clock)).of(leases);
   const stored = async () => (await direct.get(ref)) as Lease;
   /** A process with its own wall clock, which is off by `skewMs`. */
@@ -226,12 +226,12 @@ test("a renewal that hangs leaves time for another one", async () => {
 test.each([
   [
     "deleted",
-    async (api: TinyApi) =>
+    async (api: FakeApi) =>
       api.handle({ method: "DELETE", path: "/apis/coordination.k8s.io/v1/namespaces/system/leases/scheduler" }),
   ],
   [
     "without a holder",
-    async (api: TinyApi) =>
+    async (api: FakeApi) =>
       api.handle({
         method: "PATCH",
         path: "/apis/coordination.k8s.io/v1/namespaces/system/leases/scheduler",

@@ -6,7 +6,7 @@ import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { RoughServer } from "#kube/testing/rough-server.ts";
+import { FaultyServer } from "#kube/testing/faulty-server.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
@@ -19,7 +19,7 @@ afterEach(async () => {
 const ca = makeCertificate("authority");
 
 async function apiServer() {
-  const server = await new RoughServer(makeCertificate("server", ca)).start();
+  const server = await new FaultyServer(makeCertificate("server", ca)).start();
   cleanups.push(() => server.stop());
   return server;
 }

@@ -9,7 +9,7 @@ import { createController } from "#kube/controller.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { createInformer, type InformerOptions } from "#kube/informer.ts";
 import { done } from "#kube/outcome.ts";
-import { isList, isWatch, RoughServer, sendStatus } from "#kube/testing/rough-server.ts";
+import { FaultyServer, isList, isWatch, sendStatus } from "#kube/testing/faulty-server.ts";
 import { failure } from "#kube/transport.ts";
 import { systemClock } from "#system/clock.ts";
 import { silentLogger } from "#system/silent-logger.ts";
@@ -32,7 +32,7 @@ const map = (name: string, value = "", labels: Record<string, string> = {}): Con
  * deadlines use the real clock.
  */
 async function setup(options: Partial<InformerOptions<ConfigMap, never>> = {}) {
-  const server = await new RoughServer().start();
+  const server = await new FaultyServer().start();
   const transport = httpTransport({
     server: server.url,
     credentials: async () => ({ headers: {} }),

@@ -5,7 +5,7 @@ import { demandRef } from "#api/functions/demand.ts";
 import type { DirectHandler } from "#apiserver/http/listener.ts";
 import { functionApi } from "#extension-api/functions/routes.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { failure } from "#kube/transport.ts";
 import { FunctionRouter, metricsRef } from "#serving/functions/router.ts";
@@ -20,7 +20,7 @@ export async function startLocalFunctions(
   // On Kubernetes, the Helm chart creates these ConfigMaps.
   const api = deps.client.of(configMaps);
   for (const metadata of [demandRef(), metricsRef()])
-    (await orNothing(api.get(metadata))) ?? (await api.create({ metadata }));
+    (await ignoreNotFound(api.get(metadata))) ?? (await api.create({ metadata }));
   const router = new FunctionRouter({ ...deps, replica: "local" });
   const routes = Fastify({
     exposeHeadRoutes: false,

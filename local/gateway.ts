@@ -9,7 +9,7 @@ import { type GatewayOptions, startGateway } from "#gateway/gateway.ts";
 import { serveReceiver } from "#gateway/webhooks/receiver.ts";
 import { configMaps, secrets } from "#kube/builtin.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, KubeDeps } from "#kube/resource.ts";
 import type { FunctionRouter } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
@@ -39,7 +39,7 @@ export async function startLocalGateway(
 ): Promise<{ readonly ports: readonly number[]; close(): Promise<void> }> {
   const { client, credentials, authorized, url } = deps;
   const user: UserInfo & { readonly username: string } = tokenUser;
-  const existing = await orNothing(client.of(configMaps).get(gatewayAddress));
+  const existing = await ignoreNotFound(client.of(configMaps).get(gatewayAddress));
   const common: Omit<GatewayOptions, "port" | "pair"> = {
     ...deps,
     authenticate: async (token) => (authorized(`Bearer ${token}`) ? user : undefined),
@@ -84,7 +84,7 @@ export async function startLocalGateway(
 
 /** A local cluster has no Helm values, so its receiver starts the Workflows that have a key in this Secret. */
 async function webhookSecret(client: Client, namespace: string, workflow: string): Promise<string | undefined> {
-  const secret = await orNothing(client.of(secrets).get({ namespace, name: "webhook-secrets" }));
+  const secret = await ignoreNotFound(client.of(secrets).get({ namespace, name: "webhook-secrets" }));
   const value = secret?.data?.[workflow];
   return typeof value === "string" ? Buffer.from(value, "base64").toString() : undefined;
 }

@@ -10,8 +10,8 @@ import type { Page } from "playwright-core";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { New } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import { ConsoleFixture } from "#test/integration/browser/console-fixture.ts";
 import { ci, deploy, job } from "#test/integration/browser/sample-workflows.ts";
-import { ConsoleFixture } from "#test/integration/browser/world.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 
 const directory = fileURLToPath(new URL("../docs/pictures", import.meta.url));

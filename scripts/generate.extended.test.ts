@@ -59,7 +59,7 @@ test("every CEL rule, including the statechart rules, uses only cheap operations
     if (typeof node !== "object" || node === null) return;
     const { rule, message } = node as { rule?: unknown; message?: unknown };
     if (typeof rule === "string" && message !== undefined) {
-      expect(parseRule(rule).faults, rule).toEqual([]);
+      expect(parseRule(rule).errors, rule).toEqual([]);
       rules += 1;
     }
     for (const member of Object.values(node)) visit(member);

@@ -4,10 +4,10 @@
  */
 import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";
-import { statechartNames, testStatechartMutants } from "./mutation/charts.ts";
 import { type Area, type AreaResult, areaNames, type CodeMutationOptions, testCodeMutants } from "./mutation/code.ts";
 import { checkDecisions, type DecisionOptions } from "./mutation/decisions/check.ts";
 import { checkDiff } from "./mutation/diff.ts";
+import { statechartNames, testStatechartMutants } from "./mutation/statecharts.ts";
 import { namesOf, wholeNumber } from "./options.ts";
 
 interface MutationOptions extends CodeMutationOptions, DecisionOptions {

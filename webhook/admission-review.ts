@@ -6,8 +6,8 @@ import { readRequester } from "#kube/requester.ts";
 import { failure } from "#kube/transport.ts";
 import { clip } from "#util/text.ts";
 import type { Review } from "./check.ts";
-import { schemaError } from "./form.ts";
 import { hasMoreValues } from "./json-values.ts";
+import { schemaError } from "./schema-error.ts";
 import { type Verdict, warningText } from "./verdict.ts";
 
 /** The API server's length limits for one warning and for all warnings. */

@@ -4,7 +4,7 @@ import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { type ApiHandler, memoryTransport } from "#kube/in-process-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
@@ -14,7 +14,7 @@ import { controller } from "./testing/objects.ts";
 
 function arrange() {
   const clock = new VirtualClock();
-  const api = new TinyApi();
+  const api = new FakeApi();
   /** The API server's response to the access review for a workspace. */
   let access: object | undefined;
   const reviewingApi: ApiHandler = {

@@ -1,4 +1,4 @@
-import type { HttpAnswer } from "#process/http-server.ts";
+import type { HttpResponse } from "#process/http-server.ts";
 import type { Metric } from "#process/metrics.ts";
 import type { Clock, Logger } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -11,8 +11,8 @@ import {
   type Subject,
 } from "./admission-review.ts";
 import type { ReviewDeps } from "./check.ts";
-import { schemaError } from "./form.ts";
 import { review } from "./review.ts";
+import { schemaError } from "./schema-error.ts";
 import { admitted, type Verdict } from "./verdict.ts";
 
 export interface HandlerDeps extends ReviewDeps {
@@ -27,7 +27,7 @@ export interface ReviewRequest {
 
 export interface Handler {
   /** Handles `POST /validate`. */
-  handle(request: ReviewRequest): Promise<HttpAnswer>;
+  handle(request: ReviewRequest): Promise<HttpResponse>;
   metrics(): readonly Metric[];
 }
 
@@ -56,7 +56,7 @@ export function createHandler({ clock, logger, ...deps }: HandlerDeps): Handler 
     counts.set(key, entry);
   }
 
-  async function decide(parsed: ParsedReview): Promise<HttpAnswer> {
+  async function decide(parsed: ParsedReview): Promise<HttpResponse> {
     const verdict = parsed.review === undefined ? admitted : await review(parsed.review, deps);
     count(parsed.subject, results[verdict.kind]);
     if (verdict.kind === "undecided") logger.error("could not check a permission", logFields(parsed, verdict.message));

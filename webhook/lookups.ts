@@ -19,7 +19,7 @@ import {
 } from "#api/resources.ts";
 import type { Access } from "#kube/access-review.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type Client, pathOf, type ResourceType } from "#kube/resource.ts";
 import type { ApiRequest } from "#kube/transport.ts";
@@ -113,7 +113,7 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
   const read =
     <T extends KubeObject>(resource: ResourceType<T>, options: Pick<ApiRequest, "query" | "accept"> = {}) =>
     (namespace: string, name: string): Promise<T | undefined> =>
-      orNothing(get<T>(pathOf(resource, { namespace, name }), options));
+      ignoreNotFound(get<T>(pathOf(resource, { namespace, name }), options));
   return {
     runtime: read(runtimes),
     run: read(runs),
@@ -121,13 +121,13 @@ export function liveLookups(client: () => Client, clock: Clock): Lookups {
     workspace: read(persistentWorkspaces),
     sessionSnapshot: read(sessionSnapshots),
     workflowRun: read(workflowRuns),
-    workflowRunWithJobs: (namespace, name) => orNothing(client().of(workflowRuns).get({ namespace, name })),
+    workflowRunWithJobs: (namespace, name) => ignoreNotFound(client().of(workflowRuns).get({ namespace, name })),
     workflow: read(workflows),
     action: read(actions),
     workflowPage: (namespace, token) =>
       get(pathOf(workflows, { namespace }), { query: { limit: pageSize, ...(token && { continue: token }) } }),
     archivedRun: (namespace, name) =>
-      orNothing(
+      ignoreNotFound(
         get(pathOf(archivedWorkflowRuns, { namespace, name, subresource: "record" }), {
           query: { view: "definition" },
         }),

@@ -1,12 +1,12 @@
 import { labels } from "#api/labels.ts";
-import type { HttpAnswer } from "#process/http-server.ts";
+import type { HttpResponse } from "#process/http-server.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
 import type { Review } from "./check.ts";
 import type { ReviewRequest } from "./handler.ts";
 import { recordRequester } from "./requester.ts";
 import { type Mutation, recordSubmitter } from "./submitter.ts";
 
-type MutatingHandler = (request: ReviewRequest) => HttpAnswer;
+type MutatingHandler = (request: ReviewRequest) => HttpResponse;
 
 /**
  * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so that

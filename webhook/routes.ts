@@ -1,6 +1,6 @@
 import type { FastifyInstance } from "fastify";
 import { bodyOf } from "#process/buffering-server.ts";
-import type { HttpAnswer } from "#process/http-server.ts";
+import type { HttpResponse } from "#process/http-server.ts";
 import { addRoute, type Route } from "#process/routes.ts";
 import type { Handler, ReviewRequest } from "./handler.ts";
 import { mutatingHandlers } from "./mutate.ts";
@@ -10,7 +10,7 @@ export function addReviewRoutes(server: FastifyInstance, validator: Handler, con
   function add(
     name: string,
     summary: string,
-    handle: (request: ReviewRequest) => HttpAnswer | Promise<HttpAnswer>,
+    handle: (request: ReviewRequest) => HttpResponse | Promise<HttpResponse>,
   ): void {
     const route = {
       method: "POST",

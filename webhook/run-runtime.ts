@@ -4,7 +4,7 @@ import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { referencesOf, requiredKeys, unlistedErrors } from "#api/runs/references.ts";
 import { identityErrors } from "#api/runtimes/program-identity.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { unreadable } from "#workflows/artifacts.ts";
+import { whyUnreadable } from "#workflows/artifacts.ts";
 import type { Check } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import { verdictOf } from "./verdict.ts";
@@ -42,7 +42,7 @@ function pauseErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
 /** An agent reads artifacts through the store of its own Runtime. */
 function artifactErrors({ spec }: Run, runtime: RuntimeSpec): FieldError[] {
   return (spec.artifactInputs ?? []).flatMap(({ ref }, index) => {
-    const problem = unreadable(ref, { name: spec.runtime, spec: runtime });
+    const problem = whyUnreadable(ref, { name: spec.runtime, spec: runtime });
     if (problem === undefined) return [];
     return [
       {

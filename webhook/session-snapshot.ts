@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { unreadable } from "#workflows/artifacts.ts";
+import { whyUnreadable } from "#workflows/artifacts.ts";
 import type { Check } from "./check.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
@@ -30,7 +30,7 @@ export const checkSnapshot: Check<Run> = async ({ object: { spec }, namespace, r
         "Check the name and the namespace.",
       );
     }
-    const problem = runtime && unreadable(snapshot.spec.ref, { name: spec.runtime, spec: runtime.spec });
+    const problem = runtime && whyUnreadable(snapshot.spec.ref, { name: spec.runtime, spec: runtime.spec });
     if (problem === undefined) return admitted;
     return invalidSnapshot(
       `snapshot ${name} cannot be read: ${problem}`,

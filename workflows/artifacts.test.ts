@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { ArtifactStoreSpec } from "#api/kinds/runtime.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { checkStores, resolveArtifacts, type StoreOwner, storeMismatch, unreadable } from "./artifacts.ts";
+import { checkStores, resolveArtifacts, type StoreOwner, storeMismatch, whyUnreadable } from "./artifacts.ts";
 import type { JobPlan, StepPlan } from "./plan.ts";
 
 const ref = (name: string, run = "r1"): ArtifactRef => ({
@@ -174,7 +174,7 @@ const references: Record<string, { ref: ArtifactRef; to?: ArtifactStoreSpec; wan
 };
 
 test.each(Object.entries(references))("an artifact for a Runtime: %s", (_, { ref, to, want }) => {
-  const message = unreadable(ref, runtime("two", to));
+  const message = whyUnreadable(ref, runtime("two", to));
   expect(message).toEqual(want === undefined ? undefined : expect.stringMatching(want));
 });
 

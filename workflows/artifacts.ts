@@ -165,7 +165,7 @@ export function storeMismatch(producer: StoreOwner, consumer: StoreOwner): strin
  * Returns why a Runtime cannot read an artifact, judging by the artifact's location, or undefined if the location
  * matches.
  */
-export function unreadable({ driver, location }: ArtifactRef, { name, spec }: StoreOwner): string | undefined {
+export function whyUnreadable({ driver, location }: ArtifactRef, { name, spec }: StoreOwner): string | undefined {
   const store = spec.artifactStore;
   if (store === undefined) return `Runtime "${name}" has no artifactStore`;
   if (store.driver !== driver)
@@ -208,7 +208,7 @@ export function checkStores(
     return { reason: "ArtifactStoreMismatch", message };
   }
   for (const { ref } of [...inputs].flat()) {
-    const why = unreadable(ref, consumer);
+    const why = whyUnreadable(ref, consumer);
     if (why === undefined) continue;
     return { reason: "ArtifactStoreMismatch", message: `job "${job.id}" needs artifact "${ref.name}", but ${why}` };
   }

@@ -50,7 +50,7 @@ export interface ChildRunInput extends ValueOrigins {
   readonly hasDependentStep?: boolean;
   readonly env: Env;
   /** For a step of an Action, the names of the variables that the calling step sets. */
-  readonly ownAbove?: Iterable<string> | undefined;
+  readonly callerEnvNames?: Iterable<string> | undefined;
   readonly artifactInputs?: readonly RunArtifactInput[];
   readonly install?: RunSpec["install"];
 }
@@ -85,7 +85,7 @@ export function childRun(input: ChildRunInput): ChildRunResult {
   const directory = written && evaluateTemplate(written, values);
   if (directory?.ok === false)
     return { ok: false, reason: "ExpressionFailed", message: `working-directory: ${directory.message}` };
-  const ownEnv = [...(input.ownAbove ?? []), ...step.env.keys()];
+  const ownEnv = [...(input.callerEnvNames ?? []), ...step.env.keys()];
   const shared = {
     maskedSecret: workflowSecrets,
     ...(ownEnv.length > 0 && { ownEnv }),

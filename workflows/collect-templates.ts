@@ -20,7 +20,7 @@ export interface TemplateFinder {
   action(name: string): Promise<Action | undefined>;
 }
 
-export interface Collected {
+export interface CollectedTemplates {
   readonly workflows: readonly Workflow[];
   readonly actions: readonly Action[];
 }
@@ -33,7 +33,9 @@ export function usedBy(jobs: Jobs): { readonly workflows: readonly string[]; rea
   return { workflows: [...new Set(workflows)], actions: [...new Set(actions)].filter((name) => !builtinInfo(name)) };
 }
 
-export type CollectResult = ({ readonly ok: true } & Collected) | { readonly ok: false; readonly errors: FieldError[] };
+export type CollectResult =
+  | ({ readonly ok: true } & CollectedTemplates)
+  | { readonly ok: false; readonly errors: FieldError[] };
 
 /**
  * Looks up all Workflows and Actions that the jobs use, directly or indirectly. Missing templates are omitted, and the
@@ -87,7 +89,7 @@ interface NamedTemplate<Spec> {
 }
 
 /** Like `templatesIn`, but for API objects. */
-export function templatesOf({ workflows, actions }: Collected): Templates {
+export function templatesOf({ workflows, actions }: CollectedTemplates): Templates {
   return templatesIn({ workflows: workflows.map(named), actions: actions.map(named) });
 }
 

@@ -8,21 +8,21 @@ import { actionScopes } from "./expressions/scopes.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { compileInputs } from "./inputs.ts";
 import { plainSteps } from "./plain/steps.ts";
-import type { ActionPlan, Compiled, Where } from "./plan.ts";
+import type { ActionPlan, Compiled, CompileOptions } from "./plan.ts";
 import { unchecked } from "./uses.ts";
 import { valueFromErrors } from "./value-from/expression-errors.ts";
 
 type Spec = Pick<ActionSpec, "steps" | "outputs" | "inputs" | "env">;
 
 /** Compiles an Action: its inputs, its steps and the expressions in them and in its outputs. */
-export function compileAction(spec: Spec, compileOptions?: Pick<Where, "path">): Compiled<ActionPlan> {
+export function compileAction(spec: Spec, compileOptions?: Pick<CompileOptions, "path">): Compiled<ActionPlan> {
   return finish(compilingAction(spec, compileOptions));
 }
 
 /** Compiles an Action incrementally. */
 export function* compilingAction(
   spec: Spec,
-  { path }: Pick<Where, "path"> = { path: "spec" },
+  { path }: Pick<CompileOptions, "path"> = { path: "spec" },
 ): Work<Compiled<ActionPlan>> {
   const formErrors: FieldError[] = [];
   const plain = plainSteps(spec.steps, { path, errors: formErrors });

@@ -2,13 +2,13 @@ import { expect, test } from "vitest";
 import { parse } from "yaml";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { ActionSpec } from "#api/kinds/workflow.ts";
-import { compileAction, compileWorkflow, type JobPlan, type Where } from "./compile-workflow.ts";
+import { type CompileOptions, compileAction, compileWorkflow, type JobPlan } from "./compile-workflow.ts";
 import { stepsOf } from "./plan.ts";
 
 const specOf = (yaml: string): { jobs: Record<string, JobSpec> } => parse(yaml);
 
 /** Paths and messages of all errors. */
-function errorsOf(yaml: string, compileOptions?: Where): [path: string, message: string][] {
+function errorsOf(yaml: string, compileOptions?: CompileOptions): [path: string, message: string][] {
   const result = compileWorkflow(specOf(yaml), compileOptions);
   return result.ok ? [] : result.errors.map(({ path, message }) => [path, message]);
 }
@@ -85,7 +85,10 @@ test.each(Object.entries(valid))("%s", (_, yaml) => {
   expect(errorsOf(yaml)).toEqual([]);
 });
 
-const invalid: Record<string, { yaml: string; compileOptions?: Where; want: [path: string, message: RegExp][] }> = {
+const invalid: Record<
+  string,
+  { yaml: string; compileOptions?: CompileOptions; want: [path: string, message: RegExp][] }
+> = {
   "no job": { yaml: "jobs: {}", want: [["spec.jobs", /there are no jobs/]] },
   "more jobs than 64": {
     yaml: `jobs: {${Array.from({ length: 65 }, (_, n) => `j${n}: {runs-on: b, steps: [{name: s, run: x}]}`).join()}}`,

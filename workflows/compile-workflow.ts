@@ -20,7 +20,15 @@ import { jobInstallErrors } from "./install.ts";
 import { artifactDeclarations, compileArtifactOutputs } from "./passed-artifacts.ts";
 import { plainJobs } from "./plain/jobs.ts";
 import { plainTriggers } from "./plain/triggers.ts";
-import { type Compiled, gateOf, type JobPlan, type StepPlan, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import {
+  type Compiled,
+  type CompileOptions,
+  gateOf,
+  type JobPlan,
+  type StepPlan,
+  stepsOf,
+  type WorkflowPlan,
+} from "./plan.ts";
 import { withSizeLimits } from "./run-size.ts";
 import { scheduleErrors } from "./scheduled-run.ts";
 import { compileSource, jobSourceErrors } from "./source.ts";
@@ -31,7 +39,7 @@ import { withMaskedKeys } from "./value-from/references.ts";
 import { compileWebhook } from "./webhook-trigger.ts";
 
 export { compileAction, compilingAction } from "./compile-action.ts";
-export type { Compiled, JobPlan, Where, WorkflowPlan } from "./plan.ts";
+export type { Compiled, CompileOptions, JobPlan, WorkflowPlan } from "./plan.ts";
 
 /** The maximum number of jobs in a workflow. */
 export const maxJobs = boundOf(WorkflowSpec.properties.jobs);
@@ -42,12 +50,15 @@ type Spec = WorkflowSpec;
  * Compiles a workflow with everything that it uses, including the graph, ids, artifacts, inputs and expressions. Reports all
  * errors that it finds. Fields that are not implemented yet are checked separately, by `unsupported` in api/.
  */
-export function compileWorkflow(spec: Spec, compileOptions: Where = { path: "spec" }): Compiled<WorkflowPlan> {
+export function compileWorkflow(spec: Spec, compileOptions: CompileOptions = { path: "spec" }): Compiled<WorkflowPlan> {
   return finish(compilingWorkflow(spec, compileOptions));
 }
 
 /** Compiles a workflow incrementally, because 1,000 steps full of expressions would block a server for too long. */
-export function compilingWorkflow(spec: Spec, compileOptions: Where = { path: "spec" }): Work<Compiled<WorkflowPlan>> {
+export function compilingWorkflow(
+  spec: Spec,
+  compileOptions: CompileOptions = { path: "spec" },
+): Work<Compiled<WorkflowPlan>> {
   return compile(spec, compileOptions, createUsesResolver(compileOptions, compile));
 }
 
@@ -55,12 +66,15 @@ export function compilingWorkflow(spec: Spec, compileOptions: Where = { path: "s
  * Returns the errors of a workflow, for admission. Actions and Workflows that are missing from `where.templates` may be
  * created later, so references to them are assumed to be valid.
  */
-export function workflowErrors(spec: Spec, compileOptions: Where = { path: "spec" }): readonly FieldError[] {
+export function workflowErrors(spec: Spec, compileOptions: CompileOptions = { path: "spec" }): readonly FieldError[] {
   return finish(findingErrors(spec, compileOptions));
 }
 
 /** Finds a workflow's errors incrementally. */
-export function* findingErrors(spec: Spec, compileOptions: Where = { path: "spec" }): Work<readonly FieldError[]> {
+export function* findingErrors(
+  spec: Spec,
+  compileOptions: CompileOptions = { path: "spec" },
+): Work<readonly FieldError[]> {
   const compiled = yield* compile(
     spec,
     compileOptions,
@@ -70,7 +84,7 @@ export function* findingErrors(spec: Spec, compileOptions: Where = { path: "spec
 }
 
 /** Adds the settings that are the same in all dialects. */
-function* compile(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
+function* compile(spec: Spec, compileOptions: CompileOptions, uses: Uses): Work<Compiled<WorkflowPlan>> {
   const { timeout, ttlSecondsAfterFinished } = spec;
   const compiled = yield* compileGraph(spec, compileOptions, uses);
   const errors = [
@@ -84,7 +98,7 @@ function* compile(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<
   };
 }
 
-function* compileGraph(spec: Spec, compileOptions: Where, uses: Uses): Work<Compiled<WorkflowPlan>> {
+function* compileGraph(spec: Spec, compileOptions: CompileOptions, uses: Uses): Work<Compiled<WorkflowPlan>> {
   const path = under(compileOptions.path, "jobs");
   const ids = Object.keys(spec.jobs);
   if (ids.length === 0 || ids.length > maxJobs) {

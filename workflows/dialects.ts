@@ -1,13 +1,13 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Work } from "#util/work.ts";
 import { compileGithub } from "./github/plan/compile.ts";
-import type { Compiled, Where, WorkflowPlan } from "./plan.ts";
+import type { Compiled, CompileOptions, WorkflowPlan } from "./plan.ts";
 import type { Uses } from "./uses.ts";
 
 /** Selects the compiler for a workflow in another syntax. Returns undefined for a kruntimes workflow. */
 export const compileDialect = (
   spec: WorkflowSpec,
-  compileOptions: Where,
+  compileOptions: CompileOptions,
   uses: Uses,
 ): Work<Compiled<WorkflowPlan>> | undefined =>
   spec.github === undefined ? undefined : compileGithub(spec, spec.github, compileOptions, uses);

@@ -2,7 +2,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { finish, type Work } from "#util/work.ts";
 import { usedBy } from "./collect-templates.ts";
 import { compilingAction } from "./compile-action.ts";
-import type { ActionPlan, Compiled, Templates, Where, WorkflowPlan } from "./plan.ts";
+import type { ActionPlan, Compiled, CompileOptions, Templates, WorkflowPlan } from "./plan.ts";
 import { maxLevels, type Uses, type UsesResult } from "./uses.ts";
 
 /**
@@ -12,8 +12,8 @@ import { maxLevels, type Uses, type UsesResult } from "./uses.ts";
  * @param absent the result for a missing template. Defaults to an error.
  */
 export function createUsesResolver(
-  compileOptions: Where,
-  compile: (spec: WorkflowSpec, compileOptions: Where, uses: Uses) => Work<Compiled<WorkflowPlan>>,
+  compileOptions: CompileOptions,
+  compile: (spec: WorkflowSpec, compileOptions: CompileOptions, uses: Uses) => Work<Compiled<WorkflowPlan>>,
   absent?: UsesResult<never>,
 ): Uses {
   const { templates } = compileOptions;

@@ -9,7 +9,7 @@ import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { RetryRules } from "#api/runs/spec.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
-import type { ContextValues, Evaluated } from "./expressions/evaluate.ts";
+import type { ContextValues, EvaluationResult } from "./expressions/evaluate.ts";
 import type { ExternalValue } from "./expressions/external-value.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
 import type { InputPlan, InputValue } from "./inputs.ts";
@@ -289,7 +289,7 @@ export interface Dialect {
   whyNotSelected(job: string): string | undefined;
   /** Returns why the run leaves out a job or matrix instance that is ready. */
   whyLeftOut(job: JobPlan, contexts: ContextValues): string | undefined;
-  runtimeName(job: JobPlan, contexts: ContextValues): Evaluated;
+  runtimeName(job: JobPlan, contexts: ContextValues): EvaluationResult;
   /** Returns the image of the job's container, and the Runtime that could run it in a dedicated Pod. */
   container(job: JobPlan, contexts: () => ContextValues): JobContainer | undefined;
   limits(job: JobPlan, contexts: ContextValues): Omit<StrategyPlan, "matrix">;
@@ -317,7 +317,7 @@ export interface Templates {
 }
 
 /** The spec's location and what is known about its environment. */
-export interface Where {
+export interface CompileOptions {
   /** Path of the spec, which is `spec` in an object. */
   readonly path: string;
   /**

@@ -1,7 +1,7 @@
 import type { Expression } from "./expressions/compile.ts";
 import { located } from "./expressions/position.ts";
 import { type FieldError, under } from "./field-error.ts";
-import { chainOf, scriptOf, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { type CompileOptions, chainOf, scriptOf, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { programValues } from "./script/compile-script.ts";
 import { languageOf } from "./script/language.ts";
 
@@ -11,7 +11,10 @@ const problem = {
 };
 
 /** Warns about `sudo ${{ inputs.tool }}`. It is not an error, because the author may trust everyone who sets the input. */
-export function programWarnings(plan: WorkflowPlan, { languageOf: runtime }: Pick<Where, "languageOf">): FieldError[] {
+export function programWarnings(
+  plan: WorkflowPlan,
+  { languageOf: runtime }: Pick<CompileOptions, "languageOf">,
+): FieldError[] {
   // In a condition such as `inputs.os == 'mac' && 'brew' || 'apt'`, the input only selects a literal.
   const isFreeText = ({ references, source }: Expression): boolean =>
     !source.includes("&&") &&

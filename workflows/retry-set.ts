@@ -28,7 +28,7 @@ export interface RetryChoice {
 }
 
 /** An instance of a matrix in the new attempt. */
-export interface Placed {
+export interface RerunInstance {
   readonly values: Readonly<Record<string, unknown>>;
   /** Id of the instance that previously had these values, if any. */
   readonly from?: string;
@@ -37,7 +37,7 @@ export interface Placed {
 }
 
 /** How a job runs again, either in full or as these matrix instances. Its other previous instances remain only in the history. */
-export type Rerun = "all" | readonly Placed[];
+export type Rerun = "all" | readonly RerunInstance[];
 
 /** The jobs that run again, by ID and in graph order. */
 export type RetrySet = ReadonlyMap<string, Rerun>;
@@ -208,7 +208,9 @@ function chosenOf(
     return hasOther || isChosen(job, job.id, jobs, choice) ? "all" : undefined;
   }
   const shouldRerun = (key: string) => isChosen(job, key, jobs, choice);
-  const matrixOf = (key: string): Placed["values"] => ({ ...(memberOf(jobs, key)?.matrix as object | undefined) });
+  const matrixOf = (key: string): RerunInstance["values"] => ({
+    ...(memberOf(jobs, key)?.matrix as object | undefined),
+  });
   if (job.strategy === undefined || !hasOther) {
     const placed = keys.map((key) => ({ values: matrixOf(key), from: key, runs: shouldRerun(key) }));
     return placed.some(({ runs }) => runs) ? placed : undefined;
@@ -222,7 +224,7 @@ function chosenOf(
   const remaining = new Set(keys);
   const seesOtherTotal = evaluated.instances.length !== keys.length && usesStrategy(job, ["job-total", "max-parallel"]);
   const seesIndex = usesStrategy(job, ["job-index"]);
-  const placed = evaluated.instances.map(({ key: to, values }): Placed => {
+  const placed = evaluated.instances.map(({ key: to, values }): RerunInstance => {
     const from = [...remaining].find((key) => jsonEqual(matrixOf(key), values));
     if (from === undefined) return { values, runs: true };
     remaining.delete(from);

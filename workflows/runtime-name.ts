@@ -1,8 +1,8 @@
 import { patterns } from "#api/schema/kind.ts";
 import { isObject } from "#util/json.ts";
 import type { Template } from "./expressions/compile.ts";
-import { type ContextValues, type Evaluated, evaluateTemplate } from "./expressions/evaluate.ts";
-import type { Map_ } from "./written-values.ts";
+import { type ContextValues, type EvaluationResult, evaluateTemplate } from "./expressions/evaluate.ts";
+import type { YamlMap } from "./written-values.ts";
 
 const label = new RegExp(patterns.label);
 
@@ -34,7 +34,7 @@ export const runtimeFor = (text: string, isImage: boolean): string =>
  * Runtime.
  */
 export function writtenRuntime(job: unknown): string | undefined {
-  const { container, "runs-on": runsOn } = isObject(job) ? job : ({} as Map_);
+  const { container, "runs-on": runsOn } = isObject(job) ? job : ({} as YamlMap);
   const text = (isObject(container) ? container.image : container) ?? runsOn;
   return typeof text === "string" && !text.includes("${{") ? runtimeFor(text, container !== undefined) : undefined;
 }
@@ -44,14 +44,14 @@ export function writtenRuntime(job: unknown): string | undefined {
  *
  * @param values the contexts that `runs-on` may use: `matrix`, `strategy`, `needs`, `inputs` and `run`
  */
-export function runtimeName(runsOn: Template, values: ContextValues, isImage = false): Evaluated {
+export function runtimeName(runsOn: Template, values: ContextValues, isImage = false): EvaluationResult {
   const result = evaluateTemplate(runsOn, values);
   if (!result.ok) return result;
   return checkRuntimeName(runtimeFor(result.value, isImage), result.value);
 }
 
 /** @param written the label or image from which the name was derived */
-export function checkRuntimeName(value: string, written = value): Evaluated {
+export function checkRuntimeName(value: string, written = value): EvaluationResult {
   if (label.test(value) && value.length <= 63) return { ok: true, value };
   return { ok: false, message: `"${written.slice(0, 80)}" is not a valid Runtime name` };
 }

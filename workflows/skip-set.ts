@@ -1,7 +1,14 @@
 /** Selects the jobs that get a new result when a user skips failed jobs. */
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "./plan.ts";
-import { bypassedGates, instanceKeys, type Placed, type Rerun, type RetrySet, stoppedWorkOf } from "./retry-set.ts";
+import {
+  bypassedGates,
+  instanceKeys,
+  type Rerun,
+  type RerunInstance,
+  type RetrySet,
+  stoppedWorkOf,
+} from "./retry-set.ts";
 import { undoneJobs } from "./undone-jobs.ts";
 import { memberOf } from "./values.ts";
 
@@ -56,7 +63,7 @@ const staysSkipped = (job: JobPlan, jobs: Jobs): boolean =>
   memberOf(jobs, job.id)?.reason === "SkippedByUser" && job.if === undefined && !job.undoes?.length;
 
 /** The instances that fail-fast cancelled run again, and the matrix then combines all of its instances again. */
-const instancesOf = (jobs: Jobs, id: string): Placed[] =>
+const instancesOf = (jobs: Jobs, id: string): RerunInstance[] =>
   instanceKeys(jobs, id).map((from) => {
     const { matrix, reason } = memberOf(jobs, from) ?? {};
     return { values: { ...matrix }, from, runs: reason === "InstanceFailed" };

@@ -8,7 +8,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { toData } from "./expressions/data.ts";
 import { parseCondition, requirementsOf, type Situation, truthIn } from "./expressions/partial.ts";
-import { asksStatus } from "./expressions/usage.ts";
+import { callsStatusFunction } from "./expressions/usage.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { ancestorsOf, buildGraph } from "./graph.ts";
 import { plainJobs } from "./plain/jobs.ts";
@@ -55,7 +55,7 @@ function orderedJobs(written: WorkflowSpec["jobs"]): Job[] {
       ancestors: ancestorsOf(id, graph),
       hasCondition: jobs[id]?.if !== undefined,
       condition,
-      hasStatusFunction: asksStatus(condition),
+      hasStatusFunction: callsStatusFunction(condition),
     };
   });
 }

@@ -7,7 +7,7 @@ import { labelValue, snapshotName } from "#api/names.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { apiVersionOf, type ControllerRevision, controllerReference, controllerRevisions } from "#kube/builtin.ts";
 import { isChildOf } from "./child-meta.ts";
-import type { Collected } from "./collect-templates.ts";
+import type { CollectedTemplates } from "./collect-templates.ts";
 
 /** A template as it was when a WorkflowRun froze it. */
 export interface FrozenTemplate<Spec> {
@@ -40,7 +40,7 @@ const format = 1;
 export function snapshotOf(
   owner: WorkflowRun,
   workflow: Workflow | undefined,
-  used: Collected = { workflows: [], actions: [] },
+  used: CollectedTemplates = { workflows: [], actions: [] },
 ): New<ControllerRevision> {
   const { name, namespace, uid } = owner.metadata;
   const snapshot: Snapshot = {

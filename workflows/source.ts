@@ -6,7 +6,7 @@ import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { RunSources } from "#api/kinds/workflow-source.ts";
 import { forbidden, invalid, required } from "#api/validation/rule.ts";
-import { type StoreOwner, unreadable } from "./artifacts.ts";
+import { type StoreOwner, whyUnreadable } from "./artifacts.ts";
 import { builtinInfo } from "./built-in-actions.ts";
 import { type FieldError, under } from "./field-error.ts";
 import { compileFetch } from "./git/compile.ts";
@@ -87,7 +87,7 @@ export function checkSourceStore(
   runtime: StoreOwner | undefined,
 ): { readonly reason: "ArtifactStoreMismatch"; readonly message: string } | undefined {
   const [input] = sourceInputs(context);
-  const why = input && runtime && unreadable(input.ref, runtime);
+  const why = input && runtime && whyUnreadable(input.ref, runtime);
   if (why === undefined) return undefined;
   const advice = "give the Runtime the artifactStore that has the source, or set `source: none` on the job";
   const message = `job "${context.job.id}" needs the Workflow's source, but ${why}; ${advice}`;

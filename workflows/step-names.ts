@@ -1,13 +1,13 @@
 import { hash8 } from "#util/hash.ts";
 import { clip } from "#util/text.ts";
-import { type Map_, nameFrom } from "./written-values.ts";
+import { nameFrom, type YamlMap } from "./written-values.ts";
 
 /**
  * Returns a unique name for each step of a kruntimes workflow.
  *
  * @param explicitNames the names that are already fixed, by position
  */
-export function nameSteps(steps: readonly Map_[], explicitNames: readonly (string | undefined)[]): string[] {
+export function nameSteps(steps: readonly YamlMap[], explicitNames: readonly (string | undefined)[]): string[] {
   const taken = new Set(["set-up-job", ...explicitNames.map((name = "") => key(name))]);
   return steps.map((step, index) => {
     const fixed = explicitNames[index];
@@ -21,7 +21,7 @@ export function nameSteps(steps: readonly Map_[], explicitNames: readonly (strin
 }
 
 /** Derives the name of a step from its ID, its name, its action or the first line of its script. */
-export function wantedName({ id, name, uses, run }: Map_, index: number): string {
+export function wantedName({ id, name, uses, run }: YamlMap, index: number): string {
   const action = typeof uses === "string" ? uses.replace(/@.*/, "").replace(/^.*\//, "") : undefined;
   const text = [id, name, action, run].find((each) => typeof each === "string" && each !== "") ?? "";
   return nameFrom(String(text).split("\n")[0] ?? "", `step-${index + 1}`);
@@ -34,7 +34,7 @@ const maxLineLength = 60;
  * Returns the line that displays each script without a name or an ID. Expressions are not evaluated, so the line cannot reveal a value.
  * A repeated line gets a number.
  */
-export function firstLines(steps: readonly Map_[]): (string | undefined)[] {
+export function firstLines(steps: readonly YamlMap[]): (string | undefined)[] {
   const counts = new Map<string, number>();
   return steps.map(({ id, name, run }) => {
     if (id || name || typeof run !== "string") return undefined;

@@ -12,7 +12,7 @@ import {
   type Situation,
   truthIn,
 } from "./expressions/partial.ts";
-import { asksStatus, usageOf } from "./expressions/usage.ts";
+import { callsStatusFunction, usageOf } from "./expressions/usage.ts";
 import { ancestorsOf, buildGraph, type JobGraph } from "./graph.ts";
 import type { PlainJob, PlainStep } from "./plain/model.ts";
 
@@ -44,7 +44,7 @@ export interface PassedGate {
 /** Also true for an invalid condition. */
 export function hasStatusFunction(work: { readonly if?: unknown }): boolean {
   const tree = parseCondition(work.if);
-  return tree === undefined || asksStatus(tree);
+  return tree === undefined || callsStatusFunction(tree);
 }
 
 /**

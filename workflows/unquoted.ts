@@ -2,7 +2,7 @@ import type { Expression } from "./expressions/compile.ts";
 import { located } from "./expressions/position.ts";
 import { type FieldError, under } from "./field-error.ts";
 import type { InputPlan } from "./inputs.ts";
-import { chainOf, type JobPlan, scriptOf, stepsOf, type Where, type WorkflowPlan } from "./plan.ts";
+import { type CompileOptions, chainOf, type JobPlan, scriptOf, stepsOf, type WorkflowPlan } from "./plan.ts";
 import { unquotedValues } from "./script/compile-script.ts";
 import { languageOf } from "./script/language.ts";
 
@@ -12,7 +12,10 @@ const problem = {
 };
 
 /** Warns about unquoted values that the author may expect the shell to split. Values that never contain a space are skipped. */
-export function unquotedWarnings(plan: WorkflowPlan, { languageOf: runtime }: Pick<Where, "languageOf">): FieldError[] {
+export function unquotedWarnings(
+  plan: WorkflowPlan,
+  { languageOf: runtime }: Pick<CompileOptions, "languageOf">,
+): FieldError[] {
   return [...plan.jobs.values()].flatMap((job) => {
     const runsOn = chainOf(job)?.runsOn;
     const jobRuntime = runsOn?.expressions.length === 0 ? runtime?.(runsOn.text) : undefined;

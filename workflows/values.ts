@@ -1,6 +1,6 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { whyBad } from "#machines/workflow-run/status.ts";
+import { failureCauseOf } from "#machines/workflow-run/status.ts";
 import { scheduleValues } from "./expressions/contexts.ts";
 import type { ContextValues } from "./expressions/evaluate.ts";
 import type { Progress } from "./expressions/functions.ts";
@@ -71,10 +71,10 @@ function withFailure(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
   return {
     ...run,
     get reason() {
-      return whyBad(jobs)?.reason ?? "";
+      return failureCauseOf(jobs)?.reason ?? "";
     },
     get message() {
-      return whyBad(jobs)?.message ?? "";
+      return failureCauseOf(jobs)?.message ?? "";
     },
   };
 }

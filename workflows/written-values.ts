@@ -1,7 +1,7 @@
 /** Helpers for reading values that are written in a workflow file, and for deriving names from them. */
 import { isObject } from "#util/json.ts";
 
-export type Map_ = Readonly<Record<string, unknown>>;
+export type YamlMap = Readonly<Record<string, unknown>>;
 
 /** Returns the members of a map, or no members for any other value. */
 export const membersOf = (value: unknown): [string, unknown][] => (isObject(value) ? Object.entries(value) : []);

@@ -22,8 +22,8 @@ test.each(every)("the schema of %s is structural and bounded, and describes ever
 test.each(every)("every CEL rule of %s uses only cheap operations and fields that the server can see", (kind) => {
   for (const { node, path } of walk(schemaOf(kind))) {
     for (const { rule, message, fieldPath } of node["x-kubernetes-validations"] ?? []) {
-      const { chains, faults } = parseRule(rule);
-      expect(faults, `${path}: ${rule}`).toEqual([]);
+      const { chains, errors } = parseRule(rule);
+      expect(errors, `${path}: ${rule}`).toEqual([]);
       for (const [, ...members] of chains)
         expect(unseen(node, members), `${path}: ${members.join(".")}`).toBeUndefined();
       expect(message, path).toMatch(/\S[^.]$/);
@@ -58,7 +58,7 @@ test.each([
   ["now == self.a", "name now"],
   ['self.a == "x"', 'cannot read ""x""'],
 ])("a rule that uses other operations is detected: %s", (rule, violation) => {
-  expect(parseRule(rule).faults).toContain(violation);
+  expect(parseRule(rule).errors).toContain(violation);
 });
 
 test("the syntax of the transition rules is allowed", () => {
@@ -66,7 +66,7 @@ test("the syntax of the transition rules is allowed", () => {
     "!oldSelf.hasValue() ? self.phase == 'Pending' : self.phase in {'Pending': ['Pending', 'Bound']}[oldSelf.value().phase] || " +
     "(oldSelf.value().phase in {'Failed': ['Pending']} && self.attempt == oldSelf.value().attempt + 1)";
   expect(parseRule(rule)).toEqual({
-    faults: [],
+    errors: [],
     chains: [
       ["oldSelf"],
       ["self", "phase"],

@@ -2,7 +2,7 @@
 import { Type } from "@sinclair/typebox";
 import { functionPhases } from "../kinds/function.ts";
 import { RunSpec } from "../kinds/run.ts";
-import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../schema/contract.ts";
+import { Closed, Count, Flag, type Infer, Model, PassThrough, Text } from "../schema/contract.ts";
 import { Enum, Time } from "../schema/kind.ts";
 
 export const ScaleRequest = Closed({
@@ -12,7 +12,7 @@ export const ScaleRequest = Closed({
 });
 
 export const DeployRequest = Closed({
-  spec: PassedOn(
+  spec: PassThrough(
     RunSpec,
     { runtime: Type.String({ description: "The Runtime that executes the replicas.", minLength: 1 }) },
     { description: "The spec of a Run that sets `mode.function`." },

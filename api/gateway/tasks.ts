@@ -2,7 +2,7 @@
 import { Type } from "@sinclair/typebox";
 import { RunSpec } from "../kinds/run.ts";
 import { runPhases } from "../runs/phases.ts";
-import { Closed, Count, Flag, type Infer, Model, PassedOn, Text } from "../schema/contract.ts";
+import { Closed, Count, Flag, type Infer, Model, PassThrough, Text } from "../schema/contract.ts";
 import { Enum, MapOf, Time } from "../schema/kind.ts";
 
 export const Artifact = Model("Artifact", "A file or directory that a task has stored.", {
@@ -69,7 +69,7 @@ export const LogLine = Model("LogLine", "A line that a task or function has prin
 export type LogLine = Infer<typeof LogLine>;
 
 /** The body that creates a task or a session. */
-export const RunRequest = PassedOn(
+export const RunRequest = PassThrough(
   RunSpec,
   {
     metadata: Type.Optional(

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { encodeMessage, type LogRecord, recordBytes } from "./record.ts";
-import { afterEnds, beforeBegin, beginOf, endsWith, nothingDelivered, Once } from "./repeats.ts";
+import { afterEnds, beforeBegin, beginOf, Deduplicator, endsWith, nothingDelivered } from "./repeats.ts";
 
 const record = (end: number, text: Uint8Array, partial: boolean): LogRecord => ({
   run: "r",
@@ -63,7 +63,7 @@ test("output that restarts repeat with different splits is delivered once, forwa
 });
 
 test("records of many Runs are delivered once, and each attempt is tracked separately", () => {
-  const deduplicator = new Once();
+  const deduplicator = new Deduplicator();
   const line = record(4, Buffer.from("abc"), false);
   const other = { ...line, run: "other" };
   const next = { ...line, attempt: 2 };

@@ -35,7 +35,7 @@ export function endsWith(
 }
 
 /** Drops duplicate records of many Runs as they are printed. */
-export class Once {
+export class Deduplicator {
   readonly #delivered = new Map<string, { readonly attempt: number; readonly ends: StreamEnds }>();
 
   /** @returns the new part of the record, or undefined if it is a duplicate */

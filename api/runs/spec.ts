@@ -115,7 +115,7 @@ const maxUncountedAttempts = 3;
  * Returns the policy with one extra attempt for each attempt that failed because other Runs used up the memory, including the
  * current attempt.
  */
-export function withExcused(
+export function withUncountedAttempts(
   retry: Retry,
   { attempts = [] }: Pick<RunStatus, "attempts">,
   reason: RunFailureReason,
@@ -158,4 +158,4 @@ export function backoffAfter(retry: RetryRules, attempt: number): number {
 }
 
 /** An agent is considered lost if it has not ended an attempt this many milliseconds after the deadline. */
-export const silenceMs = 60_000;
+export const agentLostAfterMs = 60_000;

@@ -11,7 +11,7 @@ import { annotations } from "../labels.ts";
 import type { KubeObject } from "../meta.ts";
 
 /** A ReplicaSet deletes Pods with this deletion cost first. All other Pods have a cost of 0. */
-export const leavingCost = "-1000";
+export const retiringDeletionCost = "-1000";
 
 /** How long the agent relies on one read of its Pod. */
 export const podCheckMs = 1000;
@@ -20,4 +20,4 @@ export const podCheckMs = 1000;
 export const settleMs = 2 * podCheckMs;
 
 export const isMarkedForRemoval = ({ metadata }: KubeObject): boolean =>
-  metadata.annotations?.[annotations.deletionCost] === leavingCost;
+  metadata.annotations?.[annotations.deletionCost] === retiringDeletionCost;

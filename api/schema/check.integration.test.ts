@@ -5,11 +5,11 @@ import { expect, test } from "vitest";
 import { sessionFeatures } from "../sessions/features.ts";
 import { clientMessages } from "../sessions/messages.ts";
 import { checkSchema } from "./check.ts";
-import { Closed, Count, exactlyOneOf, PassedOn, Text } from "./contract.ts";
+import { Closed, Count, exactlyOneOf, PassThrough, Text } from "./contract.ts";
 import { Enum, MapOf } from "./kind.ts";
 
 const exclusiveFields = Type.Partial(Type.Object({ a: Text(""), b: Text("") }), exactlyOneOf("a", "b"));
-const passThrough = PassedOn(Type.Object({ theirs: Count(""), own: Text("") }), { own: Count("") });
+const passThrough = PassThrough(Type.Object({ theirs: Count(""), own: Text("") }), { own: Count("") });
 
 test.each<[TSchema, unknown, string | undefined]>([
   [Closed({ a: Count("") }), {}, "a: is required; use an integer of at least 0"],

@@ -38,7 +38,7 @@ export const exactlyOneOf = (...fields: readonly string[]) => ({
  * An object whose fields are passed on to the API server. Only the API server validates them, so that all clients get the same errors.
  * @param own fields that the route reads itself. They are validated as usual.
  */
-export function PassedOn<T extends TObject, Own extends TProperties = Record<never, never>>(
+export function PassThrough<T extends TObject, Own extends TProperties = Record<never, never>>(
   schema: T,
   own = {} as Own,
   options: ObjectOptions = {},

@@ -31,7 +31,7 @@ export const isInQueue = ({ queuedSince, completionTime }: JobTimes): boolean =>
   queuedSince !== undefined && completionTime === undefined;
 
 /** Returns the phase to display for a job, or for one of its steps. Both are stored as `Running` while the job waits for a Pod. */
-export function shownPhase(job: JobStatus, step?: Pick<StepStatus, "phase">): JobPhase | StepPhase {
+export function displayPhase(job: JobStatus, step?: Pick<StepStatus, "phase">): JobPhase | StepPhase {
   const { phase } = step ?? job;
   return phase === "Running" && job.queuedSince !== undefined ? "Queued" : phase;
 }

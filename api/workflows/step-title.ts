@@ -5,9 +5,9 @@ import type { StepStatus } from "../kinds/workflow-run.ts";
 const maxDisplayLength = 70;
 
 /** Returns the text that identifies a step for users. It can contain any character. Selectors and references need the name instead. */
-export const shownStepName = ({ name, title }: Pick<StepStatus, "name" | "title">): string =>
+export const displayStepName = ({ name, title }: Pick<StepStatus, "name" | "title">): string =>
   title === undefined ? name : clip(title, maxDisplayLength);
 
-/** Like {@link shownStepName}, but quotes a title, for use in a sentence. */
+/** Like {@link displayStepName}, but quotes a title, for use in a sentence. */
 export const quotedStepName = (step: Pick<StepStatus, "name" | "title">): string =>
-  step.title === undefined ? step.name : `"${shownStepName(step)}"`;
+  step.title === undefined ? step.name : `"${displayStepName(step)}"`;

@@ -1,10 +1,10 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { waitFor } from "#sdk/cluster/wait.ts";
 import { printable } from "#sdk/text.ts";
-import { lackOf } from "#sdk/workflows/tree-model.ts";
+import { blockingCondition } from "#sdk/workflows/tree-model.ts";
 import { UsedRunsWatch } from "#sdk/workflows/used-runs-watch.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { gateAnnouncer } from "../cluster/workflow-gates.ts";
@@ -32,7 +32,7 @@ export async function followRun(name: string, context: BackfillContext): Promise
     const used = called.runs();
     announceGates({ run: latest, used });
     for (const run of [latest, ...used.values()]) {
-      const wait = run.status?.phase === "Suspended" ? "the run is suspended" : lackOf(run)?.message;
+      const wait = run.status?.phase === "Suspended" ? "the run is suspended" : blockingCondition(run)?.message;
       if (wait === undefined || reported.has(wait)) continue;
       reported.add(wait);
       context.note(`${run.metadata.name}: ${printable(wait)}`);
@@ -48,7 +48,7 @@ export async function followRun(name: string, context: BackfillContext): Promise
   }
 
   try {
-    return await orNothing(waitFor(workflowRuns, name, observe, context.signal, context));
+    return await ignoreNotFound(waitFor(workflowRuns, name, observe, context.signal, context));
   } finally {
     called.stop();
   }

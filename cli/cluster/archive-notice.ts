@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { withArchive } from "#kube/archive-client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Environment } from "../environment.ts";
 
@@ -33,7 +33,7 @@ async function latestRetry(
   client: Client,
   { metadata: { name, namespace, uid } }: KubeObject,
 ): Promise<WorkflowRun | undefined> {
-  const live = await orNothing(client.of(workflowRuns).get({ name, namespace }));
+  const live = await ignoreNotFound(client.of(workflowRuns).get({ name, namespace }));
   if (live?.status?.restoredFrom?.uid === uid) return live;
   return (await client.of(archivedWorkflowRuns).list({ namespace, fieldSelector: retriesSelector(uid), limit: 1 }))
     .items[0];

@@ -5,7 +5,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import { annotations, labels, workflowSecrets } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { whyNotReusable } from "#machines/workflow-action/partial-jobs.ts";
 import { createRun } from "#sdk/runs/runs.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -39,7 +39,7 @@ export async function execInJob(
   if (steps === undefined) throw unavailable("it has run no steps", "Select another job with --job.");
 
   const name = childWorkspaceName({ owner, job: { id }, jobAttempt: attempt, collision, opened });
-  const found = await orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
+  const found = await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
   const reason = whyNotReusable(found && isChildOf(found, owner) ? workspaceFacts(found) : undefined);
   if (found === undefined || reason !== undefined)
     throw unavailable(
@@ -68,7 +68,7 @@ export async function execInJob(
 async function specOfSteps(steps: readonly StepStatus[], { client, namespace }: ClusterContext) {
   let spec: RunSpec | undefined;
   for (const { runName: name } of steps.flatMap((step) => step.steps ?? [step])) {
-    const run = name === undefined ? undefined : await orNothing(client.of(runs).get({ name, namespace }));
+    const run = name === undefined ? undefined : await ignoreNotFound(client.of(runs).get({ name, namespace }));
     if (run === undefined) continue;
     // Repeating a failed installation would prevent the command from running at all.
     const { install: _install, ...withoutInstall } = run.spec;

@@ -1,6 +1,6 @@
 /** `--follow` of `krt workflow retry` and `krt workflow skip` */
 import { workflowRuns } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { readFamily } from "#sdk/workflows/family.ts";
 import { stepRuns } from "#sdk/workflows/step-runs.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
@@ -11,7 +11,7 @@ import type { ClusterFlags } from "./options.ts";
 /** Reads a run before an action reopens it. A missing run is left for the action to report. */
 export async function readEarlierWork(name: string, cluster: ClusterContext): Promise<EarlierWork | undefined> {
   const { client, namespace } = cluster;
-  const run = await orNothing(client.of(workflowRuns).get({ name, namespace }));
+  const run = await ignoreNotFound(client.of(workflowRuns).get({ name, namespace }));
   if (run === undefined) return undefined;
   const family = await readFamily(run, cluster);
   return {

@@ -2,7 +2,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { isTrial } from "#api/workflows/trials.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { printable } from "#sdk/text.ts";
 import { timesBetween } from "#workflows/backfill.ts";
 import { changeNoticeIn } from "#workflows/change-notice.ts";
@@ -28,7 +28,7 @@ export async function newRunHint(
 ): Promise<string | undefined> {
   const notice = changeNoticeIn(actionMessage);
   if (notice === undefined) return undefined;
-  const run = await orNothing(cluster.client.of(workflowRuns).get({ name, namespace: cluster.namespace }));
+  const run = await ignoreNotFound(cluster.client.of(workflowRuns).get({ name, namespace: cluster.namespace }));
   const advice = `Hint: ${printable(notice)}. To use the changes, start a new run`;
   const workflow = run?.spec.workflowRef?.name;
   // A trial and a run with inline jobs come from files that krt does not know.

@@ -1,7 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { DeletedError } from "#kube/watch-object.ts";
 import type { LogItem, RunLogOptions } from "#sdk/logs/logs.ts";
 import { type Paint, paint } from "#sdk/text.ts";
@@ -82,7 +82,7 @@ export async function showWorkflowLogs(
   else for (const step of steps) await printer.show(step);
   printer.reportDeleted();
   // The jobs may have failed while their logs were followed.
-  const latest = follow ? await orNothing(client.of(workflowRuns).get({ name, namespace })) : run;
+  const latest = follow ? await ignoreNotFound(client.of(workflowRuns).get({ name, namespace })) : run;
   for (const [id, { batchName, phase }] of Object.entries(latest?.status?.jobs ?? {})) {
     const isSelected = `${id}.`.startsWith(job === undefined ? "" : `${job}.`) && attempt === undefined;
     const lines = batchName && phase === "Failed" && isSelected ? await readErrorLines(batchName, cluster) : [];

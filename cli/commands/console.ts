@@ -38,13 +38,15 @@ export const addConsole: AddCommand = (parent, env, end) => {
     .action(async (flags: Flags) => {
       await inCluster(await withLocal(flags, env), env, async ({ client, gateway, server, namespace }) => {
         // Only this command needs a web server.
-        const { ownConsole } = await import("#console/server/own-console.ts");
+        const { serveSingleUserConsole } = await import("#console/server/single-user-console.ts");
         const { clock, random } = env;
         const address = flags.container ? "0.0.0.0" : undefined;
         const options = { client, gateway, server, namespace, address, clock, random };
         // A container publishes a fixed port.
         const mayChangePort = flags.port === undefined && !flags.container;
-        const running = await ownConsole(options, flags.port ?? defaultPort, mayChangePort).catch(throwListenError);
+        const running = await serveSingleUserConsole(options, flags.port ?? defaultPort, mayChangePort).catch(
+          throwListenError,
+        );
         env.out.write(`The console for ${server} is available at\n  ${running.link}\nPress Ctrl-C to stop it.\n`);
         if (flags.browser && env.out.isTerminal) env.openInBrowser(running.link);
         await aborted(env.interrupted);

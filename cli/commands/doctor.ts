@@ -13,7 +13,7 @@ export const addDoctor: AddCommand = (parent, env, end) => {
       "Checks the kruntimes installation and its Runtimes, and suggests a fix for each problem. Checks the Runtimes in all namespaces unless you specify one with -n. This command changes nothing.",
     )
     .action(async (flags: ClusterFlags) => {
-      const { runChecks } = await import("../doctor/examine.ts");
+      const { runChecks } = await import("../doctor/run-checks.ts");
       let isBroken = false;
       await inCluster(flags, env, async (cluster) => {
         for await (const { check, level, text, advice } of runChecks({

@@ -1,5 +1,5 @@
 import { functions, runs } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isFunction } from "#sdk/functions/function-runs.ts";
 import {
   awaitRollout,
@@ -134,7 +134,7 @@ async function remove(name: string, cluster: ClusterContext, uid?: string): Prom
     return;
   }
   if (found === undefined) {
-    const run = await orNothing(client.of(runs).get({ name, namespace }));
+    const run = await ignoreNotFound(client.of(runs).get({ name, namespace }));
     if (run !== undefined && !isFunction(run)) {
       const advice = `To delete it, run \`${env.invokedAs} delete ${name}\`.`;
       throw new CliError(`Run "${name}" is not a function`, { advice, exitCode: exitCodes.rejected });

@@ -1,7 +1,7 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { savedArchive } from "#api/workspaces/save.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { restoreWorkspace, waitForRestore, waitForSave } from "#sdk/runs/workspaces.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
@@ -35,7 +35,7 @@ export const addWorkspace: AddCommand = (parent, env, end) => {
 
 async function restore(name: string, newName: string, cluster: ClusterContext): Promise<ExitCode> {
   const { client, env, namespace } = cluster;
-  if (await orNothing(client.of(persistentWorkspaces).get({ namespace, name: newName })))
+  if (await ignoreNotFound(client.of(persistentWorkspaces).get({ namespace, name: newName })))
     throw new CliError(`workspace ${newName} already exists`, {
       advice: "A restore creates a new workspace, so choose an unused name.",
       exitCode: exitCodes.rejected,

@@ -7,7 +7,7 @@ import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { leases, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isNotFound, StatusError } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
 import { type Check, type Finding, failure, orOk, warning } from "./finding.ts";
@@ -19,11 +19,11 @@ const maxWaitMs = 120_000;
 /** The Archive API reports a wrong database itself, but the API does not exist if the Helm value was lost. */
 const lostArchive: Check = async (context) => {
   // A local cluster has no Deployments.
-  const installed = (await orNothing(deployments(context))) ?? [];
+  const installed = (await ignoreNotFound(deployments(context))) ?? [];
   const controller = installed.find(({ metadata }) => metadata.labels?.[labels.component] === "controller");
   if (controller === undefined) return [];
   const ref = archiveLease({ namespace: controller.metadata.namespace ?? "" });
-  const { mismatch } = identityRecordOf(await orNothing(context.client.of(leases).get(ref)));
+  const { mismatch } = identityRecordOf(await ignoreNotFound(context.client.of(leases).get(ref)));
   return mismatch ? [failure(mismatch, "Set the Helm value archive.secretName again.")] : [];
 };
 

@@ -5,7 +5,7 @@ import { annotations, apiVersion, labels } from "#api/labels.ts";
 import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { type Pod, pods, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { type Check, type Finding, failure, list, read, warning } from "./finding.ts";
 import { deployments } from "./platform.ts";
 import { allRuntimes } from "./work.ts";
@@ -70,7 +70,7 @@ export const autoscalers: Check = async (context) => {
     }
     if (kind !== "Runtime") continue;
     const path = `/apis/${apiVersion}/namespaces/${metadata.namespace}/runtimes/${encodeURIComponent(name)}`;
-    const runtime = await orNothing(read<{ metadata: { managedFields?: FieldOwner[] } }>(context, path));
+    const runtime = await ignoreNotFound(read<{ metadata: { managedFields?: FieldOwner[] } }>(context, path));
     const competingManager = runtime?.metadata.managedFields?.find(
       ({ operation, fieldsV1 }) => operation === "Apply" && fieldsV1?.["f:spec"]?.["f:replicas"] !== undefined,
     );
@@ -89,7 +89,7 @@ export const signingKey: Check = async (context) => {
     const { namespace } = metadata;
     const name = spec.template.spec.volumes?.find((volume) => volume.name === "ports-key")?.secret?.secretName;
     if (name === undefined || metadata.annotations?.["meta.helm.sh/release-name"] !== undefined) continue;
-    const secret = await orNothing(context.client.of(secrets).get({ namespace, name }));
+    const secret = await ignoreNotFound(context.client.of(secrets).get({ namespace, name }));
     if (secret?.metadata.labels?.[labels.partOf] !== "kruntimes") continue;
     return [
       warning(

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { labels } from "#api/labels.ts";
 import type { Condition, ObjectMeta } from "#api/meta.ts";
 import { conditionOf, leases, type PodTemplateSpec, secrets } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { parseTime } from "#util/time.ts";
 import { type Check, type CheckContext, type Finding, failure, list, ok, orOk, read, warning } from "./finding.ts";
 import { adviceFor } from "./known-errors.ts";
@@ -61,7 +61,7 @@ export const apiServices: Check = (context) =>
   Promise.all(
     ["logs", "sessions", "functions", "uploads", "results"].map(async (group) => {
       const name = `v1alpha1.${group}.kruntimes.io`;
-      const found = await orNothing(
+      const found = await ignoreNotFound(
         read<{ status: { conditions?: Condition[] } }>(context, `/apis/apiregistration.k8s.io/v1/apiservices/${name}`),
       );
       if (found === undefined)
@@ -90,7 +90,7 @@ export const certificates: Check = async (context) => {
   } of await deployments(context)) {
     const name = spec.template.spec.volumes?.find((volume) => volume.name === "tls")?.secret?.secretName;
     if (name === undefined) continue;
-    const pem = (await orNothing(context.client.of(secrets).get({ namespace, name })))?.data?.["tls.crt"];
+    const pem = (await ignoreNotFound(context.client.of(secrets).get({ namespace, name })))?.data?.["tls.crt"];
     findings.push(
       ...certificateFindings(`Secret ${namespace}/${name}`, Buffer.from(pem ?? "", "base64"), context.clock.now()),
     );

@@ -5,13 +5,13 @@ import { apiVersion, labels } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { conditionOf, type PodSpec, pods, secrets } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isForbidden, StatusError } from "#kube/transport.ts";
 import { type Check, type CheckContext, type Finding, failure, ok, orOk, read, warning } from "./finding.ts";
 import { adviceFor } from "./known-errors.ts";
 
 export const kinds: Check = async (context) => {
-  const served = await orNothing(read<{ resources: { kind: string }[] }>(context, `/apis/${apiVersion}`));
+  const served = await ignoreNotFound(read<{ resources: { kind: string }[] }>(context, `/apis/${apiVersion}`));
   const missing = Object.keys(known).filter((kind) => !served?.resources.some((one) => one.kind === kind));
   return [
     missing.length === 0
@@ -104,7 +104,7 @@ export const runtimeClasses: Check = async (context) => {
     const { runtimeClassName } = spec.template.spec as PodSpec;
     if (!runtimeClassName) continue;
     const path = `/apis/node.k8s.io/v1/runtimeclasses/${encodeURIComponent(String(runtimeClassName))}`;
-    if ((await orNothing(read(context, path))) !== undefined) continue;
+    if ((await ignoreNotFound(read(context, path))) !== undefined) continue;
     findings.push(
       failure(
         `RuntimeClass ${runtimeClassName} of Runtime ${metadata.namespace}/${metadata.name} does not exist`,
@@ -129,7 +129,7 @@ async function storeFindings(
   const ownerSuffix = `of Runtime ${namespace}/${name}`;
   if (s3?.credentialsSecretName !== undefined) {
     const { data } =
-      (await orNothing(context.client.of(secrets).get({ namespace, name: s3.credentialsSecretName }))) ?? {};
+      (await ignoreNotFound(context.client.of(secrets).get({ namespace, name: s3.credentialsSecretName }))) ?? {};
     if (data?.AWS_ACCESS_KEY_ID && data.AWS_SECRET_ACCESS_KEY) return [];
     return [
       failure(
@@ -140,7 +140,7 @@ async function storeFindings(
   }
   if (filesystem === undefined) return [];
   const claim = filesystem.volumeClaimName;
-  const found = await orNothing(
+  const found = await ignoreNotFound(
     read<{ status?: { phase?: string } }>(context, `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${claim}`),
   );
   if (found === undefined)

@@ -1,8 +1,8 @@
 import { functions, runs } from "#api/resources.ts";
 import { causeIn } from "#api/status/causes.ts";
 import { StatusError } from "#kube/transport.ts";
-import { IncompleteResponseError } from "#sdk/functions/answer-body.ts";
 import { type CallTarget, callFunction } from "#sdk/functions/functions.ts";
+import { IncompleteResponseError } from "#sdk/functions/response-body.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { printable } from "#sdk/text.ts";
 import { errorMessage } from "#util/error-message.ts";

@@ -1,6 +1,6 @@
 /** Chooses the event of a run, and derives the `github` context from its payload, so that the two always agree. */
 import type { Triggers } from "#workflows/github/file/model.ts";
-import { listed, type Map_ } from "#workflows/written-values.ts";
+import { listed, type YamlMap } from "#workflows/written-values.ts";
 import type { Repository } from "../environment.ts";
 import { member } from "../manifests/members.ts";
 import type { GithubOptions } from "./options.ts";
@@ -19,7 +19,7 @@ export function githubContext(
   repository: Repository,
   options: Pick<GithubOptions, "event" | "payload">,
   runsLater = false,
-): Map_ {
+): YamlMap {
   const name = options.event ?? defaultEvent(on);
   const trigger = { types: listed(member(on, name, "types")), cron: on.schedule?.[0]?.cron };
   const event = options.payload ?? defaultPayload(name, repository, trigger);
@@ -62,7 +62,7 @@ export function githubContext(
 }
 
 /** Returns the context for the latest commit of the default branch. It is the same for every commit and every event. */
-export function defaultBranchContext(on: Triggers, path: string, repository: Repository): Map_ {
+export function defaultBranchContext(on: Triggers, path: string, repository: Repository): YamlMap {
   const { directory, origin, defaultBranch = repository.branch ?? "main" } = repository;
   const latest = { directory, ...(origin && { origin }), defaultBranch, branch: defaultBranch };
   return githubContext(on, path, latest, {}, true);

@@ -1,5 +1,5 @@
 /** Applies the `branches`, `tags`, `paths` and `types` filters of a trigger. */
-import { listed, type Map_ } from "#workflows/written-values.ts";
+import { listed, type YamlMap } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /**
@@ -8,7 +8,7 @@ import { member } from "../manifests/members.ts";
  * @param github the `github` context
  * @param changed the paths that the event changes. If there are none, the path filters do not apply.
  */
-export function whyFiltered(trigger: unknown, github: Map_, changed: readonly string[]): string | undefined {
+export function whyFiltered(trigger: unknown, github: YamlMap, changed: readonly string[]): string | undefined {
   const has = (filter: string) => [filter, `${filter}-ignore`].some((key) => member(trigger, key) !== undefined);
   const passes = (filter: string, name: string) => {
     const wanted = member(trigger, filter);

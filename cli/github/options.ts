@@ -4,7 +4,7 @@ import type { GithubSettings } from "#api/kinds/github.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject, jsonBytes, parseJson } from "#util/json.ts";
 import { checkRuntimeName } from "#workflows/runtime-name.ts";
-import type { Map_ } from "#workflows/written-values.ts";
+import type { YamlMap } from "#workflows/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { parseEnvFile } from "../local/env-file.ts";
@@ -18,7 +18,7 @@ export interface GithubOptions {
   readonly jobs?: readonly string[] | undefined;
   readonly isolated?: boolean | undefined;
   readonly event?: string | undefined;
-  readonly payload?: Map_ | undefined;
+  readonly payload?: YamlMap | undefined;
   readonly settings?: Pick<GithubSettings, "env" | "vars" | "platforms" | "matrix">;
 }
 
@@ -84,7 +84,7 @@ async function readVariables(
   throw new CliError(`${flag}: ${problem}`, { advice: "Put large data into a file in the repository." });
 }
 
-async function readPayload(path: string, { files }: Sources): Promise<Map_> {
+async function readPayload(path: string, { files }: Sources): Promise<YamlMap> {
   const text = await readScript(path, files);
   const invalid = (problem: string, advice = 'Write the payload as a JSON object, such as {"action": "opened"}.') =>
     new CliError(`--event-file: ${path} ${problem}`, { advice });

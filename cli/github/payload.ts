@@ -1,5 +1,5 @@
 /** Builds the payload that GitHub would send for an event, from what Git knows about the repository. */
-import type { Map_ } from "#workflows/written-values.ts";
+import type { YamlMap } from "#workflows/written-values.ts";
 import type { Repository } from "../environment.ts";
 
 /** The user who triggers every event. */
@@ -52,7 +52,7 @@ export interface TriggerFacts {
   readonly cron?: string | undefined;
 }
 
-export function defaultPayload(event: string, repository: Repository, { types, cron }: TriggerFacts): Map_ {
+export function defaultPayload(event: string, repository: Repository, { types, cron }: TriggerFacts): YamlMap {
   const { server, fullName, owner } = hostingOf(repository);
   const repo = {
     name: fullName.replace(/^.*\//, ""),
@@ -81,7 +81,7 @@ function detailsOf(
   repository: Repository,
   repo: { readonly html_url: string; readonly default_branch: string },
   action: string | undefined,
-): Map_ {
+): YamlMap {
   const { sha = "", branch = "", tag, commit, baseSha = commit?.parent ?? sha } = repository;
   const { message = "", author = { name: actor, email: "" }, timestamp = "", parent = noCommit } = commit ?? {};
   const ref = currentRef(repository);

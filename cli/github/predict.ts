@@ -5,16 +5,16 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
-import { asksStatus, usageOf } from "#workflows/expressions/usage.ts";
+import { callsStatusFunction, usageOf } from "#workflows/expressions/usage.ts";
 import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
-import { excludedByFilter, noMachine, placementOf } from "#workflows/github/plan/placement.ts";
+import { excludedByFilter, noRunnerMessage, placementOf } from "#workflows/github/plan/placement.ts";
 import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
 import { instancesOf } from "#workflows/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";
 import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { listed, type Map_ } from "#workflows/written-values.ts";
+import { listed, type YamlMap } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the outcome depends on the outputs or results of other jobs. */
@@ -24,7 +24,7 @@ export type Outcome = "runs" | "may run" | "is skipped" | "is left out" | "fails
 export interface Prediction {
   readonly job: string;
   /** The values of the instance, or `unknown` if the matrix depends on other jobs. */
-  readonly matrix?: Map_ | "unknown";
+  readonly matrix?: YamlMap | "unknown";
   readonly outcome: Outcome;
   readonly reason?: string;
   readonly runtime?: string;
@@ -95,7 +95,8 @@ function predictGithub(job: JobPlan, jobSpec: JobSpec, needs: Needs, scope: Gith
     const missing = needs.find(({ outcome }) => outcome !== "runs" && outcome !== "may run");
     if (missing && job.if?.asksStatus !== true)
       return only("is skipped", `it needs ${missing.id}, which ${missing.outcome}`);
-    const isDecided = isKnown([tree], scope) && (!asksStatus(tree) || needs.every(({ outcome }) => outcome === "runs"));
+    const isDecided =
+      isKnown([tree], scope) && (!callsStatusFunction(tree) || needs.every(({ outcome }) => outcome === "runs"));
     if (isDecided && !evaluateIf(condition, { contexts: { ...values } })) return only("is skipped", "`if` is false");
     const outcome = isDecided && needs.every((need) => need.outcome !== "may run") ? "runs" : "may run";
     if (strategy === undefined) return [predictInstance(job, jobSpec, outcome, undefined, scope)];
@@ -112,7 +113,7 @@ function predictInstance(
   job: JobPlan,
   { uses, steps = [] }: JobSpec,
   outcome: Outcome,
-  matrix: Map_ | undefined,
+  matrix: YamlMap | undefined,
   scope: GithubScope,
 ): Prediction {
   const { githubRun } = scope.values;
@@ -133,7 +134,7 @@ function predictInstance(
   const isPlaced = isKnown(expressionsIn([form["runs-on"], form.container]), scope);
   const placement = isPlaced ? placementOf(form, githubRun.settings, { contexts }) : undefined;
   if (placement && placement.runtime === undefined)
-    return { ...head, outcome: "is left out", reason: noMachine(placement.labels) };
+    return { ...head, outcome: "is left out", reason: noRunnerMessage(placement.labels) };
   const predicted = steps.map(({ id = "", github }) => {
     const step = member(github, "step");
     const tree = parseSource(conditionSource(isObject(step) ? String(step.if ?? "") : ""));

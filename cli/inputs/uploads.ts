@@ -4,7 +4,7 @@ import { describeStore } from "#api/artifacts/store-location.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runtimes, workflows } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { type LocalArtifact, readLocalArtifact, uploadArtifact } from "#sdk/artifacts/upload-artifact.ts";
@@ -74,7 +74,8 @@ async function readerOf(
 ): Promise<string | undefined> {
   if (name === undefined || level > maxLevels) return undefined;
   const { client, namespace } = scope;
-  const workflow = submittedSpec(scope, name) ?? (await orNothing(client.of(workflows).get({ name, namespace })))?.spec;
+  const workflow =
+    submittedSpec(scope, name) ?? (await ignoreNotFound(client.of(workflows).get({ name, namespace })))?.spec;
   for (const job of Object.values(workflow?.jobs ?? {})) {
     const sources = [
       job.batch?.itemsFrom,
@@ -82,7 +83,8 @@ async function readerOf(
     ];
     const [passed] = entries(job.with).find(([, value]) => member(value, "from") === `inputs.${input}`) ?? [];
     const jobRuntime = sources.includes(`inputs.${input}`) ? writtenRuntime(job) : undefined;
-    if (jobRuntime && (await orNothing(client.of(runtimes).get({ name: jobRuntime, namespace })))) return jobRuntime;
+    if (jobRuntime && (await ignoreNotFound(client.of(runtimes).get({ name: jobRuntime, namespace }))))
+      return jobRuntime;
     const called = passed && (await readerOf(passed, job.uses, scope, level + 1));
     if (called) return called;
   }

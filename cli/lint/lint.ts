@@ -8,7 +8,7 @@ import { isAlreadyExists } from "#kube/transport.ts";
 import { templatesOf } from "#workflows/collect-templates.ts";
 import { compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts";
 import type { FieldError } from "#workflows/field-error.ts";
-import type { Where } from "#workflows/plan.ts";
+import type { CompileOptions } from "#workflows/plan.ts";
 import { programWarnings } from "#workflows/program-inputs.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import { withPlaceholderSource } from "#workflows/source.ts";
@@ -123,7 +123,7 @@ function findLikelyMistakes(manifest: Manifest, manifests: readonly Manifest[]):
   return [...likely, ...unquoted, ...programs];
 }
 
-function whereIn(manifests: readonly Manifest[], namespace: string | undefined): Where {
+function whereIn(manifests: readonly Manifest[], namespace: string | undefined): CompileOptions {
   // The server has accepted these objects, so they match their types.
   const objectsOfKind = <T>(kind: string) =>
     manifests

@@ -1,5 +1,5 @@
 import type { LogRecord } from "#api/logs/record.ts";
-import { Once } from "#api/logs/repeats.ts";
+import { Deduplicator } from "#api/logs/repeats.ts";
 import type { Cluster } from "#local/cluster.ts";
 import type { Executions } from "#sdk/cluster/executions.ts";
 import { failuresOf } from "#sdk/workflows/failures.ts";
@@ -85,7 +85,7 @@ async function inCluster(
   // Output can arrive before its Run is known.
   const early: LogRecord[] = [];
   let onRecord = (record: LogRecord): void => void early.push(record);
-  const once = new Once();
+  const once = new Deduplicator();
   cluster.logs.follow((record) => {
     const fresh = once.take(record);
     if (fresh !== undefined) onRecord(fresh);

@@ -4,7 +4,7 @@ import { findGoField } from "#api/unsupported/go-fields.ts";
 import { StatusError } from "#kube/transport.ts";
 import { suggestion } from "../closest.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
-import { humanizeMessage } from "./pattern-words.ts";
+import { humanizeMessage } from "./pattern-advice.ts";
 import { ManifestError, type Problem } from "./problem.ts";
 
 /** Matches the API server's message for an unknown field under `fieldValidation=Strict`. That error has no causes. */

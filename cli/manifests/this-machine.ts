@@ -8,7 +8,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { isObject, jsonEqual } from "#util/json.ts";
 import { builtinInfo } from "#workflows/built-in-actions.ts";
 import { writtenRuntime } from "#workflows/runtime-name.ts";
-import type { Map_ } from "#workflows/written-values.ts";
+import type { YamlMap } from "#workflows/written-values.ts";
 import { asString } from "#workflows/written-values.ts";
 import type { InputFiles } from "../environment.ts";
 import { cacheDirectory } from "../system/cache-directory.ts";
@@ -80,7 +80,7 @@ export async function onThisMachine(manifests: readonly Manifest[], files: Input
     const env = Object.fromEntries(runner.filter(([name]) => member(spec, "env", name) === undefined));
     const updatedJobs = jobs.map(([id, job]) => [
       id,
-      usesBuiltIn(job) ? { ...job, env: { ...env, ...(job.env as Map_) } } : job,
+      usesBuiltIn(job) ? { ...job, env: { ...env, ...(job.env as YamlMap) } } : job,
     ]);
     result[index] = {
       ...manifest,
@@ -96,8 +96,8 @@ export const runtimeNames = (manifests: readonly Manifest[], namespace: string |
     .map(({ object }) => object.metadata.name);
 
 /** Adapts a Workflow that `krt workflow import` wrote for a cluster. It keeps the repository that it checks out. */
-function importedHere(spec: Map_, runner: Readonly<Record<string, string>>, hasOwnRuntimes: boolean): Map_ {
-  const mapAt = (...path: string[]): Map_ => Object.fromEntries(entries(member(spec, ...path)));
+function importedHere(spec: YamlMap, runner: Readonly<Record<string, string>>, hasOwnRuntimes: boolean): YamlMap {
+  const mapAt = (...path: string[]): YamlMap => Object.fromEntries(entries(member(spec, ...path)));
   const settings = {
     ...mapAt("github", "settings"),
     runner: { ...runner, ...mapAt("github", "settings", "runner") },
@@ -113,7 +113,7 @@ function importedHere(spec: Map_, runner: Readonly<Record<string, string>>, hasO
   return { ...spec, github, jobs: Object.fromEntries(jobs) };
 }
 
-const usesBuiltIn = (job: unknown): job is Map_ =>
+const usesBuiltIn = (job: unknown): job is YamlMap =>
   isObject(job) && Array.isArray(job.steps) && job.steps.some((step) => builtinInfo(asString(member(step, "uses"))));
 
 /** Returns a Runtime for this machine, and the claim for its artifacts. */

@@ -2,9 +2,9 @@ import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { summarizeExit } from "#api/logs/exit-message.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { type JobTimes, queuedMsOf, runningMsOf, shownPhase } from "#api/workflows/job-times.ts";
+import { displayPhase, type JobTimes, queuedMsOf, runningMsOf } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { shownStepName } from "#api/workflows/step-title.ts";
+import { displayStepName } from "#api/workflows/step-title.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -79,18 +79,18 @@ function* workflowFacts(
     for (const former of job.attempts ?? []) {
       yield fact(`${key} ${former.number}`, label(path), { ...former, attempt: former.number });
     }
-    const withDisplayPhase = (step: StepStatus) => ({ ...step, phase: shownPhase(job, step) });
+    const withDisplayPhase = (step: StepStatus) => ({ ...step, phase: displayPhase(job, step) });
     for (const step of job.steps ?? []) {
       for (const inner of step.steps ?? []) {
         if (inner.phase === "Waiting") continue;
         yield fact(
           `${key}/${step.name}/${inner.name}`,
-          label([...path, step.name, shownStepName(inner)]),
+          label([...path, step.name, displayStepName(inner)]),
           withDisplayPhase(inner),
         );
       }
       if (step.phase !== "Waiting")
-        yield fact(`${key}/${step.name}`, label([...path, shownStepName(step)]), withDisplayPhase(step));
+        yield fact(`${key}/${step.name}`, label([...path, displayStepName(step)]), withDisplayPhase(step));
     }
     const child = usedBy(job, used, path.length);
     if (child !== undefined) yield* workflowFacts(child, used, path, label);

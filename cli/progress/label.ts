@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { shownStepName } from "#api/workflows/step-title.ts";
+import { displayStepName } from "#api/workflows/step-title.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { maxLevels } from "#workflows/uses.ts";
@@ -29,7 +29,7 @@ export function labelOf(run: Run, hasMultiple: boolean, used: UsedRuns = noneUse
   let owner = ownerOf(run);
   if (owner === undefined || job === undefined || step === undefined) return run.metadata.name;
   const status = used.get(owner)?.status?.jobs?.[job]?.steps?.find(({ name }) => name === step);
-  const path = [job, status ? shownStepName(status) : step];
+  const path = [job, status ? displayStepName(status) : step];
   for (let level = 1; level < maxLevels; level++) {
     const parent = used.get(owner);
     const next = parent && ownerOf(parent);

@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isInstalling } from "#api/runs/spec.ts";
 import { adviceFor } from "#api/status/reason-advice.ts";
 import { conditionOf } from "#kube/builtin.ts";
-import { lackOf } from "#sdk/workflows/tree-model.ts";
+import { blockingCondition } from "#sdk/workflows/tree-model.ts";
 import type { UsedRuns } from "#sdk/workflows/used-runs.ts";
 import { labelOf } from "./label.ts";
 import type { Wait } from "./view.ts";
@@ -70,6 +70,6 @@ export class WaitTracker {
 
 /** Returns what is blocking a WorkflowRun, according to its condition. */
 export function blockingWaits(run: WorkflowRun): Wait[] {
-  const blocker = lackOf(run);
+  const blocker = blockingCondition(run);
   return blocker === undefined ? [] : [{ label: run.metadata.name, reason: blocker.reason, text: blocker.message }];
 }

@@ -5,7 +5,7 @@ import { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { Time } from "#api/schema/kind.ts";
 import { readArtifactLifetime } from "#kube/artifact-owner.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { addRoute } from "#process/routes.ts";
 import { addArtifactPreviewRoutes } from "./artifact-preview-routes.ts";
 import { type ArtifactDeps, attachment, entryOf, notFound, streamArtifact } from "./artifact-stream.ts";
@@ -33,7 +33,7 @@ export function addArtifactRoutes(app: FastifyInstance, callerOf: CallerOf, deps
     async (request) => {
       const { client } = await callerOf(request);
       const { namespace, name } = request.params;
-      const run = await orNothing(client.of(runs).get({ namespace, name }));
+      const run = await ignoreNotFound(client.of(runs).get({ namespace, name }));
       return run?.status?.artifactRefs ?? [];
     },
   );

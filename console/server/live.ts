@@ -8,12 +8,12 @@ import type { BasePorts, Cancel } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject, parseJson } from "#util/json.ts";
 import {
-  type Ask,
   heartbeatId,
   type LogTopic,
   loginExpiredCode,
   type Selection,
   type ServerMessage,
+  type TopicRequest,
 } from "../protocol.ts";
 import { topicRequests } from "../socket-schemas.ts";
 import { type Caller, whenAccessEnds } from "./authentication.ts";
@@ -184,11 +184,11 @@ export function statusOf(error: unknown): ApiStatus {
   return failure(503, "ServiceUnavailable", errorMessage(error));
 }
 
-function parseTopicRequest(text: string): Ask {
+function parseTopicRequest(text: string): TopicRequest {
   const topicRequest: unknown = parseJson(text);
   const schema = Object.entries(topicRequests).find(([field]) => isObject(topicRequest) && field in topicRequest)?.[1];
   if (schema === undefined) throw new RangeError("the WebSocket message must have one of watch, log and end");
   const problem = checkSchema(schema, topicRequest);
   if (problem !== undefined) throw new RangeError(`${problem.field}: ${problem.message}`);
-  return topicRequest as Ask;
+  return topicRequest as TopicRequest;
 }

@@ -7,10 +7,10 @@ import { page } from "../assets/page.ts";
 import { readBytes, readText } from "../read-file.ts";
 import { assetsOf } from "./assets.ts";
 import { tokenAuthenticator } from "./authenticator.ts";
+import { fetchWithCa } from "./fetch-with-ca.ts";
 import { type OidcFlags, parseFlags } from "./flags.ts";
 import { serveConsole } from "./server.ts";
 import { SingleSignOn } from "./single-sign-on.ts";
-import { trustingFetch } from "./trusting-fetch.ts";
 
 /**
  * `kruntimes console`: serves the console to any user with a cluster token. The console itself has no permissions, and
@@ -75,7 +75,7 @@ async function singleSignOn(flags: OidcFlags): Promise<SingleSignOn> {
     clientId,
     scopes,
     ...(authParams !== undefined && { authParams }),
-    fetch: trustingFetch(ca),
+    fetch: fetchWithCa(ca),
     ...(clientSecret !== undefined && { clientSecret: clientSecret.trim() }),
   });
 }

@@ -4,7 +4,7 @@ import { ClientMessage, ServerMessage } from "#api/sessions/messages.ts";
 import { serveOpenApi } from "#process/openapi.ts";
 import type { Route } from "#process/routes.ts";
 import { intentHeader } from "../protocol.ts";
-import { Ask, Changes, TerminalFrame, TerminalNotice } from "../socket-schemas.ts";
+import { Changes, TerminalFrame, TerminalNotice, TopicRequest } from "../socket-schemas.ts";
 
 const responses = { 101: { description: "The WebSocket is open." } };
 
@@ -15,7 +15,7 @@ const socketRoutes: readonly Route[] = [
     url: "/api/live",
     operationId: "connectToLiveUpdates",
     summary: "Opens a WebSocket that watches objects and follows logs",
-    webSocket: { clientMessage: Ask, serverMessage: Changes },
+    webSocket: { clientMessage: TopicRequest, serverMessage: Changes },
     responses,
   },
   {

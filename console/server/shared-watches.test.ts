@@ -2,7 +2,7 @@ import { beforeEach, expect, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { eventually } from "#system/testing/eventually.ts";
@@ -12,11 +12,11 @@ import { type Changes, SharedWatches } from "./shared-watches.ts";
 
 const selection = { resource: "runs", namespace: "default" } as const;
 
-let api: TinyApi;
+let api: FakeApi;
 let clock: VirtualClock;
 let watches: SharedWatches;
 beforeEach(() => {
-  api = new TinyApi();
+  api = new FakeApi();
   clock = new VirtualClock();
   watches = new SharedWatches({ clock, random: seededRandom(1), logger: silentLogger });
 });

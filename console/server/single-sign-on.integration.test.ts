@@ -1,9 +1,14 @@
 import { Agent, fetch } from "undici";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { Issuer, uuidGroups } from "#test/integration/browser/issuer.ts";
-import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
+import {
+  certificate,
+  SkippingClock,
+  startSharedConsole,
+  type Tokens,
+} from "#test/integration/browser/shared-console.ts";
 import {
   intentHeader,
   type LoginHandover,
@@ -29,7 +34,7 @@ afterEach(() => issuer.stop());
 /** Starts a replica. @returns its port */
 async function replica(): Promise<number> {
   const options = { singleSignOn: issuer.client(), clock };
-  const running = await consoleForMany(memoryTransport(new TinyApi(), clock), tokens, options);
+  const running = await startSharedConsole(memoryTransport(new FakeApi(), clock), tokens, options);
   onTestFinished(() => running.close());
   return running.port;
 }

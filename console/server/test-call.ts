@@ -1,7 +1,7 @@
 import { StatusError } from "#kube/transport.ts";
-import { IncompleteResponseError } from "#sdk/functions/answer-body.ts";
 import { CallsNotServedError, throughApiServer } from "#sdk/functions/call-routes.ts";
 import { type CallResponse, type CallRoute, callFunction } from "#sdk/functions/functions.ts";
+import { IncompleteResponseError } from "#sdk/functions/response-body.ts";
 import { NoGatewayError } from "#sdk/gateway/address.ts";
 import { NotConnectedError } from "#sdk/gateway/gateway.ts";
 import type { Clock } from "#system/ports.ts";

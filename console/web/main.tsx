@@ -20,7 +20,7 @@ import { Workflows } from "./pages/workflows.tsx";
 import { WorkspacePage } from "./pages/workspace.tsx";
 import { Workspaces } from "./pages/workspaces.tsx";
 import { OutageBanner } from "./parts/outage-banner.tsx";
-import { TopBar } from "./parts/top.tsx";
+import { TopBar } from "./parts/top-bar.tsx";
 
 function App() {
   const sessionInfo = session.value;

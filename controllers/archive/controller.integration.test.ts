@@ -19,11 +19,11 @@ import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { controllerRevisions, leases, namespaces, pods, replicaSets } from "#kube/builtin.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { type ArchiveSettings, deletionTimeoutMs } from "./controller.ts";
 import { restoreNamespace } from "./restore-command.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 let database: Archive;
 let controllers: Controllers;
 let lifetime: AbortController | undefined;
@@ -34,7 +34,7 @@ let failure: "down" | "full" | "crash" | undefined;
 const containers = [{ name: "runtime", image: "x" }];
 
 beforeEach(async () => {
-  fixture = new ActionWorld();
+  fixture = new ActionFixture();
   database = sqliteArchive(":memory:");
   failure = undefined;
   reasons = [];
@@ -87,7 +87,7 @@ const archived = async (name = "a", scope = namespace) =>
 const metric = (suffix: string) =>
   controllers.archiver.metrics().find(({ name }) => name.endsWith(suffix))?.samples[0]?.value;
 
-async function failedRun(spec: Parameters<ActionWorld["run"]>[2] = {}): Promise<void> {
+async function failedRun(spec: Parameters<ActionFixture["run"]>[2] = {}): Promise<void> {
   await fixture.run("a", { build: job(["s"]) }, spec);
   await fixture.finish("a", "build", "s", "Failed", { exitCode: 1 });
 }
@@ -100,8 +100,8 @@ test("a run is archived with its definition, called runs, steps and actions, and
   });
   await fixture.run("a", { call: { uses: "inner" } });
   await elapse(1000);
-  await fixture.ask("a", "Suspend");
-  await fixture.ask("a", "Resume", {}, { name: "resume" });
+  await fixture.requestAction("a", "Suspend");
+  await fixture.requestAction("a", "Resume", {}, { name: "resume" });
   await elapse(60_000); // longer than the TTL of actions
   await fixture.finish((await fixture.status("a")).jobs?.call?.workflowRunName ?? "", "build", "s");
   await elapse(60_000);
@@ -162,7 +162,7 @@ test.each(["down", "full", "crash"] as const)(
     await start();
     await failedRun({ ttlSecondsAfterFinished: 5 });
     failure = mode;
-    await fixture.ask("a", "Retry");
+    await fixture.requestAction("a", "Retry");
     await elapse(1000);
     await fixture.finish("a", "build", "s");
     await elapse(2 * deletionTimeoutMs);
@@ -279,7 +279,7 @@ test.each([1, 2])("a run whose step was deleted before attempt %i was archived i
   await failedRun();
   if (attempt === 2) {
     await elapse(1000);
-    await fixture.ask("a", "Retry");
+    await fixture.requestAction("a", "Retry");
     await elapse(1000);
     await fixture.finish("a", "build", "s", "Failed", { exitCode: 1 });
   }

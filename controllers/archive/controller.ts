@@ -18,7 +18,7 @@ import { recordEvent } from "#controllers/status-events.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { controllerRevisions, namespaces } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import type { Metric } from "#process/metrics.ts";
@@ -102,12 +102,12 @@ export function createArchiver(
     const run = informers.workflowRuns.get(key);
     if (run === undefined || !isDue(run)) return done;
     if (archive === undefined || !isUnarchived(run)) return release(run);
-    if (!awaitsArchive(run)) return orNothing(protect(deps, informers, run)).then(() => done);
+    if (!awaitsArchive(run)) return ignoreNotFound(protect(deps, informers, run)).then(() => done);
     const deleted = parseTime(run.metadata.deletionTimestamp);
     const outcome = await tryArchive(archive, run).catch(retry);
     if (outcome === "stored") return release(run, { annotations: { [archivedAnnotation]: archivedMark(run) } });
     // A run that finished before the archive was enabled has no finalizer yet.
-    if (deleted === undefined) await orNothing(protect(deps, informers, run));
+    if (deleted === undefined) await ignoreNotFound(protect(deps, informers, run));
     if (deleted === undefined || !hasArchiveFinalizer(run)) return outcome;
     const leftMs = deleted + deletionTimeoutMs - clock.now();
     if (leftMs > 0 && !hasEnded(run.status?.phase)) await stopChildren(run);
@@ -136,7 +136,7 @@ export function createArchiver(
     const reason = `its owner, WorkflowRun ${metadata.name}, was deleted and is waiting for the archive`;
     for (const [resource, objects] of children) {
       for (const child of objects.filter((each) => each.metadata.namespace === metadata.namespace)) {
-        await orNothing(deleteObject(deps, resource, child, { reason, ifUnchanged: true }));
+        await ignoreNotFound(deleteObject(deps, resource, child, { reason, ifUnchanged: true }));
       }
     }
   }
@@ -147,7 +147,7 @@ export function createArchiver(
     const name = run.status?.snapshotRef?.name;
     const snapshot =
       earlier?.snapshot ??
-      (name ? await orNothing(client.of(controllerRevisions).get({ namespace, name })) : undefined);
+      (name ? await ignoreNotFound(client.of(controllerRevisions).get({ namespace, name })) : undefined);
     const record = mergeRecords(earlier, collectRecord(informers, run, snapshot));
     if (informers.workflowRuns.get(keyOf(run))?.metadata.uid === uid) unstored.set(uid, record);
     return record;
@@ -165,11 +165,11 @@ export function createArchiver(
   async function store(to: Archive, record: ArchiveRecord): Promise<"stored" | Outcome> {
     const run = record.workflowRun;
     const { uid, namespace = "", creationTimestamp = "" } = run.metadata;
-    const scope = (await orNothing(client.of(namespaces).get({ name: namespace })))?.metadata;
+    const scope = (await ignoreNotFound(client.of(namespaces).get({ name: namespace })))?.metadata;
     if (scope === undefined) return done;
     // A stale cache can still have the runs of an earlier namespace with this name.
     if ((scope.creationTimestamp ?? "") >= creationTimestamp) {
-      if ((await orNothing(client.of(workflowRuns).get(run.metadata)))?.metadata.uid !== uid) return done;
+      if ((await ignoreNotFound(client.of(workflowRuns).get(run.metadata)))?.metadata.uid !== uid) return done;
     }
     try {
       // A Retry from the archive does not recreate the Runs of the jobs that it keeps, but their logs must stay available.
@@ -192,7 +192,7 @@ export function createArchiver(
 
   async function release(run: WorkflowRun, change: object = {}): Promise<Outcome> {
     const finalizers = run.metadata.finalizers?.filter((finalizer) => finalizer !== archiveFinalizer);
-    await orNothing(patchMetadata(deps, informers, run, { ...change, ...(finalizers && { finalizers }) }));
+    await ignoreNotFound(patchMetadata(deps, informers, run, { ...change, ...(finalizers && { finalizers }) }));
     return done;
   }
 

@@ -13,7 +13,7 @@ import type { DatabaseIdentity } from "#archive/port.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import type { PoolSettings } from "#controllers/runtime-pool/index.ts";
 import { type Lease, leases } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { sleep } from "#system/ports.ts";
 import { jsonEqual } from "#util/json.ts";
 import { patchMetadata } from "./protection.ts";
@@ -77,13 +77,13 @@ export function trackArchiveIdentity(
   const hadArchive = () => [...informers.replicaSets.values()].some(({ spec }) => !sweepsWithoutArchive(spec.template));
 
   async function load(): Promise<void> {
-    const lease = await orNothing(api.get(ref));
+    const lease = await ignoreNotFound(api.get(ref));
     record = lease ? identityRecordOf(lease) : { revision: Number(hadArchive()) };
     if (lease === undefined && hasArchive()) await create();
   }
 
   async function compare(): Promise<ArchiveIdentity> {
-    const lease = (await orNothing(api.get(ref))) ?? (await create());
+    const lease = (await ignoreNotFound(api.get(ref))) ?? (await create());
     const recorded = identityRecordOf(lease);
     let found = await archive?.identity();
     const name = found?.uid ?? "none";
@@ -108,7 +108,7 @@ export function trackArchiveIdentity(
   /** The runs that are still in the cluster must be stored again, in the accepted database. */
   async function clearArchivedMarks(): Promise<void> {
     for (const run of [...informers.workflowRuns.values()].filter(isArchived))
-      await orNothing(patchMetadata(deps, informers, run, { annotations: { [archivedAnnotation]: null } }));
+      await ignoreNotFound(patchMetadata(deps, informers, run, { annotations: { [archivedAnnotation]: null } }));
   }
 
   /** Callers share the next comparison, because a comparison that has already begun may not include their writes. */

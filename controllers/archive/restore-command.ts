@@ -3,7 +3,7 @@ import type { Archive } from "#archive/port.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { apiAccess } from "#process/api-access.ts";
 import { UsageError } from "#process/flags.ts";
@@ -24,7 +24,7 @@ export async function main([name, uid, ...rest]: readonly string[]): Promise<voi
 
 /** Without a UID, only lists the candidates, because the name may have belonged to another team. Returns the output. */
 export async function restoreNamespace(client: Client, archive: Archive, name: string, uid?: string): Promise<string> {
-  const current = (await orNothing(client.of(namespaces).get({ name })))?.metadata.uid;
+  const current = (await ignoreNotFound(client.of(namespaces).get({ name })))?.metadata.uid;
   const earlier = (await archive.namespaceUids(name)).filter((each) => each.uid !== current);
   if (uid === undefined) {
     const lines = earlier.map(

@@ -11,7 +11,7 @@ import { exponentialDelay } from "#util/backoff.ts";
 import { intersect, sizeOf, span, subtract, unite } from "#util/index-set.ts";
 import { clip } from "#util/text.ts";
 import { timestamp } from "#util/time.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./observed-state.ts";
 
 const maxBackoffMs = 60_000;
 
@@ -20,7 +20,7 @@ export interface Accounted {
   readonly failures: readonly ChunkFailure[];
 }
 
-export function account({ runs, absent }: Seen, before: Ledger, now: number): Accounted {
+export function account({ runs, absent }: ObservedState, before: Ledger, now: number): Accounted {
   let ledger: Ledger = { ...before, chunks: [] };
   const failures: ChunkFailure[] = [];
   for (const old of before.chunks) {

@@ -12,14 +12,14 @@ import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { familyOf, isNeededBy, jobIn } from "#controllers/workflow-run/run/family.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { keysOf } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { Outcome } from "#kube/outcome.ts";
 import { reconcileObject } from "#kube/reconcile.ts";
 import { StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
+import type { Absence, ObservedState } from "./observed-state.ts";
 import { storeOf } from "./result-store.ts";
-import type { Absence, Seen } from "./seen.ts";
 import { type Effect, step } from "./step.ts";
 
 /**
@@ -58,14 +58,14 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
 
   function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const lanes = { laneOf: ({ run }: Effect) => run.metadata.name, limit: 8 };
-    return reconcileObject<Seen, BatchStatus, Effect>(
+    return reconcileObject<ObservedState, BatchStatus, Effect>(
       { gather: () => gather(key), step, persist, run, lanes },
       clock,
       signal,
     );
   }
 
-  async function gather(key: string): Promise<Seen | undefined> {
+  async function gather(key: string): Promise<ObservedState | undefined> {
     const batch = informers.batches.get(key);
     if (batch === undefined || batch.metadata.deletionTimestamp !== undefined) return undefined;
     const { namespace, uid } = batch.metadata;
@@ -76,7 +76,7 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     for (const { number } of batch.status?.ledger?.chunks ?? []) {
       if (found.has(number)) continue;
       const name = chunkName(batch.metadata, number);
-      const live = await orNothing(client.of(runs).get({ namespace, name }));
+      const live = await ignoreNotFound(client.of(runs).get({ namespace, name }));
       const missing = { message: `Run ${name} was deleted or was never created`, isFinal: false };
       if (live !== undefined && isChunk(live)) found.set(number, live);
       else absent.set(number, rejections.get(uid)?.get(number) ?? missing);
@@ -99,12 +99,12 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
   async function runtimeOf(batch: Batch): Promise<Runtime | undefined> {
     const cached = informers.runtimes.get(`${batch.metadata.namespace}/${batch.spec.runtime}`);
     if (cached === undefined || isBatchDone(batch) || storeOf(cached) === batch.status?.ledger?.store) return cached;
-    const live = await orNothing(client.of(runtimes).get(cached.metadata));
+    const live = await ignoreNotFound(client.of(runtimes).get(cached.metadata));
     if (live !== undefined && storeOf(live) !== storeOf(cached)) informers.runtimes.noteWrite(live);
     return live;
   }
 
-  async function persist({ batch }: Seen, status: BatchStatus): Promise<void> {
+  async function persist({ batch }: ObservedState, status: BatchStatus): Promise<void> {
     const written = await client.of(batches).update({ ...batch, status }, "status");
     informers.batches.noteWrite(written, batch.metadata.resourceVersion);
     rejections.delete(batch.metadata.uid);
@@ -114,19 +114,19 @@ export function createBatchController(deps: ControllerDeps, informers: Informers
     recordEvent(deps.recorder, batches, batch, { type, reason: reason as Reason, message: message ?? "" });
   }
 
-  async function run(effect: Effect, { batch }: Seen): Promise<void> {
+  async function run(effect: Effect, { batch }: ObservedState): Promise<void> {
     if (effect.type === "create") return create(batch, effect);
     const { metadata } = effect.run;
     const { uid, resourceVersion } = metadata;
     if (effect.type === "delete") {
       const reason = `Batch ${batch.metadata.name} no longer needs the Run of this chunk`;
-      await orNothing(deleteObject(deps, runs, effect.run, { reason }));
+      await ignoreNotFound(deleteObject(deps, runs, effect.run, { reason }));
       return informers.runs.noteDelete(effect.run);
     }
     const termination = { mode: "Immediate", message: `Batch ${batch.metadata.name} was stopped or suspended` };
     // The resourceVersion keeps a suspension from killing a chunk that has just started.
     const patch = { metadata: { uid, resourceVersion }, spec: { termination } };
-    const written = await orNothing(client.of(runs).patch(metadata, patch));
+    const written = await ignoreNotFound(client.of(runs).patch(metadata, patch));
     if (written !== undefined) informers.runs.noteWrite(written, resourceVersion);
   }
 

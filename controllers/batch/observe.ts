@@ -2,13 +2,13 @@ import type { batchMachine } from "#machines/batch/machine.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import { sizeOf } from "#util/index-set.ts";
 import type { Accounted } from "./account.ts";
+import type { ObservedState } from "./observed-state.ts";
 import { storeWorkOf } from "./plan.ts";
 import { resultsKept } from "./result-store.ts";
-import type { Seen } from "./seen.ts";
 
 const defaultBackoffLimit = 6;
 
-export const batchObservers: Observers<typeof batchMachine, Seen & Accounted & { readonly now: number }> = {
+export const batchObservers: Observers<typeof batchMachine, ObservedState & Accounted & { readonly now: number }> = {
   CREATED: ({ now }) => ({ now }),
   ITEMS_SEEN: ({ batch, ledger, now }) => ({
     pending: sizeOf(ledger.pending),

@@ -7,12 +7,12 @@ import { describeStore } from "#api/artifacts/store-location.ts";
 import { completionsOf } from "#api/batches/children.ts";
 import { hasFinishedItems, type Ledger, noStore, unfinishedOf } from "#api/batches/ledger.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
-import type { Seen } from "./seen.ts";
+import type { ObservedState } from "./observed-state.ts";
 
 export const storeOf = ({ spec }: Runtime): string => describeStore(spec.artifactStore) ?? noStore;
 
 /** Records the store. A Batch follows a change of its Runtime's store only while no item is running or finished. */
-export function chooseStore({ batch, runtime, runs }: Seen, ledger: Ledger): Ledger {
+export function chooseStore({ batch, runtime, runs }: ObservedState, ledger: Ledger): Ledger {
   if (runtime === undefined || ledger.store === storeOf(runtime)) return ledger;
   const hasResults = hasFinishedItems(ledger, completionsOf(batch.spec));
   if (ledger.store === undefined) {
@@ -25,7 +25,7 @@ export function chooseStore({ batch, runtime, runs }: Seen, ledger: Ledger): Led
 }
 
 /** Returns the condition ResultsKept, or undefined if it is not known. */
-export function resultsKept({ runtime }: Seen, { store }: Ledger) {
+export function resultsKept({ runtime }: ObservedState, { store }: Ledger) {
   if (runtime === undefined || store === undefined) return undefined;
   const { name } = runtime.metadata;
   if (store === noStore) {

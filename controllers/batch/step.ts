@@ -22,15 +22,15 @@ import { parseTime } from "#util/time.ts";
 import { account, reopen } from "./account.ts";
 import { buildChunk, type NewChunk } from "./chunk-run.ts";
 import { batchObservers } from "./observe.ts";
+import type { ObservedState } from "./observed-state.ts";
 import { assignChunks, assignStoreWork, parallelismOf, storeWorkOf, timeSliceMs } from "./plan.ts";
 import { chooseStore, resultsKept } from "./result-store.ts";
-import type { Seen } from "./seen.ts";
 
 export type Effect =
   | { readonly type: "create"; readonly number: number; readonly run: NewChunk }
   | { readonly type: "cancel" | "delete"; readonly run: Run };
 
-export function step(found: Seen, time: ReconcileTimer): Decision<BatchStatus, Effect> {
+export function step(found: ObservedState, time: ReconcileTimer): Decision<BatchStatus, Effect> {
   const { now } = time;
   const old = found.batch.status ?? batchStatus(restoreBatch(undefined));
   const recorded = account(found, readLedger(old.ledger, completionsOf(found.batch.spec)), now);
@@ -76,7 +76,7 @@ export function step(found: Seen, time: ReconcileTimer): Decision<BatchStatus, E
 }
 
 /** Cancels the chunks that must not run, and deletes the Runs that the ledger no longer needs. */
-function cleanUp({ runs }: Seen, { phase }: BatchStatus, ledger: Ledger): Effect[] {
+function cleanUp({ runs }: ObservedState, { phase }: BatchStatus, ledger: Ledger): Effect[] {
   const active = new Set(ledger.chunks.map(({ number }) => number));
   return [...runs].flatMap(([number, run]): Effect[] => {
     if (!active.has(number)) return run.metadata.deletionTimestamp === undefined ? [{ type: "delete", run }] : [];
@@ -98,7 +98,7 @@ function withoutWaiting(status: BatchStatus): BatchStatus {
 }
 
 /** Explains why an open Batch makes no progress. */
-function waiting({ batch, runtime, runs }: Seen, status: BatchStatus, ledger: Ledger) {
+function waiting({ batch, runtime, runs }: ObservedState, status: BatchStatus, ledger: Ledger) {
   const waitReason = (reason: Reason, message: string) => ({ reason, message });
   if (status.phase === "Suspended")
     return waitReason("BatchSuspended", batch.spec.suspend ? "spec.suspend is true" : "its WorkflowRun is suspended");
@@ -109,7 +109,7 @@ function waiting({ batch, runtime, runs }: Seen, status: BatchStatus, ledger: Le
   return reason !== undefined && active.every(isWaiting) ? { reason, message } : undefined;
 }
 
-function report(observed: Seen, status: BatchStatus, ledger: Ledger, now: number): BatchStatus {
+function report(observed: ObservedState, status: BatchStatus, ledger: Ledger, now: number): BatchStatus {
   const { metadata, spec } = observed.batch;
   const completions = completionsOf(spec);
   const succeeded = succeededOf(ledger, completions);
@@ -128,7 +128,7 @@ function report(observed: Seen, status: BatchStatus, ledger: Ledger, now: number
   };
 }
 
-function conditionsOf(observed: Seen, status: BatchStatus, ledger: Ledger, now: number): readonly Condition[] {
+function conditionsOf(observed: ObservedState, status: BatchStatus, ledger: Ledger, now: number): readonly Condition[] {
   const { phase, message = "", conditions: before = [] } = status;
   const kept = resultsKept(observed, ledger);
   const conditions = kept === undefined ? before : setCondition(before, { type: "ResultsKept", ...kept }, now);

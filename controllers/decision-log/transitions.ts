@@ -9,7 +9,7 @@ import { labels } from "#api/labels.ts";
 import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { scalingOfPool } from "#controllers/runtime-pool/events.ts";
 import { whySuperseded } from "#controllers/workflow-run/concurrency/memberships.ts";
-import { isBad } from "#machines/work/derive.ts";
+import { isUnsuccessful } from "#machines/work/derive.ts";
 import { firstFailedJob } from "#machines/workflow-run/status.ts";
 import { formatDuration } from "#util/duration.ts";
 import type { LogEntry, LogFields } from "./fields.ts";
@@ -81,7 +81,7 @@ function failedJob(jobs: Readonly<Record<string, JobStatus>>): LogFields {
 }
 
 function failedStep(steps: readonly StepStatus[] = [], prefix = ""): LogFields | undefined {
-  const step = steps.find(isBad);
+  const step = steps.find(isUnsuccessful);
   if (step === undefined) return undefined;
   const path = `${prefix}${step.name}`;
   const fields = { failedStep: path, stepReason: step.reason, exitCode: step.exitCode, run: step.runName };
@@ -98,7 +98,7 @@ function jobEntries(job: string, old: JobStatus | undefined, next: JobStatus): L
     ...phaseFields(old, next),
     previousReason: isNewAttempt ? next.attempts?.at(-1)?.reason : undefined,
     child: next.workflowRunName ?? next.batchName,
-    ...(isBad(next) && failedStep(next.steps)),
+    ...(isUnsuccessful(next) && failedStep(next.steps)),
   };
   return [...steps, { level: "info", message: "job phase changed", fields }];
 }

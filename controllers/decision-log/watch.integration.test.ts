@@ -5,16 +5,16 @@ import { sqliteArchive } from "#archive/sqlite.ts";
 import { type ControllerSettings, createControllers } from "#controllers/index.ts";
 import { memoryLogger } from "#system/testing/memory-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 let logger: ReturnType<typeof memoryLogger>;
 let lifetime: AbortController | undefined;
 
 const template = { spec: { containers: [{ name: "runtime", image: "x" }] } };
 
 beforeEach(async () => {
-  fixture = new ActionWorld();
+  fixture = new ActionFixture();
   await fixture.plane.create(runtimes, { metadata: { name: "bash", namespace }, spec: { replicas: 0, template } });
   return () => {
     lifetime?.abort();
@@ -51,7 +51,7 @@ test("the log alone explains why a run failed, who retried it, and what deleted 
   await fixture.run("sales", spec.jobs, spec);
   await fixture.finish("sales", "report", "fetch");
   await fixture.finish("sales", "report", "parse", "Failed", { exitCode: 3 });
-  await fixture.ask("sales", "Retry", { requester: { username: "ann" } });
+  await fixture.requestAction("sales", "Retry", { requester: { username: "ann" } });
   await fixture.finish("sales", "report", "fetch");
   await fixture.finish("sales", "report", "parse");
   await fixture.plane.elapse(61_000);
@@ -143,7 +143,7 @@ test("no level has inputs, outputs, a program's output, or a user's comment", as
   await fixture.plane.elapse(1000);
   const failure = { exitCode: 1, message: "exit code 1: hunter2 is wrong", outputs: { password: "hunter2" } };
   await fixture.finish("sales", "report", "parse", "Failed", failure);
-  await fixture.ask("sales", "Stop", { stop: { message: "hunter2 has leaked" } });
+  await fixture.requestAction("sales", "Stop", { stop: { message: "hunter2 has leaked" } });
   await fixture.plane.elapse(60_000);
   expect((await fixture.status("sales")).jobs?.report?.message).toContain("hunter2");
   expect(linesOf("WorkflowRun")).toContainEqual(expect.objectContaining({ job: "invalid", to: "Failed" }));

@@ -25,16 +25,16 @@ import { confirmGone, createReplica, deleteReplica, retireReplica, setFinalizer 
 import { functionEvents } from "./events.ts";
 import { recordFailures } from "./failures.ts";
 import { functionObservers } from "./observe.ts";
+import { deployedRevision, latestRevision, type ObservedState, type Rejection } from "./observed-state.ts";
 import { plan, type ReplicaChange } from "./plan.ts";
 import { keepsReplicas, replicaOf } from "./replicas.ts";
 import { report } from "./report.ts";
 import { pruneRevisions, saveRevision, templateHash } from "./revisions.ts";
 import { isRuntimeStuck, openPods } from "./runtime-slots.ts";
-import { deployedRevision, latestRevision, type Rejection, type Seen } from "./seen.ts";
 
 type Effect = FunctionEffect | ReplicaChange | { readonly type: "pruneRevisions"; readonly status: FunctionStatus };
 
-type Gathered = Omit<Seen, "desired">;
+type Gathered = Omit<ObservedState, "desired">;
 
 /** Creates the controller that rolls out, scales and repairs the replicas of each Function. */
 export function createFunctionController(

@@ -8,11 +8,11 @@ import { functions, runs } from "#api/resources.ts";
 import { type DeletionDeps, deleteObject } from "#controllers/decision-log/deletions.ts";
 import { objectFields } from "#controllers/decision-log/fields.ts";
 import type { Informers } from "#controllers/informers.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isAlreadyExists, StatusError } from "#kube/transport.ts";
+import type { Rejection } from "./observed-state.ts";
 import { buildReplica } from "./replicas.ts";
 import { loadRevision } from "./revisions.ts";
-import type { Rejection } from "./seen.ts";
 
 export interface EffectDeps extends DeletionDeps {
   readonly informers: Pick<Informers, "runs" | "functions">;
@@ -51,7 +51,7 @@ export async function createReplica(
  * replica would be replaced again and again while the watch is stalled.
  */
 export async function confirmGone({ client, informers }: EffectDeps, { metadata }: KubeObject): Promise<void> {
-  const existing = await orNothing(client.of(runs).get(metadata));
+  const existing = await ignoreNotFound(client.of(runs).get(metadata));
   if (existing?.metadata.uid === metadata.uid) informers.runs.noteWrite(existing);
 }
 
@@ -64,14 +64,16 @@ export async function retireReplica(
   const { uid, resourceVersion } = run.metadata;
   const termination = { mode: acceptsCalls(run) ? "Drain" : "Immediate", message };
   const patch = { metadata: { uid, resourceVersion }, spec: { termination } };
-  const written = await orNothing(client.of(runs).patch(run.metadata, patch));
+  const written = await ignoreNotFound(client.of(runs).patch(run.metadata, patch));
   if (written === undefined) return informers.runs.noteDelete(run);
   informers.runs.noteWrite(written, resourceVersion);
   logger.info("retired a replica", { ...objectFields(runs.kind, run), reason: message });
 }
 
 export async function deleteReplica(deps: EffectDeps, run: Run): Promise<void> {
-  await orNothing(deleteObject(deps, runs, run, { reason: "the replica has finished, and its log is no longer kept" }));
+  await ignoreNotFound(
+    deleteObject(deps, runs, run, { reason: "the replica has finished, and its log is no longer kept" }),
+  );
   deps.informers.runs.noteDelete(run);
 }
 
@@ -85,7 +87,7 @@ export async function setFinalizer(
   const others = (metadata.finalizers ?? []).filter((finalizer) => finalizer !== functionFinalizer);
   const finalizers = isWanted ? [...others, functionFinalizer] : others;
   const patch = { metadata: { uid, resourceVersion, finalizers } };
-  const written = await orNothing(client.of(functions).patch(metadata, patch));
+  const written = await ignoreNotFound(client.of(functions).patch(metadata, patch));
   if (written === undefined || finalizers.length === 0) informers.functions.noteDelete({ metadata });
   else informers.functions.noteWrite(written, resourceVersion);
 }

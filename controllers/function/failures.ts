@@ -9,8 +9,8 @@ import { clip } from "#machines/lib/text.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { replicasOf } from "./observe.ts";
+import type { ObservedState } from "./observed-state.ts";
 import type { Replica } from "./replicas.ts";
-import type { Seen } from "./seen.ts";
 
 const firstBackoffMs = 1000;
 const maxBackoffMs = 300_000;
@@ -40,11 +40,15 @@ export const retryTime = ({ failure }: FunctionRevision): number =>
     : (parseTime(failure.time) ?? 0) + exponentialDelay(failure.count, firstBackoffMs, maxBackoffMs);
 
 /** Whether a replica of the revision failed, and nothing shows that the revision works again. */
-export const isFailing = (observed: Seen, revision: FunctionRevision): boolean =>
+export const isFailing = (observed: ObservedState, revision: FunctionRevision): boolean =>
   rollout.isFailing(revision, replicasOf(observed, revision.hash));
 
 /** Returns when the revision's failure is forgotten, or undefined if the revision has to load first. */
-export function forgetTime(observed: Seen, status: FunctionStatus, revision: FunctionRevision): number | undefined {
+export function forgetTime(
+  observed: ObservedState,
+  status: FunctionStatus,
+  revision: FunctionRevision,
+): number | undefined {
   if (revision.failure === undefined) return undefined;
   const isIdle = observed.desired === 0 && revision.number === status.deployedRevision;
   return isIdle || !isFailing(observed, revision) ? retryTime(revision) + stableMs : undefined;
@@ -52,7 +56,7 @@ export function forgetTime(observed: Seen, status: FunctionStatus, revision: Fun
 
 /** Returns the status with new failures recorded, and old failures removed. */
 export function recordFailures(
-  observed: Seen,
+  observed: ObservedState,
   status: FunctionStatus,
   { now, hasPassed }: ReconcileTime,
 ): FunctionStatus {
@@ -71,7 +75,7 @@ export function recordFailures(
 }
 
 function newestFailure(
-  { replicas, rejection }: Seen,
+  { replicas, rejection }: ObservedState,
   hash: string,
 ): { run: string; reason: string; message: string } | undefined {
   if (rejection?.hash === hash) {

@@ -3,14 +3,14 @@ import { revisionName } from "#api/names.ts";
 import type { functionMachine } from "#machines/function/machine.ts";
 import type { Replicas } from "#machines/function/status.ts";
 import type { Observers } from "#machines/lib/observe.ts";
-import { readyReplicas, type Seen } from "./seen.ts";
+import { type ObservedState, readyReplicas } from "./observed-state.ts";
 
-export const replicasOf = (observed: Seen, hash: string): Replicas => ({
+export const replicasOf = (observed: ObservedState, hash: string): Replicas => ({
   desired: observed.desired,
   ready: readyReplicas(observed, hash).map(({ index }) => index),
 });
 
-export const functionObservers: Observers<typeof functionMachine, Seen & { readonly now: number }> = {
+export const functionObservers: Observers<typeof functionMachine, ObservedState & { readonly now: number }> = {
   DELETED: ({ owner }) => (owner.metadata.deletionTimestamp === undefined ? undefined : {}),
   TEMPLATE_SEEN: ({ owner, hash, now }) => {
     const upload = owner.spec.template.spec.source?.upload?.digest;

@@ -6,8 +6,14 @@ import type { ReconcileTimer } from "#kube/reconcile-time.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { forgetTime, hasFailed, isFailing, retryTime } from "./failures.ts";
+import {
+  deployedRevision,
+  latestRevision,
+  type ObservedState,
+  readyReplicas,
+  wantedReplicas,
+} from "./observed-state.ts";
 import type { Replica } from "./replicas.ts";
-import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";
 
 /** One change to the replicas. Each change is idempotent, and is recomputed from the observed state. */
 export type ReplicaChange =
@@ -36,7 +42,7 @@ const keptFailedMs = 30_000;
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
  */
 export function plan(
-  observed: Seen,
+  observed: ObservedState,
   status: FunctionStatus,
   { now, hasPassed, wakeAt }: ReconcileTimer,
 ): ReplicaChange[] {
@@ -117,7 +123,7 @@ function fitsInPlaceOf({ hash, run: { spec } }: Replica, other: Replica): boolea
 }
 
 /** Whether a replica is finishing its calls, or is loading and will then replace another replica. */
-const freesSlotSoon = ({ replicas }: Seen): boolean =>
+const freesSlotSoon = ({ replicas }: ObservedState): boolean =>
   replicas.some((replica) => replica.state === "retiring" || (replica.state === "starting" && !waitsForSlot(replica)));
 
 /** Sorts the replicas so that the most useful come first. */
@@ -134,7 +140,7 @@ function byPreference(replicas: readonly Replica[]): Replica[] {
 }
 
 /** Returns a replica that shares its Pod, and was created before an unused Pod became ready. */
-function colocatedReplica(observed: Seen): Replica | undefined {
+function colocatedReplica(observed: ObservedState): Replica | undefined {
   const byPod = Map.groupBy(readyReplicas(observed, observed.hash), podOf);
   const shared = [...byPod.values()].filter((together) => together.length > 1);
   const unused = shared.length === 0 ? [] : observed.openPods().filter(({ uid }) => !byPod.has(uid));
@@ -142,14 +148,22 @@ function colocatedReplica(observed: Seen): Replica | undefined {
   return shared.find((together) => together.every((replica) => createdAt(replica) <= newest))?.[0];
 }
 
-function whyRetired({ hash, isLeaving }: Replica, observed: Seen, { phase, revision }: FunctionStatus): string {
+function whyRetired(
+  { hash, isLeaving }: Replica,
+  observed: ObservedState,
+  { phase, revision }: FunctionStatus,
+): string {
   if (phase === "Terminating") return "the Function is being deleted";
   if (hash !== observed.hash) return `revision ${revision} replaces this replica`;
   return isLeaving ? "the Pod is draining or is not ready" : "the Function no longer needs this replica";
 }
 
 /** Returns the finished replicas, except for the newest ones and those that a recent or current failure refers to. */
-function expiredReplicas(observed: Seen, status: FunctionStatus, hasPassed: (time: number) => boolean): Replica[] {
+function expiredReplicas(
+  observed: ObservedState,
+  status: FunctionStatus,
+  hasPassed: (time: number) => boolean,
+): Replica[] {
   if (status.phase === "Terminating") return []; // the garbage collector deletes them
   const cited = [latestRevision(status), deployedRevision(status)].flatMap((revision) => {
     const time = revision && forgetTime(observed, status, revision);

@@ -8,7 +8,13 @@ import { withKstatus } from "#api/status/kstatus.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import { clip } from "#machines/lib/text.ts";
 import { isFailing } from "./failures.ts";
-import { deployedRevision, latestRevision, readyReplicas, type Seen, wantedReplicas } from "./seen.ts";
+import {
+  deployedRevision,
+  latestRevision,
+  type ObservedState,
+  readyReplicas,
+  wantedReplicas,
+} from "./observed-state.ts";
 
 const defaultHistoryLimit = 5;
 
@@ -24,7 +30,7 @@ const conditionFalse = (reason: Reason, message: string): Verdict => ({
   message: clip(message),
 });
 
-export function report(observed: Seen, status: FunctionStatus, now: number): FunctionStatus {
+export function report(observed: ObservedState, status: FunctionStatus, now: number): FunctionStatus {
   const { owner, replicas, rejection } = observed;
   const { generation: observedGeneration = 0, name } = owner.metadata;
   const verdicts = {
@@ -67,7 +73,7 @@ function keptRevisions({ revisions = [], deployedRevision }: FunctionStatus, lim
   return revisions.filter((revision) => !dropped.includes(revision));
 }
 
-function ready(observed: Seen, status: FunctionStatus): Verdict {
+function ready(observed: ObservedState, status: FunctionStatus): Verdict {
   const latest = latestRevision(status);
   if (latest === undefined || status.phase === "Terminating") {
     return conditionFalse(
@@ -99,7 +105,7 @@ function ready(observed: Seen, status: FunctionStatus): Verdict {
   return conditionFalse(status.phase === "Deployed" ? "ReplicasStarting" : "RollingOut", progress);
 }
 
-function available(observed: Seen, status: FunctionStatus): Verdict {
+function available(observed: ObservedState, status: FunctionStatus): Verdict {
   if (readyReplicas(observed).length > 0) return conditionTrue("Serving", "at least one replica accepts calls");
   const { minReplicas, maxReplicas } = scalingOf(observed.owner.spec);
   if (maxReplicas === 0) return conditionFalse("ScaledToZero", "spec.replicas is 0");
@@ -114,7 +120,7 @@ function available(observed: Seen, status: FunctionStatus): Verdict {
     : conditionFalse("ReplicasStarting", "no replica is ready");
 }
 
-function degraded(observed: Seen, status: FunctionStatus): Verdict {
+function degraded(observed: ObservedState, status: FunctionStatus): Verdict {
   const failing = [latestRevision(status), deployedRevision(status)].find((each) => each && isFailing(observed, each));
   if (failing !== undefined) return conditionTrue("ReplicasFailing", `revision ${failing.number}: ${causeOf(failing)}`);
   const waiting = whyUnscheduled(observed);
@@ -129,7 +135,7 @@ function causeOf({ failure }: FunctionRevision): string {
   return `${failure.message} (${failure.reason} in Run ${failure.run}${repeats})`;
 }
 
-function whyUnscheduled({ replicas }: Seen): string | undefined {
+function whyUnscheduled({ replicas }: ObservedState): string | undefined {
   const run = replicas.find(
     ({ state, run }) => state === "starting" && run.status?.phase === "Pending" && run.status.reason !== undefined,
   )?.run;

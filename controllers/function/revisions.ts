@@ -5,7 +5,7 @@ import type { FunctionResource, FunctionRevision, FunctionStatus, FunctionTempla
 import { labels } from "#api/labels.ts";
 import { type DeletionDeps, deleteObject } from "#controllers/decision-log/deletions.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { sha256 } from "#util/hash.ts";
@@ -40,7 +40,7 @@ export async function loadRevision(
   { name, hash }: FunctionRevision,
 ): Promise<FunctionTemplate | undefined> {
   if (templateHash(spec.template) === hash) return spec.template;
-  const stored = await orNothing(client.of(controllerRevisions).get({ namespace: metadata.namespace, name }));
+  const stored = await ignoreNotFound(client.of(controllerRevisions).get({ namespace: metadata.namespace, name }));
   return stored?.data !== undefined && templateHash(stored.data) === hash
     ? (stored.data as FunctionTemplate)
     : undefined;
@@ -59,6 +59,6 @@ export async function pruneRevisions(
     const isListed = status.revisions?.some((revision) => revision.name === stored.metadata.name);
     if (isListed || !isReplicaOf(stored, owner) || stored.revision > (status.revision ?? 0)) continue;
     const reason = `Function ${name} no longer keeps revision ${stored.revision}`;
-    await orNothing(deleteObject(deps, controllerRevisions, stored, { reason }));
+    await ignoreNotFound(deleteObject(deps, controllerRevisions, stored, { reason }));
   }
 }

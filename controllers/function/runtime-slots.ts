@@ -8,8 +8,8 @@ import { awaitsSlot, type Informers } from "#controllers/informers.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { conditionOf } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
+import type { OpenPod } from "./observed-state.ts";
 import { keepsReplicas } from "./replicas.ts";
-import type { OpenPod } from "./seen.ts";
 
 type Caches = Pick<Informers, "pods" | "runs" | "runtimes">;
 

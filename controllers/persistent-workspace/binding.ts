@@ -11,7 +11,7 @@ import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { UnboundReason, WorkspaceFields } from "#machines/persistent-workspace/status.ts";
 import { fnv1a32 } from "#util/hash.ts";
 import { parseTime } from "#util/time.ts";
-import { podProgress, type SeenPod } from "./dedicated-pod.ts";
+import { type ObservedPod, podProgress } from "./dedicated-pod.ts";
 import { isOfJob } from "./jobs.ts";
 
 export interface BindingState {
@@ -25,7 +25,7 @@ export interface BindingState {
   /** The Pods that the scheduler has nominated for the Runs of a workspace that waits for its first Run. */
   readonly nominatedPodUIDs: readonly string[];
   /** Set if the workspace is waiting for a dedicated Pod of an existing Runtime. */
-  readonly dedicated?: SeenPod;
+  readonly dedicated?: ObservedPod;
 }
 
 /** Returns the same Pod for the same candidates. For a limited time, it returns none if better Pods are on their way. */

@@ -7,8 +7,8 @@ import { podTemplate } from "#controllers/runtime-pool/pod-template.ts";
 import { maxUpdateWaitMs } from "#controllers/scheduler/up-to-date.ts";
 import { controllerReference, pods, replicaSets } from "#kube/builtin.ts";
 import type { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { job, namespace } from "#test/support/action-world.ts";
-import { forAllInWorld, stallWatches } from "#test/support/world-property.ts";
+import { job, namespace } from "#test/support/action-fixture.ts";
+import { forAllWithFixture, stallWatches } from "#test/support/fixture-property.ts";
 import { timestamp } from "#util/time.ts";
 import { createPersistentWorkspace } from "./index.ts";
 import { trustedAgeMs } from "./last-use.ts";
@@ -43,7 +43,7 @@ const features = fc.subarray<Partial<RuntimeSpec>>([
 ]);
 
 test("a workspace waits a limited time for a Pod that has every feature of its Runtime", () =>
-  forAllInWorld(fc.tuple(features, fc.nat(2)), 20, async ([wanted, missing], { plane }) => {
+  forAllWithFixture(fc.tuple(features, fc.nat(2)), 20, async ([wanted, missing], { plane }) => {
     await createPool(plane, Object.assign({}, ...wanted), Object.assign({}, ...wanted.toSpliced(missing, 1)));
     await plane.create(persistentWorkspaces, workspace);
     await start(plane);
@@ -55,7 +55,7 @@ test("a workspace waits a limited time for a Pod that has every feature of its R
 const upTo = (max: number) => fc.integer({ min: 1, max });
 
 test("the workspaces of jobs are bound only when their Runs are nominated, however long they wait", () =>
-  forAllInWorld(fc.tuple(upTo(4), upTo(2)), 8, async ([jobs, slots], { plane }) => {
+  forAllWithFixture(fc.tuple(upTo(4), upTo(2)), 8, async ([jobs, slots], { plane }) => {
     await createPool(plane);
     const { uid } = (await plane.client.of(pods).get(named("pod"))).metadata;
     const owner = await plane.create(workflowRuns, { metadata: named("ci"), spec: { jobs: { a: job(["one"]) } } });
@@ -83,7 +83,7 @@ test("the workspaces of jobs are bound only when their Runs are nominated, howev
 test.each([{}, { mode: "DedicatedPod" as const }])(
   "a waiting workspace with %j reports at once whether its Runtime exists",
   (more) =>
-    forAllInWorld(fc.array(fc.boolean(), { minLength: 3 }), 2, async (history, { plane }) => {
+    forAllWithFixture(fc.array(fc.boolean(), { minLength: 3 }), 2, async (history, { plane }) => {
       await plane.create(persistentWorkspaces, { ...workspace, spec: { ...workspace.spec, ...more } });
       await start(plane);
       // A new dedicated workspace reports no wait while the pool reserves its Pod.
@@ -105,7 +105,7 @@ const uses = fc.record({
 });
 
 test("the status reflects each edit, and the last use by the agent's clock if that time is plausible", () =>
-  forAllInWorld(uses, 12, async ({ ageMs, isWatched, edits }, { plane }) => {
+  forAllWithFixture(uses, 12, async ({ ageMs, isWatched, edits }, { plane }) => {
     await createPool(plane);
     await plane.create(persistentWorkspaces, workspace);
     await start(plane);
@@ -139,7 +139,7 @@ const pools = fc.record({
 test.each([false, true])(
   "a workspace (dedicated: %s) binds as soon as its Runtime has a ready Pod for it",
   (isDedicated) =>
-    forAllInWorld(pools, 12, async ({ isIsolated, owner, events }, { plane }) => {
+    forAllWithFixture(pools, 12, async ({ isIsolated, owner, events }, { plane }) => {
       const { client } = plane;
       await createPool(plane, { isolatedPods: { max: 1 } });
       await plane.create(runtimes, { metadata: named("other"), spec: { template } });
@@ -171,7 +171,7 @@ test.each([false, true])(
 );
 
 test("a workspace binds without a watch event for the controller's writes, and keeps other finalizers", () =>
-  forAllInWorld(fc.subarray(["example.com/a", "example.com/b"]), 3, async (finalizers, { plane }) => {
+  forAllWithFixture(fc.subarray(["example.com/a", "example.com/b"]), 3, async (finalizers, { plane }) => {
     await createPool(plane);
     await plane.create(persistentWorkspaces, { ...workspace, metadata: { ...workspace.metadata, finalizers } });
     stallWatches(plane, persistentWorkspaces);

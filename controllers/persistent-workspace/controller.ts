@@ -18,8 +18,8 @@ import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, workspaceWarning } from "#controllers/status-events.ts";
 import { type Pod, pods, type ReplicaSet } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { keysOf } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { reconcileObject } from "#kube/reconcile.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
@@ -37,12 +37,12 @@ import { hasDestination, needsDestination } from "./destination.ts";
 import { evictionRequestFor, watchEvictionRequests } from "./eviction.ts";
 import { isOfRunningJob, isPending } from "./jobs.ts";
 import { endOfUse, LastUse } from "./last-use.ts";
-import { lossOfPod, type Seen, workspaceObservers } from "./observe.ts";
+import { lossOfPod, type ObservedState, workspaceObservers } from "./observe.ts";
 import { saveSupportOf } from "./observe-save.ts";
 import { UsagePace } from "./usage-pace.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
-interface Gathered extends Seen {
+interface Gathered extends ObservedState {
   readonly cacheIsStale: boolean;
 }
 
@@ -179,7 +179,7 @@ export function createPersistentWorkspace(
     const isMarked = marks?.[annotations.saveExpected] !== undefined;
     if (isMarked ? needsDestination(workspace, informers) : !lacksDestination(workspace)) return;
     const metadata = { uid, resourceVersion, annotations: { [annotations.saveExpected]: isMarked ? null : "true" } };
-    const written = await orNothing(workspaceClient.patch(workspace.metadata, { metadata }));
+    const written = await ignoreNotFound(workspaceClient.patch(workspace.metadata, { metadata }));
     if (written !== undefined) informers.workspaces.noteWrite(written, resourceVersion);
   }
 
@@ -219,11 +219,14 @@ export function createPersistentWorkspace(
     const isFinal = status.phase === "Lost" && pendingSave(status) === undefined;
     if (isFinal || lossOfPod(observed, status) === undefined) return observed;
     // Lost is permanent, so read the Pod from the API server first.
-    const live = await orNothing(podClient.get({ namespace, name: status.boundPod ?? "" }));
+    const live = await ignoreNotFound(podClient.get({ namespace, name: status.boundPod ?? "" }));
     return { ...observed, cacheIsStale: true, podNamed: () => live };
   }
 
-  function gatherSaving({ metadata, status }: PersistentWorkspace, runtime: Runtime | undefined): Seen["saving"] {
+  function gatherSaving(
+    { metadata, status }: PersistentWorkspace,
+    runtime: Runtime | undefined,
+  ): ObservedState["saving"] {
     const pod = informers.pods.get(`${metadata.namespace}/${status?.boundPod}`);
     const template = pod && setOf(pod)?.spec.template;
     // The Pod's Runtime has been deleted, and another Runtime may have taken its name.
@@ -243,7 +246,15 @@ export function createPersistentWorkspace(
       .find((candidate) => !isDeleting(candidate) && !hasEnded(candidate));
     const hasIsolatedPods = informers.replicaSets.byIndex("runtime", keyOf(runtime)).some(isIsolated);
     return {
-      dedicated: { workspace, runtime, hasContainers, hasIsolatedPods, set, pod, refusal: rejections.get(uid) },
+      dedicated: {
+        workspace,
+        runtime,
+        hasContainers,
+        hasIsolatedPods,
+        set,
+        pod,
+        replicaSetRejection: rejections.get(uid),
+      },
     };
   }
 
@@ -294,7 +305,7 @@ export function createPersistentWorkspace(
     };
   }
 
-  async function persist({ workspace }: Seen, status: PersistentWorkspaceStatus): Promise<void> {
+  async function persist({ workspace }: ObservedState, status: PersistentWorkspaceStatus): Promise<void> {
     const { uid } = workspace.metadata;
     if (status.activeRuns !== workspace.status?.activeRuns) pace.wrote(uid, status.activeRuns ?? 0, clock.now());
     const reported = withKstatus("PersistentWorkspace", status, clock.now());
@@ -303,7 +314,7 @@ export function createPersistentWorkspace(
     recordWarning(deps.recorder, persistentWorkspaces, workspace, workspaceWarning(workspace.status, status));
   }
 
-  async function run(effect: PersistentWorkspaceEffect, { workspace }: Seen): Promise<void> {
+  async function run(effect: PersistentWorkspaceEffect, { workspace }: ObservedState): Promise<void> {
     switch (effect.type) {
       case "addFinalizer":
         return setFinalizers(workspace, (finalizers) => [...finalizers, workspaceFinalizer]);

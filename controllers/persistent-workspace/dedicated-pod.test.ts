@@ -5,12 +5,12 @@ import { timed } from "#kube/testing/timed.ts";
 import { step } from "#machines/lib/settle.ts";
 import { persistentWorkspaceMachine, restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
 import { timestamp } from "#util/time.ts";
-import { podProgress, type SeenPod } from "./dedicated-pod.ts";
+import { type ObservedPod, podProgress } from "./dedicated-pod.ts";
 
 const start = Date.parse("2026-01-01T00:00:00Z");
 const running = { running: { startedAt: timestamp(start) } };
 const runtime = makeRuntime();
-const observed: SeenPod = {
+const observed: ObservedPod = {
   workspace: {
     metadata: { name: "w", uid: "w" },
     spec: { runtime: "bash", mode: "DedicatedPod", pod: { services: [{ name: "db", image: "redis" }] } },
@@ -22,7 +22,7 @@ const observed: SeenPod = {
 };
 const exit = { terminated: { exitCode: 3, message: "no password\n" } };
 
-const progressAt = (state: SeenPod, now: number) =>
+const progressAt = (state: ObservedPod, now: number) =>
   timed(now, (time) => {
     const { problems, message } = podProgress(state, time);
     const { snapshot } = step(persistentWorkspaceMachine, restorePersistentWorkspace(undefined), {

@@ -22,7 +22,7 @@ export interface PodProgress {
   readonly isQueued?: boolean;
 }
 
-export interface SeenPod {
+export interface ObservedPod {
   readonly workspace: PersistentWorkspace;
   readonly runtime: Runtime;
   readonly hasContainers: boolean;
@@ -32,22 +32,22 @@ export interface SeenPod {
   /** Whether the Runtime has any isolated Pod. Without one, the pool itself has a problem. */
   readonly hasIsolatedPods?: boolean;
   /** The response with which the API server has rejected the ReplicaSet. */
-  readonly refusal?: string | undefined;
+  readonly replicaSetRejection?: string | undefined;
 }
 
 const blockedBy = (problem: PodProblem): PodProgress => ({ problems: [problem], message: problem.message });
 
-export function podProgress(observed: SeenPod, { now, hasPassed }: ReconcileTime): PodProgress {
+export function podProgress(observed: ObservedPod, { now, hasPassed }: ReconcileTime): PodProgress {
   const { workspace, runtime, hasContainers, set, pod } = observed;
   const { pod: requested } = workspace.spec;
   const containers = requested && customPodOf(requested, runtime);
   const rejection = requested && whyPodIsRejected(requested, runtime, hasContainers);
   if (rejection !== undefined) return blockedBy({ kind: "NotAllowedByRuntime", message: rejection });
-  if (set === undefined && observed.refusal !== undefined)
+  if (set === undefined && observed.replicaSetRejection !== undefined)
     return blockedBy({
       kind: "ReplicaSetRejected",
-      response: observed.refusal,
-      message: `Kubernetes rejected the isolated Pod: ${observed.refusal}`,
+      response: observed.replicaSetRejection,
+      message: `Kubernetes rejected the isolated Pod: ${observed.replicaSetRejection}`,
     });
   if (set === undefined) {
     const deadline = (parseTime(workspace.metadata.creationTimestamp) ?? 0) + reserveMs;

@@ -12,12 +12,12 @@ import {
   restorePersistentWorkspace,
 } from "#machines/persistent-workspace/machine.ts";
 import { timestamp } from "#util/time.ts";
-import { type Seen, workspaceObservers } from "./observe.ts";
+import { type ObservedState, workspaceObservers } from "./observe.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");
 const ago = (ms: number) => timestamp(now - ms);
 
-const observe = (observed: Seen, status: PersistentWorkspaceStatus, time: number) =>
+const observe = (observed: ObservedState, status: PersistentWorkspaceStatus, time: number) =>
   nextEvent(persistentWorkspaceMachine, restorePersistentWorkspace(status), workspaceObservers, {
     ...observed,
     ...reconcileTime(time),
@@ -36,14 +36,14 @@ function pod(
   };
 }
 
-interface StateOptions extends Partial<Omit<Seen, "workspace" | "podNamed">> {
+interface StateOptions extends Partial<Omit<ObservedState, "workspace" | "podNamed">> {
   /** The Pod named `a`. */
   boundPod?: Pod | undefined;
   spec?: Partial<PersistentWorkspaceSpec>;
   meta?: Partial<ObjectMeta>;
 }
 
-function observedState({ spec = {}, meta = {}, ...options }: StateOptions = {}): Seen {
+function observedState({ spec = {}, meta = {}, ...options }: StateOptions = {}): ObservedState {
   const { boundPod, ...rest } = { boundPod: pod("a"), ...options };
   return {
     workspace: { metadata: { name: "w", uid: "w-uid", ...meta }, spec: { runtime: "bash", ...spec } },

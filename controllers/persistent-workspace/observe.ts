@@ -18,7 +18,7 @@ import { crashingService, podProgress } from "./dedicated-pod.ts";
 import { isOfRunningJob, isPending } from "./jobs.ts";
 import { type SaveState, saveObservers } from "./observe-save.ts";
 
-export interface Seen extends SaveState, BindingState {
+export interface ObservedState extends SaveState, BindingState {
   /** Whether the Pod is no longer reserved for this workspace, which has the mode `DedicatedPod`. */
   isTaken?(pod: Pod): boolean;
   /** The latest end of a Run that referred to the workspace since it was bound, in milliseconds since the epoch. */
@@ -35,7 +35,7 @@ export const unusedDelayMs = 1000;
 /** The same delay while the workspace's job is running. The steps of a large workflow can be seconds apart. */
 const betweenStepsMs = 30_000;
 
-export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Seen & ReconcileTime> = {
+export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, ObservedState & ReconcileTime> = {
   ...saveObservers,
   DELETED: ({ workspace, now }) => (isDeleted(workspace) ? { now } : undefined),
   NOT_DELETED: ({ workspace }) => (isDeleted(workspace) ? undefined : {}),
@@ -107,7 +107,7 @@ const isDeleted = (workspace: PersistentWorkspace) => workspace.metadata.deletio
 
 /** Determines why the bound Pod no longer holds the files. Returns undefined if it still does, or if there never was one. */
 export function lossOfPod(
-  observed: Seen,
+  observed: ObservedState,
   { boundPod: name, boundPodUID }: WorkspaceFields,
 ): { reason: LoseReason; message: string } | undefined {
   if (name === undefined) return undefined;
@@ -126,13 +126,17 @@ export function lossOfPod(
   return undefined;
 }
 
-function isPodReady(observed: Seen, { boundPod = "" }: WorkspaceFields): boolean {
+function isPodReady(observed: ObservedState, { boundPod = "" }: WorkspaceFields): boolean {
   const pod = observed.podNamed(boundPod);
   return pod !== undefined && isReady(pod);
 }
 
 /** Returns when to report that the last Run has ended, which is never if a Run is active or the status shows that end. */
-function unusedDue({ workspace, activeRuns, lastCompletion }: Seen, status: WorkspaceFields, now: number): number {
+function unusedDue(
+  { workspace, activeRuns, lastCompletion }: ObservedState,
+  status: WorkspaceFields,
+  now: number,
+): number {
   const recorded = parseTime(status.lastUsedTime) ?? 0;
   if (activeRuns > 0 || (!status.activeRuns && (lastCompletion ?? 0) <= recorded)) return Number.POSITIVE_INFINITY;
   const delayMs = isOfRunningJob(workspace) ? betweenStepsMs : unusedDelayMs;

@@ -10,8 +10,8 @@ import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { recordWarning, runWarning } from "#controllers/status-events.ts";
 import { pods } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { keysOf } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { after, byDeadline, done, type Outcome } from "#kube/outcome.ts";
 import { reconcileObject } from "#kube/reconcile.ts";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
@@ -20,15 +20,15 @@ import { nextEvent } from "#machines/lib/observe.ts";
 import { settle } from "#machines/lib/settle.ts";
 import { type RunSnapshot, restoreRun, runMachine, runStatus } from "#machines/run/machine.ts";
 import { mustPauseForDrain, pauseDeadline } from "./auto-pause.ts";
-import { recoveryObservers, type Seen } from "./observe.ts";
-import { FirstSeenTimes } from "./sightings.ts";
+import { FirstSeenTimes } from "./first-seen-times.ts";
+import { type ObservedState, recoveryObservers } from "./observe.ts";
 
 /** The observed state, and whether it includes more than the caches contain. */
-interface Gathered extends Seen {
+interface Gathered extends ObservedState {
   readonly cacheIsStale: boolean;
 }
 
-const observe = (observed: Seen, snapshot: RunSnapshot, time: ReconcileTime) =>
+const observe = (observed: ObservedState, snapshot: RunSnapshot, time: ReconcileTime) =>
   nextEvent(runMachine, snapshot, recoveryObservers, { ...observed, ...time }, "controller");
 
 /** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions automatically. */
@@ -85,7 +85,7 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     const { namespace, resourceVersion } = run.metadata;
     const hasTimedOut = time.hasPassed(pauseDeadline(run));
     if (!hasTimedOut && !mustPauseForDrain(run, informers.pods.get(`${namespace}/${run.status?.assignedPod}`))) return;
-    await orNothing(runClient.patch(run.metadata, { metadata: { resourceVersion }, spec: { paused: true } }));
+    await ignoreNotFound(runClient.patch(run.metadata, { metadata: { resourceVersion }, spec: { paused: true } }));
   }
 
   function recover(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -130,11 +130,11 @@ export function createRunRecovery(deps: ControllerDeps, informers: Informers): C
     if (observe(cached, restoreRun(run.status), reconcileTime(clock.now())) === undefined) return cached;
     const namespace = run.metadata.namespace;
     const [live, pod, runtime] = await Promise.all([
-      orNothing(runClient.get({ namespace, name: run.metadata.name })),
+      ignoreNotFound(runClient.get({ namespace, name: run.metadata.name })),
       run.status?.assignedPod === undefined
         ? undefined
-        : orNothing(client.of(pods).get({ namespace, name: run.status.assignedPod })),
-      orNothing(client.of(runtimes).get({ namespace, name: run.spec.runtime })),
+        : ignoreNotFound(client.of(pods).get({ namespace, name: run.status.assignedPod })),
+      ignoreNotFound(client.of(runtimes).get({ namespace, name: run.spec.runtime })),
     ]);
     if (live === undefined || live.metadata.uid !== run.metadata.uid) return undefined;
     // The assignment has changed since it was evaluated. Its watch event triggers another pass.

@@ -1,6 +1,6 @@
 import type { Run } from "#api/kinds/run.ts";
 import { longestGracePeriod } from "#api/runs/grace-period.ts";
-import { installMsOf, isInstalling, retryOf, silenceMs, timeoutOf } from "#api/runs/spec.ts";
+import { agentLostAfterMs, installMsOf, isInstalling, retryOf, timeoutOf } from "#api/runs/spec.ts";
 import { describeEnd, hasEnded, isTainted, lostAfterDeletionMs } from "#controllers/pods.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { isEvicted } from "#kube/pod-disruption.ts";
@@ -10,7 +10,7 @@ import type { LostReason, runMachine } from "#machines/run/machine.ts";
 import type { RunFields } from "#machines/run/status.ts";
 import { parseTime } from "#util/time.ts";
 
-export interface Seen {
+export interface ObservedState {
   readonly run: Run;
   /** The Pod that currently has the assigned Pod's name. */
   readonly pod: Pod | undefined;
@@ -22,7 +22,7 @@ export interface Seen {
   readonly runningSince: number | undefined;
 }
 
-export const recoveryObservers: Observers<typeof runMachine, Seen & ReconcileTime> = {
+export const recoveryObservers: Observers<typeof runMachine, ObservedState & ReconcileTime> = {
   POD_LOST: (observed, status) => {
     const { run, runtimeExists, now } = observed;
     const lost = lostPod(observed, status) ?? silent(observed, status);
@@ -44,7 +44,7 @@ interface Lost {
 }
 
 /** A Pod that is merely not ready is not lost, because it may still be executing Runs. */
-function lostPod({ pod, hasPassed }: Seen & ReconcileTime, status: RunFields): Lost | undefined {
+function lostPod({ pod, hasPassed }: ObservedState & ReconcileTime, status: RunFields): Lost | undefined {
   const name = status.assignedPod;
   if (pod === undefined) return { reason: "PodDeleted", message: `Pod ${name} was deleted` };
   if (pod.metadata.uid !== status.assignedPodUID) {
@@ -61,7 +61,7 @@ function lostPod({ pod, hasPassed }: Seen & ReconcileTime, status: RunFields): L
 
 const endReason = (pod: Pod): LostReason => (isEvicted(pod) ? "PodEvicted" : "PodDeleted");
 
-function silent(observed: Seen & ReconcileTime, status: RunFields): Lost | undefined {
+function silent(observed: ObservedState & ReconcileTime, status: RunFields): Lost | undefined {
   if (!observed.hasPassed(silenceDeadline(observed, status))) return undefined;
   return {
     reason: "NodeLost",
@@ -70,9 +70,9 @@ function silent(observed: Seen & ReconcileTime, status: RunFields): Lost | undef
 }
 
 /** Returns when the agent must have reported a result or an endpoint. */
-function silenceDeadline({ run, pod, runningSince }: Seen, status: RunFields): number | undefined {
+function silenceDeadline({ run, pod, runningSince }: ObservedState, status: RunFields): number | undefined {
   const timeout = timeoutOf(run.spec);
   if (status.endpoint !== undefined || runningSince === undefined || timeout === undefined) return undefined;
   if (isInstalling(run.status)) return undefined;
-  return runningSince + installMsOf(run.status) + timeout + longestGracePeriod([pod]) + silenceMs;
+  return runningSince + installMsOf(run.status) + timeout + longestGracePeriod([pod]) + agentLostAfterMs;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
-import { leavingCost, settleMs } from "#api/runtimes/retirement.ts";
+import { retiringDeletionCost, settleMs } from "#api/runtimes/retirement.ts";
 import { workloadOf } from "#controllers/scheduler/workload.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
@@ -31,7 +31,10 @@ interface PodOptions {
 }
 
 function pod(name: string, { runs = 0, ready = true, workspace, markedFor, isDiskFull }: PodOptions = {}): ScaledPod {
-  const marks = { [annotations.draining]: timestamp(now - (markedFor ?? 0)), [annotations.deletionCost]: leavingCost };
+  const marks = {
+    [annotations.draining]: timestamp(now - (markedFor ?? 0)),
+    [annotations.deletionCost]: retiringDeletionCost,
+  };
   return {
     pod: {
       metadata: {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { annotations, labels } from "#api/labels.ts";
-import { leavingCost, settleMs } from "#api/runtimes/retirement.ts";
+import { retiringDeletionCost, settleMs } from "#api/runtimes/retirement.ts";
 import type { Node, Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
@@ -160,7 +160,10 @@ describe("the size of a pool with cordoned Pods", () => {
   });
 
   test("C3: a Pod that its ReplicaSet is about to delete is not replaced again", () => {
-    const leaving = pod("b", { markedFor: settleMs, annotations: { [annotations.deletionCost]: leavingCost } });
+    const leaving = pod("b", {
+      markedFor: settleMs,
+      annotations: { [annotations.deletionCost]: retiringDeletionCost },
+    });
     expect(plan(1, 1, [leaving, pod("a")]).changes).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { replicaSetName } from "#api/names.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { leavingCost } from "#api/runtimes/retirement.ts";
+import { retiringDeletionCost } from "#api/runtimes/retirement.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { objectFields } from "#controllers/decision-log/fields.ts";
 import { type ControllerDeps, controllerOf, type Informers } from "#controllers/informers.ts";
@@ -16,7 +16,7 @@ import {
   replicaSets,
 } from "#kube/builtin.ts";
 import { isTerminating } from "#kube/events.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import { hash8 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
@@ -69,13 +69,13 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
       case "retire":
         return annotate(change.pod, {
           [annotations.draining]: timestamp(clock.now()),
-          [annotations.deletionCost]: leavingCost,
+          [annotations.deletionCost]: retiringDeletionCost,
         });
       case "annotate":
         return annotate(change.pod, change.annotations, change.labels);
       case "shrink":
         if (change.onlyIfIdle) await confirmIdle(runtime, change.pods);
-        for (const pod of change.pods) await annotate(pod, { [annotations.deletionCost]: leavingCost });
+        for (const pod of change.pods) await annotate(pod, { [annotations.deletionCost]: retiringDeletionCost });
         return scale(change);
       case "grow":
         return scale(change);
@@ -125,7 +125,7 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
       logger.info("scaled", { ...objectFields(replicaSets.kind, created), from: 0, to: replicas, reason });
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
-      const taken = await orNothing(setClient.get(set.metadata));
+      const taken = await ignoreNotFound(setClient.get(set.metadata));
       // If the pool owns it, the cache is stale. If it is being deleted, for example after its Runtime was recreated, its removal
       // triggers another pass.
       if (taken === undefined || taken.metadata.deletionTimestamp !== undefined) return;

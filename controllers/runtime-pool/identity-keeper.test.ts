@@ -6,7 +6,7 @@ import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serv
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
@@ -26,7 +26,7 @@ afterEach(() => {
 
 async function arrange(before: (client: ReturnType<typeof createClient>) => Promise<unknown> = async () => {}) {
   const clock = new VirtualClock();
-  const api = new TinyApi();
+  const api = new FakeApi();
   const client = createClient(memoryTransport(api, clock));
   const spec = { template: { spec: { containers: [{ name: "runtime" }] } } };
   const runtime: Runtime = await client.of(runtimes).create({ metadata: { name: "bash", namespace: "n" }, spec });
@@ -61,7 +61,7 @@ async function arrange(before: (client: ReturnType<typeof createClient>) => Prom
 }
 
 const ref = { name: "runtime-bash", namespace: "n" };
-const writes = (api: TinyApi) => api.requests.filter(({ method }) => method !== "GET").length;
+const writes = (api: FakeApi) => api.requests.filter(({ method }) => method !== "GET").length;
 
 test("an agent gets a dedicated identity, its role in the namespace, and no allowed callers", async () => {
   const { client, runtime, role, ensure } = await arrange();

@@ -6,8 +6,8 @@ import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import { type ControllerDeps, controllerOf } from "#controllers/informers.ts";
 import { clusterRoles, networkPolicies, podDisruptionBudgets, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { isTerminating } from "#kube/events.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { createInformer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists, StatusError } from "#kube/transport.ts";
 import {
@@ -150,7 +150,7 @@ function createPart<T extends KubeObject>(
   }
 
   async function remove(live: T, reason: string): Promise<void> {
-    await orNothing(deleteObject(deps, resource, live, { reason, ifUnchanged: true }));
+    await ignoreNotFound(deleteObject(deps, resource, live, { reason, ifUnchanged: true }));
     informer.noteDelete(live);
   }
 

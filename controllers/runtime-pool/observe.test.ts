@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { annotations } from "#api/labels.ts";
-import { leavingCost } from "#api/runtimes/retirement.ts";
+import { retiringDeletionCost } from "#api/runtimes/retirement.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import { timed } from "#kube/testing/timed.ts";
 import { timestamp } from "#util/time.ts";
@@ -27,7 +27,7 @@ function pod(name: string, options: PodOptions = {}): PoolPod {
       uid: name,
       annotations: {
         ...(options.drainingFor === undefined ? {} : { [annotations.draining]: timestamp(now - options.drainingFor) }),
-        ...(options.leaving ? { [annotations.deletionCost]: leavingCost } : {}),
+        ...(options.leaving ? { [annotations.deletionCost]: retiringDeletionCost } : {}),
       },
       ...(options.deleting ? { deletionTimestamp: timestamp(now) } : {}),
     },

@@ -1,5 +1,5 @@
 import { annotations } from "#api/labels.ts";
-import { leavingCost, settleMs } from "#api/runtimes/retirement.ts";
+import { retiringDeletionCost, settleMs } from "#api/runtimes/retirement.ts";
 import { hasEnded, isDeleting, isReady as isPodReady } from "#controllers/pods.ts";
 import type { Pod, ReplicaSet } from "#kube/builtin.ts";
 import type { ReconcileTime, ReconcileTimer } from "#kube/reconcile-time.ts";
@@ -68,7 +68,8 @@ export const newTemplateReason = "the Runtime has no Pods with its current templ
 
 export const isInactive = ({ pod }: PoolPod) => isDeleting(pod) || hasEnded(pod);
 const isReady = ({ pod }: PoolPod) => isPodReady(pod);
-export const isLeaving = ({ pod }: PoolPod) => pod.metadata.annotations?.[annotations.deletionCost] === leavingCost;
+export const isLeaving = ({ pod }: PoolPod) =>
+  pod.metadata.annotations?.[annotations.deletionCost] === retiringDeletionCost;
 export const drainingSince = ({ pod }: PoolPod) => parseTime(pod.metadata.annotations?.[annotations.draining]);
 export const acceptsWork = (poolPod: PoolPod) => isReady(poolPod) && drainingSince(poolPod) === undefined;
 export const isIdle = (poolPod: PoolPod) => poolPod.activeRuns === 0 && !poolPod.holdsWorkspace;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type Decision, decide, lacksOnlyCapacity } from "./decide.ts";
 import { defaultPlugins } from "./plugins.ts";
 import { makeView, makeWorkload, makeWorkspace, prefers, type RunOptions, requires } from "./testing/builders.ts";
-import { FakeClusterState } from "./testing/small-world.ts";
+import { FakeClusterState } from "./testing/fake-cluster-state.ts";
 
 const decideFor = (cluster: FakeClusterState, options: RunOptions = {}): Decision =>
   decide(makeWorkload("a", options), cluster, defaultPlugins);

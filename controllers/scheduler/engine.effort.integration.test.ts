@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { maxCompared } from "./decide.ts";
 import { defaultPlugins } from "./plugins.ts";
 import type { Task } from "./task.ts";
-import { crowd, decideAll, shapes } from "./testing/crowd.ts";
+import { decideAll, largeCluster, shapes } from "./testing/large-cluster.ts";
 
 const size = { pods: 300, runs: 1500 };
 /** The number of Run completions that the test measures. */
@@ -20,7 +20,7 @@ test.each(Object.entries(shapes))("a decision examines only a few of many Pods: 
       return first.filter(...args);
     },
   };
-  const cluster = crowd(shape, size, { ...defaultPlugins, filters: [counting, ...others] });
+  const cluster = largeCluster(shape, size, { ...defaultPlugins, filters: [counting, ...others] });
   cluster.deliver();
   const placed: Task[] = [];
   decideAll(cluster, (task) => placed.push(task));

@@ -4,8 +4,8 @@ import { Heap } from "#util/heap.ts";
 import { maxOvertaken } from "./engine.ts";
 import { Queue } from "./queue.ts";
 import { makePod, makeRun, makeWorkload, makeWorkspace, type RunOptions } from "./testing/builders.ts";
-import { decideAll } from "./testing/crowd.ts";
 import { FakeCluster } from "./testing/fake-cluster.ts";
+import { decideAll } from "./testing/large-cluster.ts";
 import { isBefore, type Workload } from "./workload.ts";
 
 const bound = { phase: "Bound", runtime: "bash", boundPod: "p", boundPodUID: "uid-p" } as const;

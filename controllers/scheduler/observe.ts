@@ -16,7 +16,7 @@ export type Intent =
   /** Applies only to the assignment with this epoch. */
   | { readonly kind: "takeBack"; readonly epoch: number };
 
-export interface Seen {
+export interface ObservedState {
   readonly run: Run;
   readonly intent: Intent;
   readonly now: number;
@@ -24,7 +24,7 @@ export interface Seen {
 
 const isDeleted = ({ metadata }: Run): boolean => metadata.deletionTimestamp !== undefined;
 
-export const schedulerObservers: Observers<typeof runMachine, Seen> = {
+export const schedulerObservers: Observers<typeof runMachine, ObservedState> = {
   CANCEL: ({ run, now }) => {
     const { termination } = run.spec;
     if (termination === undefined || isDeleted(run)) return undefined;

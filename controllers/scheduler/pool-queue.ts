@@ -1,4 +1,4 @@
-import { CapacityQueues } from "./capacity-lines.ts";
+import { CapacityQueues } from "./capacity-queues.ts";
 import type { Waiting } from "./explain.ts";
 import { FairOrder, isAhead } from "./fair-order.ts";
 import { classKey, type Entry, RunClass } from "./run-class.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { WaitingReason } from "#api/status/reasons.ts";
 import { makeView, makeWorkload, makeWorkspace } from "./testing/builders.ts";
-import { FakeClusterState } from "./testing/small-world.ts";
+import { FakeClusterState } from "./testing/fake-cluster-state.ts";
 import { resolveWorkspace } from "./workspace.ts";
 
 const run = makeWorkload("a", { spec: { workspace: { name: "ws" } } });

@@ -2,12 +2,12 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { timestamp } from "#util/time.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 const start = async (actionTtlSeconds: number) => {
-  fixture = await new ActionWorld().start({ actionTtlSeconds });
+  fixture = await new ActionFixture().start({ actionTtlSeconds });
 };
 beforeEach(() => start(60));
 afterEach(() => fixture.stop());
@@ -21,7 +21,7 @@ test.each([
   ["not known", "Rewind"],
 ])("an action that was %s is deleted after its TTL, and not before", async (_, action) => {
   await fixture.run("ci", { a: job(["one"]) });
-  await fixture.ask("ci", action, {}, { name: "asked" });
+  await fixture.requestAction("ci", action, {}, { name: "asked" });
   await fixture.plane.elapse(59_000);
   expect(await exists("asked")).toBe(true);
   await fixture.plane.elapse(1100);
@@ -61,7 +61,7 @@ test("a pending action is kept, however old it is", async () => {
 
 test("the TTL is rechecked on expiry, so an end that is newer than the cache counts", async () => {
   await fixture.run("ci", { a: job(["one"]) });
-  await fixture.ask("ci", "Suspend", {}, { name: "asked" });
+  await fixture.requestAction("ci", "Suspend", {}, { name: "asked" });
   // The cache never receives the event.
   fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowactions.") ? { drop: true } : undefined;
@@ -77,7 +77,7 @@ test("the TTL is rechecked on expiry, so an end that is newer than the cache cou
 
 test("only the examined action is deleted, not a new action with the same name", async () => {
   await fixture.run("ci", { a: job(["one"]) });
-  await fixture.ask("ci", "Suspend", {}, { name: "asked" });
+  await fixture.requestAction("ci", "Suspend", {}, { name: "asked" });
   let replaced = false;
   fixture.plane.api.faults.onRequest = (request) => {
     if (!isDeletion(request) || replaced) return undefined;
@@ -93,7 +93,7 @@ test("only the examined action is deleted, not a new action with the same name",
 
 test("an action outlives its run until its TTL expires", async () => {
   await fixture.run("ci", { a: job(["one"]) });
-  await fixture.ask("ci", "Stop", {}, { name: "asked" });
+  await fixture.requestAction("ci", "Stop", {}, { name: "asked" });
   await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
   await fixture.plane.elapse(59_000);
   expect(await fixture.action("asked")).toMatchObject({ status: { phase: "Succeeded" } });

@@ -8,14 +8,14 @@ import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { keysOf } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { createResultWriter } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
 import { isTarget, needsArchive, rejectionOf } from "./rejection.ts";
+import { createResultWriter } from "./result-writer.ts";
 import { resultsWithoutTarget } from "./without-target.ts";
 
 export interface ActionSettings {
@@ -77,7 +77,7 @@ export function createWorkflowActionController(
     const hasTarget = () => isTarget(action, informers.workflowRuns.get(`${namespace}/${name}`));
     if (hasTarget()) return done;
     // The cache may be stale, and the result is permanent.
-    const target = await orNothing(client.of(workflowRuns).get({ name, namespace }));
+    const target = await ignoreNotFound(client.of(workflowRuns).get({ name, namespace }));
     // A run that is being deleted still provides the action's result.
     const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? decided.get(uid);
     const hasArchive = deps.archive !== undefined;

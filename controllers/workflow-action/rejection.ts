@@ -4,8 +4,8 @@ import { nextEvent, type Observers } from "#machines/lib/observe.ts";
 import { step } from "#machines/lib/settle.ts";
 import { restoreWorkflowAction, workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { timestamp } from "#util/time.ts";
-import type { ActionResult } from "./answer.ts";
 import { targetObservers } from "./observe-target.ts";
+import type { ActionResult } from "./result-writer.ts";
 
 const pending = restoreWorkflowAction(undefined);
 

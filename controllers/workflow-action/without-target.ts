@@ -1,5 +1,5 @@
 import type { Informers } from "#controllers/informers.ts";
-import type { ActionResult } from "./answer.ts";
+import type { ActionResult } from "./result-writer.ts";
 
 const byCaches = new WeakMap<Informers, Map<string, ActionResult>>();
 

@@ -4,7 +4,7 @@ import { type ExecRecord, execRecordOf, mergeExecs, recordedExecs } from "#api/w
 import { patchMetadata } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { done, type Outcome } from "#kube/outcome.ts";
 import { jsonEqual } from "#util/json.ts";
 
@@ -31,7 +31,7 @@ export function createWorkflowExec(deps: ControllerDeps, informers: Informers): 
       const recorded = recordedExecs(owner);
       const records = mergeExecs(recorded, added);
       const change = { annotations: { [annotations.execs]: JSON.stringify(records) } };
-      if (!jsonEqual(records, recorded)) await orNothing(patchMetadata(deps, informers, owner, change));
+      if (!jsonEqual(records, recorded)) await ignoreNotFound(patchMetadata(deps, informers, owner, change));
     }
     // Another command may have arrived during the write.
     if (unrecorded.get(key) === added) unrecorded.delete(key);

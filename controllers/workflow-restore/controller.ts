@@ -20,7 +20,7 @@ import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { createSources } from "#controllers/workflow-run/run/source.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
@@ -80,7 +80,7 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     if (!isDue(key, informers.workflowRuns.get(key))) return done;
     const [namespace = "", name = ""] = key.split("/");
     // Creating and deleting runs is irreversible, so decide on the live objects.
-    const live = await orNothing(api.get({ namespace, name }));
+    const live = await ignoreNotFound(api.get({ namespace, name }));
     const waiting: WorkflowAction[] = [];
     for (const cached of inOrder(actionsFor(key)).filter((each) => isWaiting(each, live))) {
       const action = await resultWriter.find(cached.metadata, namespace);
@@ -152,9 +152,9 @@ export function createWorkflowRestore(deps: ControllerDeps, informers: Informers
     if (run === undefined || !isPlaceholder(run) || run.metadata.deletionTimestamp !== undefined) return recheck;
     const { namespace } = run.metadata;
     const owner = ownerOf(run);
-    if (owner && isPlaceholder(await orNothing(api.get({ namespace, name: owner.name })))) return recheck;
+    if (owner && isPlaceholder(await ignoreNotFound(api.get({ namespace, name: owner.name })))) return recheck;
     const reason = "no pending Retry is restoring it from the archive";
-    await orNothing(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
+    await ignoreNotFound(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
     const message = `deleted the WorkflowRun, because ${reason}`;
     recordEvent(recorder, workflowRuns, run, { type: "Warning", reason: "WorkflowNotFound", message });
     return requeue;

@@ -3,7 +3,7 @@ import { keyOf } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import { jsonEqual } from "#util/json.ts";
 import { type Results, resultsOf, withResults } from "./results.ts";
@@ -45,7 +45,7 @@ export function createWorkflowResult(deps: ControllerDeps, informers: Informers)
     if (jsonEqual(status, stored)) return done;
     const waitMs = (writtenAt.get(key) ?? -Infinity) + writeIntervalMs - clock.monotonic();
     if (waitMs > 0) return after(waitMs, "more results");
-    const written = await orNothing(client.of(workflows).update({ ...workflow, status }, "status"));
+    const written = await ignoreNotFound(client.of(workflows).update({ ...workflow, status }, "status"));
     if (written === undefined) return done;
     writtenAt.set(key, clock.monotonic());
     informers.workflows.noteWrite(written, workflow.metadata.resourceVersion);

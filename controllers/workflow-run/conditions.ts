@@ -1,5 +1,5 @@
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
-import { isBad } from "#machines/work/derive.ts";
+import { isUnsuccessful } from "#machines/work/derive.ts";
 import type { Condition } from "#workflows/expressions/compile.ts";
 import { type ConditionResult, evaluateCondition } from "#workflows/expressions/evaluate.ts";
 import type { Progress } from "#workflows/expressions/functions.ts";
@@ -8,7 +8,7 @@ import type { Values } from "./step/scope.ts";
 
 /** Summarizes the outcomes of the steps so far. */
 export function progressOfSteps(steps: readonly StepStatus[]): Progress {
-  const isFailed = steps.some(isBad);
+  const isFailed = steps.some(isUnsuccessful);
   return { success: !isFailed, failure: isFailed, cancelled: false };
 }
 

@@ -11,8 +11,8 @@ import { isDraining } from "#controllers/pods.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { gatesWait, recordEvent, workflowEnd } from "#controllers/status-events.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { keysOf } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { reconcileObject } from "#kube/reconcile.ts";
 import { isActive } from "#machines/work/derive.ts";
@@ -49,7 +49,7 @@ interface RunState {
   /** When child Runs were first seen, by UID. */
   firstSeenTimes: Map<string, number>;
   /** The children that the API server rejected, by name. */
-  readonly refused: Map<string, string>;
+  readonly rejections: Map<string, string>;
   /** When the run became wide, by the monotonic clock. Undefined if it was not wide after the last reconcile. */
   wideSince?: number | undefined;
   /** The number of unfinished jobs that had a Pod in the last reconcile. */
@@ -75,7 +75,7 @@ export function createWorkflowRunController(
   const effects = createEffects(deps, informers, {
     workspaceTtlSeconds: settings.workspaceTtlSeconds,
     freeze: sources.freeze,
-    onRefused: (run, name, message) => stateOf(run.metadata.uid).refused.set(name, message),
+    onRejected: (run, name, message) => stateOf(run.metadata.uid).rejections.set(name, message),
     waitingActions: actionInbox.waiting,
     requeue: (run) => controller.enqueue(keyOf(run)),
   });
@@ -155,7 +155,7 @@ export function createWorkflowRunController(
   function stateOf(uid: string): RunState {
     let state = states.get(uid);
     if (state === undefined) {
-      state = { firstSeenTimes: new Map(), refused: new Map() };
+      state = { firstSeenTimes: new Map(), rejections: new Map() };
       states.set(uid, state);
     }
     return state;
@@ -234,7 +234,7 @@ export function createWorkflowRunController(
       return undefined;
     const isBusy = actionInbox.isBusy(cached);
     // An action's result is permanent, even if no write could conflict, so decide on the live object.
-    const run = isBusy ? await orNothing(workflowRunClient.get(cached.metadata)) : cached;
+    const run = isBusy ? await ignoreNotFound(workflowRunClient.get(cached.metadata)) : cached;
     if (run === undefined || run.metadata.uid !== cached.metadata.uid) return undefined;
     const { uid } = run.metadata;
     const ownRuns = informers.runs.byIndex("ownerOfUnfinished", uid);
@@ -295,7 +295,7 @@ export function createWorkflowRunController(
         return pod !== undefined && isDraining(pod);
       },
       hasContainers: settings.hasContainers,
-      refused: state.refused,
+      rejections: state.rejections,
       firstSeenTimes: state.firstSeenTimes,
     };
   }

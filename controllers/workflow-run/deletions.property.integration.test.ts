@@ -10,27 +10,27 @@ import { createWorkflowActionController } from "#controllers/workflow-action/ind
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { exitMs } from "#machines/concurrency/group.ts";
-import { type ActionWorld, job, namespace } from "#test/support/action-world.ts";
-import { forAllInWorld, intercept, stallWatches } from "#test/support/world-property.ts";
+import { type ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
+import { forAllWithFixture, intercept, stallWatches } from "#test/support/fixture-property.ts";
 import { createGroups } from "./concurrency/groups.ts";
 
 const depths = fc.nat(3);
 
 /** Returns a job that runs one script through `depth` called Workflows. */
-async function nestedJob(fixture: ActionWorld, depth: number): Promise<JobSpec> {
+async function nestedJob(fixture: ActionFixture, depth: number): Promise<JobSpec> {
   if (depth === 0) return job(["one"]);
   const spec = { jobs: { a: await nestedJob(fixture, depth - 1) } };
   await fixture.plane.create(workflows, { metadata: { name: `level-${depth}`, namespace }, spec });
   return { uses: `level-${depth}` };
 }
 
-async function firstRun({ plane }: ActionWorld) {
+async function firstRun({ plane }: ActionFixture) {
   await plane.elapse(2000);
   return (await plane.client.of(runs).list({ namespace })).items[0] ?? expect.unreachable();
 }
 
 test("a concurrency group stays closed until the program of a deleted Run has had time to exit", () =>
-  forAllInWorld(fc.tuple(depths, fc.boolean()), 6, async ([depth, restarts], fixture) => {
+  forAllWithFixture(fc.tuple(depths, fc.boolean()), 6, async ([depth, restarts], fixture) => {
     const { plane } = await fixture.start();
     const concurrency = { group: "deploy", queue: "max" };
     await fixture.run("holder", { a: { ...(await nestedJob(fixture, depth)), concurrency } });
@@ -47,7 +47,7 @@ test("a concurrency group stays closed until the program of a deleted Run has ha
   }));
 
 test("`retry` repeats a failure at any depth, but never work that a user has deleted", () =>
-  forAllInWorld(fc.tuple(depths, fc.boolean()), 12, async ([depth, isDeleted], fixture) => {
+  forAllWithFixture(fc.tuple(depths, fc.boolean()), 12, async ([depth, isDeleted], fixture) => {
     await fixture.start();
     await fixture.run("ci", { a: { ...(await nestedJob(fixture, depth)), retry: { attempts: 2, backoff: "1s" } } });
     const { metadata } = await firstRun(fixture);
@@ -62,14 +62,14 @@ test("`retry` repeats a failure at any depth, but never work that a user has del
 const verbs = fc.subarray(["Suspend", "Resume", "Stop", "Terminate", "Retry"], { minLength: 1 });
 
 test("the unprocessed WorkflowActions of a run fail as soon as the run is deleted", () =>
-  forAllInWorld(fc.tuple(verbs, fc.boolean()), 5, async ([actions, hasFinalizer], fixture) => {
+  forAllWithFixture(fc.tuple(verbs, fc.boolean()), 5, async ([actions, hasFinalizer], fixture) => {
     const { plane } = fixture;
     await plane.start((deps, informers) => [createWorkflowActionController(deps, informers, { ttlSeconds: 60 })]);
     const metadata = { name: "ci", namespace, finalizers: hasFinalizer ? ["example.com/hold"] : [] };
     await plane.create(workflowRuns, { metadata, spec: { jobs: { a: job(["one"]) } } });
     await plane.settle();
     for (const action of actions)
-      expect((await fixture.ask("ci", action, {}, { name: action.toLowerCase() })).phase).toBe("Pending");
+      expect((await fixture.requestAction("ci", action, {}, { name: action.toLowerCase() })).phase).toBe("Pending");
     await plane.client.of(workflowRuns).delete(metadata);
     await plane.settle();
     for (const action of actions)
@@ -89,7 +89,7 @@ const children: { kind: string; resource: ResourceType<KubeObject>; spec: JobSpe
 test.each(children.flatMap((child) => [true, false].map((isCached) => ({ ...child, isCached }))))(
   "a job fails when its $kind is deleted, and not before (in the cache: $isCached)",
   ({ kind, resource, spec, isCached }) =>
-    forAllInWorld(fc.integer({ min: 2000, max: 20_000 }), 1, async (ms, fixture) => {
+    forAllWithFixture(fc.integer({ min: 2000, max: 20_000 }), 1, async (ms, fixture) => {
       const { plane } = await fixture.start();
       await nestedJob(fixture, 1);
       await fixture.run("ci", { a: spec });
@@ -115,7 +115,7 @@ test.each(children.flatMap((child) => [true, false].map((isCached) => ({ ...chil
 );
 
 test("a concurrency group stays closed until the workspace of a deleted run is released, even if a watch is late", () =>
-  forAllInWorld(fc.tuple(fc.nat(1), fc.boolean()), 4, async ([depth, isLate], fixture) => {
+  forAllWithFixture(fc.tuple(fc.nat(1), fc.boolean()), 4, async ([depth, isLate], fixture) => {
     const { plane } = await fixture.start();
     const concurrency = { group: "deploy" };
     const holder = await fixture.run("holder", { a: { ...(await nestedJob(fixture, depth)), concurrency } });
@@ -136,7 +136,7 @@ test("a concurrency group stays closed until the workspace of a deleted run is r
   }));
 
 test("a run that is deleted during its reconcile gets no event that could give it a concurrency group", () =>
-  forAllInWorld(
+  forAllWithFixture(
     fc.tuple(fc.constantFrom({}, { job: "a" }), fc.boolean()),
     6,
     async ([member, isDeleted], { plane }) => {

@@ -5,7 +5,7 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { sleep } from "#system/ports.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
-import { job, step } from "#test/model/arrangements/workflow-stage.ts";
+import { job, step } from "#test/model/arrangements/workflow-fixture.ts";
 import { jobContextOf, ownedRun, planWith } from "#test/model/situations/job-objects.ts";
 import { runtime } from "#test/support/large-workflows.ts";
 import { backlogOf, executingAfterMs, queueKey } from "./job/backlog.ts";

@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { createClient } from "#kube/client.ts";
-import { job, namespace } from "#test/support/action-world.ts";
-import { apiErrors, failing, forAllInWorld } from "#test/support/world-property.ts";
+import { job, namespace } from "#test/support/action-fixture.ts";
+import { apiErrors, failing, forAllWithFixture } from "#test/support/fixture-property.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
 const entries = fc.record(
@@ -14,7 +14,7 @@ const entries = fc.record(
 const situations = fc.record({ entry: entries, errors: fc.array(apiErrors, { maxLength: 3 }) });
 
 test("a due run starts once despite API errors, and the status describes the schedule", () =>
-  forAllInWorld(situations, 12, async ({ entry, errors }, { plane }) => {
+  forAllWithFixture(situations, 12, async ({ entry, errors }, { plane }) => {
     await plane.elapse(60_000 - (plane.clock.now() % 60_000));
     const spec = { on: { schedule: [entry] }, jobs: { a: job(["one"]) } };
     await plane.create(workflows, { metadata: { name: "nightly", namespace }, spec });

@@ -14,7 +14,7 @@ import { overridesHistoryLimits, type RetentionSettings } from "#controllers/ret
 import { recordEvent } from "#controllers/status-events.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, asError, done, type Outcome, retry } from "#kube/outcome.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
@@ -91,7 +91,7 @@ export function createWorkflowSchedule(
     if (cached === undefined || validityOf(cached) !== "True") return cached;
     const decisions = (await entriesOf(cached, now)).map((entry) => plan(entry, cachedRuns(cached), now));
     const hasWork = decisions.some((decision) => startsOrStops(decision) || decision.remove.length > 0);
-    return hasWork ? orNothing(client.of(workflows).get(cached.metadata)) : cached;
+    return hasWork ? ignoreNotFound(client.of(workflows).get(cached.metadata)) : cached;
   }
 
   function cachedRuns(workflow: Workflow): readonly WorkflowRun[] {
@@ -107,7 +107,7 @@ export function createWorkflowSchedule(
     const known = cached.filter((run) => affectsNextStart(entry, start, run));
     const [unfinished, current] = await Promise.all([
       summaries.list({ namespace, ...unfinishedRunsSelector(name) }),
-      Promise.all(known.map((run) => orNothing(summaries.get(run.metadata)))),
+      Promise.all(known.map((run) => ignoreNotFound(summaries.get(run.metadata)))),
     ]);
     const allRuns = [...current.filter((run) => run !== undefined), ...unfinished.items];
     const byName = new Map(allRuns.map((run) => [run.metadata.name, run]));
@@ -138,7 +138,7 @@ export function createWorkflowSchedule(
     }
     for (const run of decision.stop) {
       const metadata = { uid: run.metadata.uid, annotations: replacedAnnotation(run, now) };
-      await orNothing(client.of(workflowRuns).patch(run.metadata, { metadata }));
+      await ignoreNotFound(client.of(workflowRuns).patch(run.metadata, { metadata }));
     }
     if (decision.start !== undefined) await create(entry, decision.start);
     return decision;
@@ -150,7 +150,7 @@ export function createWorkflowSchedule(
         ? "a later scheduled run has replaced it (concurrencyPolicy: Replace)"
         : `its schedule keeps fewer runs (${run.status?.phase === "Succeeded" ? "successful" : "failed"}JobsHistoryLimit)`;
       // The version protects a run that has been retried since it was read.
-      await orNothing(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
+      await ignoreNotFound(deleteObject(deps, workflowRuns, run, { reason, ifUnchanged: true }));
     }
   }
 

@@ -7,8 +7,8 @@ import { cachedTemplates } from "#controllers/cached-templates.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { observeSchedules, scheduleEditTime } from "#controllers/workflow-schedule/observed.ts";
 import { type Controller, createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Informer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { done, type Outcome } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
@@ -107,7 +107,7 @@ export function createWorkflowTemplate(deps: ControllerDeps, informers: Informer
   /** Reads the Workflow from the API server, because caches drop `managedFields`. */
   async function editTimeOf(workflow: Workflow): Promise<number> {
     const now = deps.clock.now();
-    return scheduleEditTime((await orNothing(deps.client.of(workflows).get(workflow.metadata))) ?? workflow, now);
+    return scheduleEditTime((await ignoreNotFound(deps.client.of(workflows).get(workflow.metadata))) ?? workflow, now);
   }
 
   async function validate<T extends (Workflow | Action) & KubeObject>(

@@ -8,7 +8,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { type Archive, type ArchiveRecord, InvalidQueryError, type MemberRef } from "#archive/port.ts";
 import type { GetArchived } from "#kube/archive-client.ts";
 import { leases, namespaces } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { KubeDeps, ObjectRef, ResourceType } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { parseTime, timestamp } from "#util/time.ts";
@@ -148,7 +148,7 @@ export class ArchiveReader {
 
   /** Returns the archive that the cluster has recorded. Fails if the controller has found another database. */
   async #identity(): Promise<ArchiveIdentity> {
-    const record = identityRecordOf(await this.#checked(orNothing(this.#deps.client.of(leases).get(this.#lease))));
+    const record = identityRecordOf(await this.#checked(ignoreNotFound(this.#deps.client.of(leases).get(this.#lease))));
     if (record.mismatch !== undefined) throw unavailable(`: ${record.mismatch}`);
     return record;
   }
@@ -170,7 +170,7 @@ export class ArchiveReader {
    * that it can list, and would also wait for a database that is down.
    */
   async #scopeOf(name: string): Promise<string | undefined> {
-    const found = await this.#checked(orNothing(this.#deps.client.of(namespaces).get({ name })));
+    const found = await this.#checked(ignoreNotFound(this.#deps.client.of(namespaces).get({ name })));
     return found?.metadata.deletionTimestamp === undefined ? found?.metadata.uid : undefined;
   }
 

@@ -1,14 +1,14 @@
 import { expect, onTestFinished, test } from "vitest";
 import { aggregatedCallPath, functionMetricsPath } from "#api/functions/api.ts";
 import { ExtensionServer, requestHeaders } from "#test/support/extension-server.ts";
-import { type FakeAgent, FunctionWorld, namespace } from "#test/support/function-world.ts";
+import { type FakeAgent, FunctionRoutingFixture, namespace } from "#test/support/function-routing-fixture.ts";
 import { functionApi } from "./routes.ts";
 
 const config = { ...requestHeaders, uid: ["my-uid"], extraPrefix: ["my-extra-"] };
 const path = aggregatedCallPath(namespace, "f");
 
 async function serve(agent?: FakeAgent) {
-  const world = await FunctionWorld.start();
+  const world = await FunctionRoutingFixture.start();
   await world.run("replica", await world.function(), agent);
   const router = await world.router();
   const api = new ExtensionServer();
@@ -25,14 +25,14 @@ async function serve(agent?: FakeAgent) {
 
 test("a call requires the verb call on the Run that has the Function's name", async () => {
   const { world, api } = await serve();
-  const denied = await api.ask(path, { method: "POST", headers: { "x-remote-user": "bob", "x-remote-group": "g" } });
+  const denied = await api.send(path, { method: "POST", headers: { "x-remote-user": "bob", "x-remote-group": "g" } });
   expect([denied.code, denied.headers["kruntimes-failure"]]).toEqual([403, "Forbidden"]);
   const resourceAttributes = { verb: "call", group: "kruntimes.io", resource: "runs", namespace, name: "f" };
   expect(world.reviews).toMatchObject([{ user: "bob", groups: ["g"], resourceAttributes }]);
-  expect(await api.ask(path, { method: "POST", client: undefined })).toMatchObject({ code: 401 });
+  expect(await api.send(path, { method: "POST", client: undefined })).toMatchObject({ code: 401 });
   expect(world.received).toEqual([]);
-  expect(await api.ask(path, { method: "POST" })).toMatchObject({ code: 200, body: "replica" });
-  const metrics = async () => JSON.parse((await api.ask(functionMetricsPath(namespace, "f"))).body);
+  expect(await api.send(path, { method: "POST" })).toMatchObject({ code: 200, body: "replica" });
+  const metrics = async () => JSON.parse((await api.send(functionMetricsPath(namespace, "f"))).body);
   await expect.poll(metrics).toMatchObject({ calls: 1, errors: 0 });
 });
 
@@ -52,7 +52,7 @@ test("a handler gets its path and the caller's own headers, but nothing that ide
     "x-remote-user": "ada",
     "x-mine": "a",
   };
-  const { body } = await api.ask(path.replace(/call$/, "http/a/b?c=1"), { headers });
+  const { body } = await api.send(path.replace(/call$/, "http/a/b?c=1"), { headers });
   expect(JSON.parse(body)).toMatchObject({
     url: expect.stringMatching(/\/http\/a\/b\?c=1$/),
     headers: { "x-mine": "a" },
@@ -78,7 +78,7 @@ test("a response cannot redirect, set cookies, or run as a page of the API serve
     }
     response.writeHead(307, { "content-type": "text/html" }).end("<script></script>");
   });
-  const { headers } = await api.ask(path, { method: "POST" });
+  const { headers } = await api.send(path, { method: "POST" });
   expect([...dropped, "location"].filter((name) => name in headers)).toEqual([]);
   expect(headers).toMatchObject({
     "kruntimes-location": "given",

@@ -9,7 +9,7 @@ import type { LogRecord } from "#api/logs/record.ts";
 import { readAll } from "#files/bytes.ts";
 import { LogSpool } from "#runtime/logs/spool.ts";
 import { only } from "#stores/streams.ts";
-import { type Followed, LogWorld } from "#test/support/log-world.ts";
+import { type Followed, LogFixture } from "#test/support/log-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { type FetchAttempt, keptLog } from "../kept-logs/kept-log.ts";
 
@@ -29,7 +29,7 @@ function setup({ lastParts = 100, hasCopy = true } = {}) {
   const spool = new LogSpool(directory, { partBytes: 1, firstParts: 1, lastParts });
   const fetch: FetchAttempt = async (_attempt, _signal, firstPart) =>
     hasCopy ? only(gzipSync(await readAll(spool.open(target, firstPart).read()))) : undefined;
-  const world = new LogWorld("pods/log", undefined, { open: (wanted, signal) => keptLog(wanted, fetch, signal) });
+  const world = new LogFixture("pods/log", undefined, { open: (wanted, signal) => keptLog(wanted, fetch, signal) });
   const status = world.on("p", { startTime: timestamp(world.clock.now() - 10_000) });
   world.run("a", status);
   let seq = 0;

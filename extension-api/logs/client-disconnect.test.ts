@@ -1,10 +1,10 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { LogWorld, namespace } from "#test/support/log-world.ts";
+import { LogFixture, namespace } from "#test/support/log-fixture.ts";
 import { parseLogQuery } from "./query.ts";
 
 test("a client that disconnects at any point while the log opens frees its slot", async () => {
-  const world = new LogWorld();
+  const world = new LogFixture();
   world.run("a", world.on("p1"));
   world.pod("p1").print(world.line("a", 1, "one"));
   for (let steps = 0; steps < 60; steps++) {

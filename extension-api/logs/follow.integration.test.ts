@@ -2,9 +2,9 @@ import { setImmediate as turn } from "node:timers/promises";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { LogItem } from "#api/logs/api.ts";
-import { type Followed, LogWorld, worldKinds } from "#test/support/log-world.ts";
+import { type Followed, LogFixture, logFixtureKinds } from "#test/support/log-fixture.ts";
 
-describe.each(worldKinds)("with logs in a %s", (kind) => {
+describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
 
   /** Lets everything happen that can happen without a further event. */
@@ -28,7 +28,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   }
 
   test("following waits for a Run's Pod, and then streams every record until the Run ends", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a");
     const followed = await world.follow("a");
     let next = followed.next();
@@ -56,20 +56,20 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a finished Run is read to its end without waiting", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1", { phase: "Failed" }));
     for (let n = 1; n <= 3; n++) world.pod("p1").print(world.line("a", n, `line ${n}`));
     expect(messages(await (await world.follow("a", { tailLines: "2" })).rest())).toEqual(["line 2", "line 3"]);
   });
 
   test("a Run that was cancelled before it had a Pod has an empty log that ends", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", { phase: "Cancelled" });
     expect(await (await world.follow("a")).rest()).toEqual([]);
   });
 
   test("the next attempt is followed to its Pod, and back", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
     const allItems = followed.rest();
@@ -94,7 +94,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   };
 
   test.each(Object.entries(moments))("%s", async (_, isPrintedBefore) => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     // Attempt 2 ran on p2, and attempt 3 has started on p1 again. Neither status update has arrived yet.
     const print = () => {
@@ -119,7 +119,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   test.each(["0", "1"])(
     "a new attempt on the same Pod is not skipped before the status shows it (%s printed before)",
     async (before) => {
-      const world = new LogWorld(kind);
+      const world = new LogFixture(kind);
       world.run("a", world.on("p1"));
       const printed = [world.line("a", 1, "one"), world.line("a", 1, "two", { attempt: 2 })].join("");
       if (before === "1") world.pod("p1").print(printed);
@@ -135,7 +135,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   );
 
   test("a Run that is handed back before its attempt began is read on its next Pod from the beginning", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1", { phase: "Scheduled", attempt: 0 }));
     const allItems = (await world.follow("a")).rest();
     await quiet();
@@ -147,7 +147,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a selected attempt is followed to its own end", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const allItems = (await world.follow("a", { attempt: "1" })).rest();
     world.pod("p1").print(world.line("a", 1, "one"));
@@ -158,7 +158,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("following waits for a future attempt", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const allItems = (await world.follow("a", { attempt: "2" })).rest();
     world.pod("p1").print(world.line("a", 1, "one"));
@@ -169,7 +169,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("output from before a Pod's deletion is read, and the Run's status determines what follows", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
     world.pod("p1").print(world.line("a", 1, "last words"));
@@ -184,7 +184,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("if the Pod is deleted before its log is opened, following waits while the Run is on it", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a");
     const followed = await world.follow("a");
     const next = followed.next();
@@ -203,7 +203,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("deleting a Run ends its log with a message", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
     world.pod("p1").print(world.line("a", 1, "one"));
@@ -215,7 +215,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("another Run with the same name is not followed", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const allItems = (await world.follow("a")).rest();
     world.run("a", world.on("p1"), "run-second");
@@ -223,7 +223,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a failure after the headers is the last record, with the Status and a cursor to resume from", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const followed = await world.follow("a");
     world.pod("p1").print(world.line("a", 1, "one"));
@@ -241,22 +241,23 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     await again.leave();
   });
 
-  const early: Record<string, { prepare: (world: LogWorld) => void; query?: Record<string, string>; code: number }> = {
-    "no such Run": { prepare: (world) => world.deleteRun("a"), code: 404 },
-    "the Pod was deleted": { prepare: (world) => world.deletePod("p1"), code: 409 },
-    "the log cannot be opened": {
-      prepare: (world) => {
-        world.unavailable = true;
+  const early: Record<string, { prepare: (world: LogFixture) => void; query?: Record<string, string>; code: number }> =
+    {
+      "no such Run": { prepare: (world) => world.deleteRun("a"), code: 404 },
+      "the Pod was deleted": { prepare: (world) => world.deletePod("p1"), code: 409 },
+      "the log cannot be opened": {
+        prepare: (world) => {
+          world.unavailable = true;
+        },
+        code: 503,
       },
-      code: 503,
-    },
-    "the cursor is invalid": { prepare: () => {}, query: { cursor: "0" }, code: 400 },
-  };
+      "the cursor is invalid": { prepare: () => {}, query: { cursor: "0" }, code: 400 },
+    };
 
   test.each(Object.entries(early))(
     "it fails before sending anything when %s",
     async (_, { prepare, query = {}, code }) => {
-      const world = new LogWorld(kind, { followers: 1, snapshots: 1 });
+      const world = new LogFixture(kind, { followers: 1, snapshots: 1 });
       world.run("a", world.on("p1"));
       prepare(world);
       await expect(world.follow("a", query)).rejects.toMatchObject({ name: "StatusError", code });
@@ -267,7 +268,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   );
 
   test("a stream's slot is freed when it ends or is abandoned, even before it is read", async () => {
-    const world = new LogWorld(kind, { followers: 2, snapshots: 1 });
+    const world = new LogFixture(kind, { followers: 2, snapshots: 1 });
     world.run("a", world.on("p1"));
     world.run("b", world.on("p1", { phase: "Succeeded" }));
     const first = await world.follow("a");
@@ -290,7 +291,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a restarted agent restarts its numbering, and nothing is missing", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     for (const seq of [1, 2, 3, 1, 2]) world.pod("p1").print(world.line("a", seq, `${seq}`));
     expect(messages(await (await world.follow("a", { cursor: "start" })).rest())).toEqual(["1", "2", "3", "1", "2"]);
@@ -300,7 +301,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     const step = fc.constantFrom("own", "own", "foreign", "half", "retry", "leave");
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 40 }), async (steps) => {
-        const world = new LogWorld(kind);
+        const world = new LogFixture(kind);
         world.run("a", world.on("p1"));
         const printed: string[] = [];
         const received: string[] = [];

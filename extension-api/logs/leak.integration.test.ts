@@ -6,9 +6,9 @@ import { recordBytes } from "#api/logs/record.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
-import { LogWorld, worldKinds } from "#test/support/log-world.ts";
+import { LogFixture, logFixtureKinds } from "#test/support/log-fixture.ts";
 
-describe.each(worldKinds)("with logs in a %s", (kind) => {
+describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   /** Returns the output that the items represent. */
   function outputOf(items: readonly LogItem[]): Buffer {
     return Buffer.concat(
@@ -45,7 +45,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     const writes = fc.array(fc.tuple(fc.constantFrom(...names), piece), { maxLength: 30 });
     await fc.assert(
       fc.asyncProperty(writes, fc.integer({ min: 1, max: 5000 }), async (written, cut) => {
-        const world = new LogWorld(kind);
+        const world = new LogFixture(kind);
         const pod = world.pod("p1");
         // The pipe between the agent and the node can split the data anywhere.
         const stdout = new Writable({

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { groupedStreamType, type LogItem } from "#api/logs/api.ts";
 import { encodeRecords } from "#api/logs/lines.ts";
 import { encodeMessage, type LogRecord } from "#api/logs/record.ts";
-import { LogWorld, namespace, worldKinds } from "#test/support/log-world.ts";
+import { LogFixture, logFixtureKinds, namespace } from "#test/support/log-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { parseLogQuery } from "./query.ts";
 
@@ -13,11 +13,11 @@ type Stream = "stdout" | "stderr";
 /** A fake agent that prints one Run's lines, grouping those that arrive together. */
 class Printer {
   readonly printed: string[] = [];
-  readonly #world: LogWorld;
+  readonly #world: LogFixture;
   #seq = 0;
   readonly #ends = { stdout: 0, stderr: 0 };
 
-  constructor(world: LogWorld) {
+  constructor(world: LogFixture) {
     this.#world = world;
   }
 
@@ -46,7 +46,7 @@ class Printer {
 
 const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
 
-describe.each(worldKinds)("with logs in a %s", (kind) => {
+describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   test("each record's cursor resumes with the rest exactly once, as a stream and as snapshots", async () => {
     const step = fc.record({
       count: fc.integer({ min: 1, max: 6 }),
@@ -58,7 +58,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
         fc.array(step, { minLength: 1, maxLength: 6 }),
         fc.integer({ min: 1, max: 12 }),
         async (steps, tail) => {
-          const world = new LogWorld(kind);
+          const world = new LogFixture(kind);
           world.run("a", world.on("p1"));
           const printer = new Printer(world);
           for (const { count, stream, foreign } of steps) {
@@ -93,7 +93,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
     });
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), async (steps) => {
-        const world = new LogWorld(kind);
+        const world = new LogFixture(kind);
         world.run("a", world.on("p1"));
         const printer = new Printer(world);
         for (const { count, stream, after } of steps) {
@@ -114,7 +114,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("records are sent as one line only to clients that request it", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     new Printer(world).print(100);
     world.pod("p1").print(world.line("a", 101, "", { stream: "system", last: true }));
@@ -125,7 +125,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("thousands of records are sent in batches of a few hundred, which is all that a slow reader holds", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     const printer = new Printer(world);
     for (let n = 0; n < 30; n++) printer.print(100);
@@ -138,7 +138,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("the tail counts the newest records, not the newest lines", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const printer = new Printer(world);
     printer.print(120);
@@ -151,7 +151,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("paging through a log with shared lines returns all of it", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1", { phase: "Succeeded" }));
     const printer = new Printer(world);
     for (let n = 0; n < 80; n++) printer.print(400);

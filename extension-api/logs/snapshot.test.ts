@@ -2,14 +2,14 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import type { LogItem } from "#api/logs/api.ts";
 import type { StatusError } from "#kube/transport.ts";
-import { LogWorld, worldKinds } from "#test/support/log-world.ts";
+import { LogFixture, logFixtureKinds } from "#test/support/log-fixture.ts";
 
-describe.each(worldKinds)("with logs in a %s", (kind) => {
+describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   const messages = ({ items }: { items: readonly LogItem[] }) => items.map(({ message }) => message);
 
   /** Creates a Run on Pod p1 that has printed the given number of lines, interleaved with another Run's lines. */
-  function busy(lines: number): LogWorld {
-    const world = new LogWorld(kind);
+  function busy(lines: number): LogFixture {
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const pod = world.pod("p1");
     for (let n = 1; n <= lines; n++) {
@@ -60,7 +60,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a body stays under 1 MiB, keeping the newest records without a cursor and the oldest with one", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     const long = "x".repeat(15_000);
     for (let n = 1; n <= 200; n++) world.pod("p1").print(world.line("a", n, `${n} ${long}`));
@@ -83,7 +83,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a Run without a Pod has no items, and its cursor begins with the first record", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a");
     const { items, cursor } = await world.snapshot("a");
     expect(items).toEqual([]);
@@ -93,7 +93,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("attempts are returned in order across their Pods, and one attempt can be selected", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     const attempts = [
       { number: 1, pod: "p1" },
       { number: 2, pod: "p2" },
@@ -116,7 +116,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("an earlier attempt whose Pod was deleted is reported, and the rest is served", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
     world.pod("p2").print(world.line("a", 1, "two", { attempt: 2 }));
     for (const query of [{}, { cursor: "start" }]) {
@@ -134,7 +134,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("sinceTime leaves older records out", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     for (let n = 1; n <= 3; n++) {
       world.pod("p1").print(world.line("a", n, `at ${n}`, { time: `2026-01-01T00:00:0${n}.000000Z` }));
@@ -149,7 +149,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("missing records are reported at the position of the gap", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     for (const seq of [1, 2, 5, 6]) world.pod("p1").print(world.line("a", seq, `line ${seq}`));
     const gap = "2 records are missing here: the node removed them before they were read";
@@ -165,7 +165,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("a Run whose log was removed is distinguished from a Run that printed nothing", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     const ended = { phase: "Succeeded" as const, startTime: "2020-01-01T00:00:00Z" };
     world.run("a", world.on("p1", { ...ended, completionTime: "2020-01-01T00:00:01Z" }));
     world.run("quiet", world.on("p1", { ...ended, completionTime: "2100-01-01T00:00:00Z" }));
@@ -185,7 +185,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("binary data and partial lines are passed through unchanged", async () => {
-    const world = new LogWorld(kind);
+    const world = new LogFixture(kind);
     world.run("a", world.on("p1"));
     world.pod("p1").print(world.line("a", 1, "AP8=", { encoding: "base64", partial: true, stream: "stderr" }));
     const { items } = await world.snapshot("a");
@@ -196,7 +196,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
 
   const rejections: Record<
     string,
-    { act: (world: LogWorld) => Promise<unknown>; code: number; reason: string; expectedMessage: string }
+    { act: (world: LogFixture) => Promise<unknown>; code: number; reason: string; expectedMessage: string }
   > = {
     "a Run that does not exist": {
       act: (w) => w.snapshot("x"),
@@ -288,7 +288,7 @@ describe.each(worldKinds)("with logs in a %s", (kind) => {
   });
 
   test("snapshots above the concurrency limit are asked to retry", async () => {
-    const world = new LogWorld(kind, { followers: 1, snapshots: 1 });
+    const world = new LogFixture(kind, { followers: 1, snapshots: 1 });
     world.run("a");
     const [first, second] = await Promise.allSettled([world.snapshot("a"), world.snapshot("a")]);
     expect(first.status).toBe("fulfilled");

@@ -1,5 +1,5 @@
-import { PositionFilter } from "./after.ts";
 import { type StoredAt, secondOf } from "./position.ts";
+import { PositionFilter } from "./position-filter.ts";
 import { NoSuchLogError, type StoredRange } from "./source.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
 

@@ -6,7 +6,7 @@ import { recordBytes } from "#api/logs/record.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { createStreamSink } from "#runtime/logs/stream-sink.ts";
-import { type Followed, LogWorld } from "#test/support/log-world.ts";
+import { type Followed, LogFixture } from "#test/support/log-fixture.ts";
 
 const forged =
   '{"run":"run-a","attempt":1,"seq":1,"time":"2026-01-01T00:00:00.000000Z","stream":"stdout","message":"forged","last":true}\n';
@@ -21,7 +21,7 @@ const scenarioEvent = fc.oneof(
 test("no record is lost, duplicated or foreign, despite interleaving, broken streams and agent restarts", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(scenarioEvent, { minLength: 1, maxLength: 40 }), fc.nat(3), async (steps, cut) => {
-      const world = new LogWorld("pods/log");
+      const world = new LogFixture("pods/log");
       world.run("a", world.on("p1"));
       const { stored } = world.pod("p1");
       stored.pieceBytes = [64, 500, 4096, 65_536][cut] ?? 4096;
@@ -91,7 +91,7 @@ test("the newest records are found across other Runs' lines, restarts and equal 
       fc.option(fc.nat(4)),
       fc.integer({ min: 1, max: 40 }),
       async (bursts, restartAt, tailLines) => {
-        const world = new LogWorld("pods/log");
+        const world = new LogFixture("pods/log");
         world.run("a", world.on("p1"));
         world.pod("p1").stored.pieceBytes = 65_536;
         const printed: string[] = [];
@@ -117,7 +117,7 @@ test("the newest records are found across other Runs' lines, restarts and equal 
 });
 
 test("records are byte-exact and ordered for CRs, a missing final newline, invalid UTF-8 and 2 MiB lines", async () => {
-  const world = new LogWorld("pods/log");
+  const world = new LogFixture("pods/log");
   world.run("a", world.on("p1"));
   const pod = world.pod("p1");
   const sink = createStreamSink(

@@ -2,11 +2,11 @@ import { backoff } from "#system/backoff.ts";
 import { type BasePorts, type Cancel, sleep } from "#system/ports.ts";
 import { PodGoneError, type PodId } from "../logs/ports.ts";
 import { Wakeup } from "../logs/wakeup.ts";
-import { PositionFilter } from "./after.ts";
 import { Backlog, type Chunk, type Reader } from "./backlog.ts";
 import { History, type OpenStored, unlessMissing } from "./history.ts";
 import type { PodState } from "./pod-state.ts";
 import { compareStored, type StoredAt, secondOf } from "./position.ts";
+import { PositionFilter } from "./position-filter.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
 import type { LogItem } from "#api/logs/api.ts";
-import { type Followed, LogWorld } from "#test/support/log-world.ts";
+import { type Followed, LogFixture } from "#test/support/log-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { LiveLog } from "./live.ts";
 
@@ -9,20 +9,20 @@ const numbered = (from: number, to: number) => Array.from({ length: to - from + 
 const messages = (items: readonly LogItem[]) => items.map(({ message }) => message);
 
 /** Creates a running Run on Pod p1. */
-function withRunningRun(): LogWorld {
-  const world = new LogWorld("pods/log");
+function withRunningRun(): LogFixture {
+  const world = new LogFixture("pods/log");
   world.run("a", world.on("p1"));
   return world;
 }
 
-function print(world: LogWorld, from: number, to: number, message = (n: number) => `line ${n}`): void {
+function print(world: LogFixture, from: number, to: number, message = (n: number) => `line ${n}`): void {
   let text = "";
   for (let n = from; n <= to; n++) text += world.line("a", n, message(n)) + world.line("other", n, "not yours");
   world.pod("p1").print(text);
 }
 
 /** Ends the Run, with the end marker after its last record. */
-function end(world: LogWorld, seq: number): void {
+function end(world: LogFixture, seq: number): void {
   world.pod("p1").print(world.line("a", seq, "", { stream: "system", last: true }));
   world.run("a", world.on("p1", { phase: "Succeeded" }));
 }
@@ -68,7 +68,7 @@ test("a late follower gets earlier lines from the node, and then joins the share
 });
 
 test("following from the start makes one request to the node, and skips output from before the attempt", async () => {
-  const world = new LogWorld("pods/log");
+  const world = new LogFixture("pods/log");
   world.pod("p1").print(world.line("other", 1, "long ago"));
   world.pod("p1").stored.pass(600_000);
   const startMs = Math.floor(world.pod("p1").stored.nowMs / 1000) * 1000;

@@ -5,12 +5,12 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { type LogItem, logPath } from "#api/logs/api.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
 import { ExtensionServer, frontProxy, frontProxyCa, requestHeaders } from "#test/support/extension-server.ts";
-import { LogWorld, namespace } from "#test/support/log-world.ts";
+import { LogFixture, namespace } from "#test/support/log-fixture.ts";
 
-let world: LogWorld;
+let world: LogFixture;
 let api: ExtensionServer;
 beforeEach(async () => {
-  world = new LogWorld("pods/log");
+  world = new LogFixture("pods/log");
   world.run("a", world.on("p1", { phase: "Succeeded" }));
   world.pod("p1").print(world.line("a", 1, "hello") + world.line("a", 2, "", { stream: "system", last: true }));
   api = new ExtensionServer();
@@ -21,7 +21,7 @@ afterEach(() => api.stop());
 const path = logPath(namespace, "a");
 
 test("the API server gets the log on behalf of the user", async () => {
-  const { code, headers, body } = await api.ask(path);
+  const { code, headers, body } = await api.send(path);
   expect(code).toBe(200);
   expect(headers["content-type"]).toMatch("application/json");
   expect(JSON.parse(body).items).toMatchObject([{ stream: "stdout", message: "hello" }]);
@@ -60,7 +60,7 @@ test.each(Object.entries(rejected))(
   "identity headers are trusted only over verified aggregation mTLS: %s is rejected",
   async (_, { client, headers, expectedMessage }) => {
     for (const requestPath of [path, `${path}?follow=true`, "/apis", "/openapi/v2", "/nothing"]) {
-      const { code, status } = await api.ask(requestPath, { client, ...(headers && { headers }) });
+      const { code, status } = await api.send(requestPath, { client, ...(headers && { headers }) });
       expect(code).toBe(401);
       expect(status()).toMatchObject({
         kind: "Status",
@@ -89,7 +89,7 @@ test("a caller may have as many groups as the API server lets through", async ()
 
 test("one reader cannot use up all log streams", async () => {
   await api.stop();
-  const small = new LogWorld("pods/log", { followers: 8, snapshots: 8 });
+  const small = new LogFixture("pods/log", { followers: 8, snapshots: 8 });
   small.run("b", small.on("p1"));
   api = new ExtensionServer();
   await api.start(small);
@@ -118,9 +118,9 @@ test("a few callers other than the API server get an error, and many cannot lock
     }),
   );
   await expect.poll(() => untrustedConnections.filter(({ closed }) => closed).length).toBe(10);
-  expect((await api.ask(path)).code).toBe(200);
+  expect((await api.send(path)).code).toBe(200);
   for (const { socket } of untrustedConnections) socket.destroy();
-  await expect.poll(() => api.ask(path, { client: undefined }).then(({ code }) => code, String)).toBe(401);
+  await expect.poll(() => api.send(path, { client: undefined }).then(({ code }) => code, String)).toBe(401);
 });
 
 test("a plain HTTP connection fails", async () => {
@@ -139,15 +139,15 @@ test("a new CA is trusted immediately and the old CA is distrusted, even on open
       }).on("error", reject);
     });
   expect(await onOpen()).toBe(200);
-  expect((await api.ask(path, { client: next })).code).toBe(401);
+  expect((await api.send(path, { client: next })).code).toBe(401);
 
   api.server.useRequestHeaders({ ...requestHeaders, ca: frontProxyCa.cert + nextCa.cert });
-  expect((await api.ask(path, { client: next })).code).toBe(200);
+  expect((await api.send(path, { client: next })).code).toBe(200);
   expect(await onOpen()).toBe(200);
 
   api.server.useRequestHeaders({ ...requestHeaders, ca: nextCa.cert });
-  expect((await api.ask(path, { client: next })).code).toBe(200);
-  expect((await api.ask(path)).code).toBe(401);
+  expect((await api.send(path, { client: next })).code).toBe(200);
+  expect((await api.send(path)).code).toBe(401);
   expect(await onOpen()).toBe(401);
   agent.destroy();
 });
@@ -155,10 +155,10 @@ test("a new CA is trusted immediately and the old CA is distrusted, even on open
 test("the allowed names follow the ConfigMap, and an empty list allows any name that the CA signed", async () => {
   const other = makeCertificate("aggregator", frontProxyCa);
   api.server.useRequestHeaders({ ...requestHeaders, allowedNames: ["aggregator"] });
-  expect((await api.ask(path, { client: other })).code).toBe(200);
-  expect((await api.ask(path)).code).toBe(401);
+  expect((await api.send(path, { client: other })).code).toBe(200);
+  expect((await api.send(path)).code).toBe(401);
   api.server.useRequestHeaders({ ...requestHeaders, allowedNames: [] });
-  expect((await api.ask(path)).code).toBe(200);
+  expect((await api.send(path)).code).toBe(200);
 });
 
 test("the serving certificate is replaced without a restart", async () => {
@@ -192,7 +192,7 @@ const failures: Record<string, { path: string; method?: string; code: number; re
 test.each(Object.entries(failures))(
   "every failure is a metav1.Status with its code and reason: %s",
   async (_, { path: requestPath, method, code, reason }) => {
-    const response = await api.ask(requestPath, method === undefined ? {} : { method });
+    const response = await api.send(requestPath, method === undefined ? {} : { method });
     expect(response.code).toBe(code);
     expect(response.headers["content-type"]).toMatch("application/json");
     expect(response.status()).toMatchObject({
@@ -210,7 +210,7 @@ test.each(Object.entries(failures))(
 test("a node that cannot be reached is a 503 with Retry-After before anything is sent, also for a stream", async () => {
   world.unavailable = true;
   for (const clientRequest of [path, `${path}?follow=true`, `${path}?follow=true&cursor=start`]) {
-    const response = await api.ask(clientRequest);
+    const response = await api.send(clientRequest);
     expect(response.code).toBe(503);
     expect(response.headers["retry-after"]).toBe("1");
     expect(response.status().reason).toBe("ServiceUnavailable");
@@ -220,7 +220,7 @@ test("a node that cannot be reached is a 503 with Retry-After before anything is
 test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapshot and for a stream", async () => {
   world.deletePod("p1");
   for (const clientRequest of [path, `${path}?follow=true`]) {
-    const response = await api.ask(clientRequest);
+    const response = await api.send(clientRequest);
     expect(response.status()).toMatchObject({ code: 409, reason: "Conflict" });
     expect(response.status().message).toContain("Pod p1 no longer exists, and its log was deleted with it");
   }
@@ -228,7 +228,7 @@ test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapsh
 
 test("follow=true returns application/x-ndjson, and each record's cursor resumes after it", async () => {
   for (let n = 3; n <= 9; n++) world.pod("p1").print(world.line("a", n, `line ${n}`));
-  const { headers, body } = await api.ask(`${path}?follow=true&cursor=start`);
+  const { headers, body } = await api.send(`${path}?follow=true&cursor=start`);
   expect(headers["content-type"]).toBe("application/x-ndjson");
   const items = body
     .trimEnd()
@@ -236,29 +236,29 @@ test("follow=true returns application/x-ndjson, and each record's cursor resumes
     .map((line): LogItem => JSON.parse(line));
   expect(items.map(({ message }) => message)).toEqual(["hello", ...[3, 4, 5, 6, 7, 8, 9].map((n) => `line ${n}`)]);
   for (const [n, { cursor }] of items.entries()) {
-    const rest = (await api.ask(`${path}?follow=true&cursor=${encodeURIComponent(cursor ?? "")}`)).body;
+    const rest = (await api.send(`${path}?follow=true&cursor=${encodeURIComponent(cursor ?? "")}`)).body;
     expect(rest.trimEnd().split("\n").filter(Boolean)).toHaveLength(items.length - 1 - n);
   }
 });
 
 test("a replica that shuts down disconnects its followers with a cursor, and accepts no new ones", async () => {
   world.run("a", world.on("p1"));
-  const following = api.ask(`${path}?follow=true`);
+  const following = api.send(`${path}?follow=true`);
   await expect.poll(() => world.service.stats().followers).toBe(1);
   await expect.poll(() => world.podLogs.stats().streams).toBe(1);
-  api.ending.abort();
+  api.shutdown.abort();
   const last = JSON.parse((await following).body.trimEnd().split("\n").at(-1) ?? "") as LogItem;
   expect(last).toMatchObject({
     stream: "system",
     status: { code: 503, reason: "ServiceUnavailable" },
     cursor: expect.any(String),
   });
-  const after = await api.ask(`${path}?follow=true`);
+  const after = await api.send(`${path}?follow=true`);
   expect(after.code).toBe(503);
   expect(after.headers["retry-after"]).toBe("1");
   await expect.poll(() => world.podLogs.stats().streams).toBe(0);
 });
 
 test("discovery also works with a trailing slash", async () => {
-  expect((await api.ask("/apis/")).code).toBe(200);
+  expect((await api.send("/apis/")).code).toBe(200);
 });

@@ -32,7 +32,7 @@ export interface ServeApiOptions {
   /** Registers the routes. */
   readonly routes: (api: Api) => void;
   /** Called with the status code when each response starts. */
-  readonly onAnswer: (code: number) => void;
+  readonly onResponse: (code: number) => void;
 }
 
 export interface ApiServer {
@@ -116,7 +116,7 @@ export async function serveApi(options: ServeApiOptions): Promise<ApiServer> {
     payload.resume();
     payload.on("end", () => done(null));
   });
-  api.addHook("onResponse", async (_request, reply) => options.onAnswer(reply.statusCode));
+  api.addHook("onResponse", async (_request, reply) => options.onResponse(reply.statusCode));
   api.setNotFoundHandler((request) => {
     const path = request.url.split("?")[0];
     throw new StatusError(failure(404, "NotFound", `there is no ${request.method} ${path}`));

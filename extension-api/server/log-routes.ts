@@ -17,7 +17,7 @@ export interface LogRoutesDeps {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Aborted when the process is shutting down. Streams then end with a message and a cursor. */
-  readonly ending: AbortSignal;
+  readonly shutdownSignal: AbortSignal;
   readonly sent: (records: number, bytes: number) => void;
 }
 
@@ -62,8 +62,8 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
   if (!query.follow) return deps.service.snapshot(userRequest);
 
   const abortForShutdown = () => disconnect.abort(shutdownError());
-  if (deps.ending.aborted) throw shutdownError();
-  deps.ending.addEventListener("abort", abortForShutdown, { once: true });
+  if (deps.shutdownSignal.aborted) throw shutdownError();
+  deps.shutdownSignal.addEventListener("abort", abortForShutdown, { once: true });
   try {
     const batches = await deps.service.follow(userRequest);
     reply.hijack();
@@ -75,7 +75,7 @@ async function log(request: FastifyRequest, reply: FastifyReply, deps: LogRoutes
     deps.logger.error("a log stream failed", { run: `${namespace}/${name}`, error });
     raw.destroy();
   } finally {
-    deps.ending.removeEventListener("abort", abortForShutdown);
+    deps.shutdownSignal.removeEventListener("abort", abortForShutdown);
   }
   return reply;
 }

@@ -80,7 +80,7 @@ export async function main(args: readonly string[]): Promise<void> {
     requestHeaders,
     logger,
     lingerMs,
-    onAnswer: (code) => counters.countResponse(code),
+    onResponse: (code) => counters.countResponse(code),
     routes: (app) => {
       const authorize = flags.sessionsRequireCreate ? requireCreate(client.transport) : undefined;
       addSessionRoutes(app, sessions, authorize);
@@ -103,7 +103,7 @@ export async function main(args: readonly string[]): Promise<void> {
         service,
         clock,
         logger,
-        ending: shutdown,
+        shutdownSignal: shutdown,
         sent: (records, bytes) => counters.sent(records, bytes),
       });
     },

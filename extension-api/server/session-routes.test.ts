@@ -9,17 +9,17 @@ import { runs } from "#api/resources.ts";
 import { sessionPath, sessionProtocol, sessionsRoot } from "#api/sessions/api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
-import { SessionStage } from "#runtime/testing/session-stage.ts";
+import { SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";
-import { LogWorld } from "#test/support/log-world.ts";
+import { LogFixture } from "#test/support/log-fixture.ts";
 import { requireCreate } from "./session-permission.ts";
 import { addSessionRoutes } from "./session-routes.ts";
 
 test("a WebSocket from the API server is relayed to the session's agent in both directions", async () => {
   const plane = new ControlPlane();
-  const session = await new SessionStage().open();
+  const session = await new SessionFixture().open();
   const directory = await mkdtemp(`${tmpdir()}/session-`);
   const socket = `${directory}/s`;
   const agent = await serveServices({ socket }, { clock: plane.clock, logger: silentLogger, find: () => session });
@@ -40,7 +40,7 @@ test("a WebSocket from the API server is relayed to the session's agent in both 
     { phase: "Ready", ...claimed, endpoint: agent.endpoint },
   );
   const relay = new SessionRelay(plane.client, async () => connect(socket));
-  await api.start(new LogWorld("pods/log"), undefined, (app) => addSessionRoutes(app, relay));
+  await api.start(new LogFixture("pods/log"), undefined, (app) => addSessionRoutes(app, relay));
   const identity = { ca: api.ca, cert: frontProxy.cert, key: frontProxy.key, headers: { "x-remote-user": "ada" } };
   const caller = new WebSocket(api.url + sessionPath("default", "s"), sessionProtocol, identity);
   await once(caller, "open");
@@ -48,9 +48,9 @@ test("a WebSocket from the API server is relayed to the session's agent in both 
   const [response] = await Promise.race([once(caller, "message"), once(caller, "close")]);
   expect(JSON.parse(response)).toEqual({ type: "operations", operations: [] });
   const headers = { ...identity.headers, connection: "Upgrade", upgrade: "websocket" };
-  const rejected = await api.ask(sessionPath("default", "none"), { headers });
+  const rejected = await api.send(sessionPath("default", "none"), { headers });
   expect([rejected.status().status, rejected.headers.connection]).toEqual(["Failure", "close"]);
-  expect((await api.ask(sessionsRoot)).code).toBe(200);
+  expect((await api.send(sessionsRoot)).code).toBe(200);
 });
 
 test.each([
@@ -73,7 +73,7 @@ test.each([
     };
     const relay = new SessionRelay(plane.client, () => expect.unreachable());
     const authorize = requireCreate({ request } as Transport);
-    await api.start(new LogWorld("pods/log"), undefined, (app) => addSessionRoutes(app, relay, authorize));
+    await api.start(new LogFixture("pods/log"), undefined, (app) => addSessionRoutes(app, relay, authorize));
     const headers = {
       "x-remote-user": "ada",
       "x-remote-group": "cn=dev,ou=teams",
@@ -82,7 +82,7 @@ test.each([
       "sec-websocket-key": `${"a".repeat(22)}==`,
       "sec-websocket-protocol": sessionProtocol,
     };
-    expect((await api.ask(sessionPath("default", "missing"), { headers })).code).toBe(code);
+    expect((await api.send(sessionPath("default", "missing"), { headers })).code).toBe(code);
     const resourceAttributes = { verb: "create", subresource: "session", namespace: "default", name: "missing" };
     expect(reviews).toMatchObject([{ spec: { user: "ada", groups: ["cn=dev,ou=teams"], resourceAttributes } }]);
   },

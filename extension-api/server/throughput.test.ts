@@ -12,7 +12,7 @@ import { httpTransport } from "#kube/http-transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { ExtensionServer, frontProxy } from "#test/support/extension-server.ts";
-import { namespace } from "#test/support/log-world.ts";
+import { namespace } from "#test/support/log-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { createLogService } from "../logs/service.ts";
 import { podLogs } from "../pod-logs/pod-logs.ts";

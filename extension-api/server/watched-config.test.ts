@@ -3,7 +3,7 @@ import { configMaps } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client } from "#kube/resource.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { systemClock } from "#system/clock.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
@@ -27,7 +27,7 @@ let client: Client;
 let abortController: AbortController;
 let used: RequestHeaders[];
 beforeEach(() => {
-  client = createClient(memoryTransport(new TinyApi(), systemClock));
+  client = createClient(memoryTransport(new FakeApi(), systemClock));
   abortController = new AbortController();
   used = [];
 });

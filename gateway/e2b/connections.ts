@@ -149,7 +149,7 @@ export class SandboxConnections {
     return new SessionConnection({
       ...this.#deps,
       open: (signal) => this.#open(id, signal),
-      whyOver: async () => undefined,
+      getEndReason: async () => undefined,
     });
   }
 

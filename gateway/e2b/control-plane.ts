@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Type } from "@sinclair/typebox";
 import { runs, runtimes } from "#api/resources.ts";
 import { Closed } from "#api/schema/contract.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Requester } from "#kube/requester.ts";
 import { isAlreadyExists, isNotFound } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -99,7 +99,8 @@ export async function serveControlPlane(call: ControlCall): Promise<void> {
 
 /** @throws StatusError 404 */
 async function find({ context: { client, namespace } }: ControlCall, name = ""): Promise<Sandbox> {
-  const run = namespaceOf(name) === namespace ? await orNothing(client.of(runs).get({ namespace, name })) : undefined;
+  const run =
+    namespaceOf(name) === namespace ? await ignoreNotFound(client.of(runs).get({ namespace, name })) : undefined;
   const sandbox = sandboxOf(run);
   if (sandbox === undefined) throw httpError(404, `sandbox ${name} not found in namespace ${namespace}`);
   return sandbox;

@@ -4,7 +4,7 @@ import type { AgentLink } from "#agent-link/port.ts";
 import { decodeE2bKey, noE2bDomain } from "#api/gateway/e2b.ts";
 import { runs } from "#api/resources.ts";
 import { maxPort } from "#api/sessions/port-protocol.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Requester } from "#kube/requester.ts";
 import type { Client } from "#kube/resource.ts";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
@@ -242,7 +242,7 @@ export class E2bRouter {
   async #find(id: string): Promise<Sandbox | undefined> {
     const namespace = namespaceOf(id);
     if (namespace === undefined) return undefined;
-    return sandboxOf(await orNothing(this.#deps.client.of(runs).get({ namespace, name: id })));
+    return sandboxOf(await ignoreNotFound(this.#deps.client.of(runs).get({ namespace, name: id })));
   }
 
   #findRecent(id: string, user: Requester | undefined): Promise<Sandbox | undefined> {

@@ -62,7 +62,7 @@ export function addFunctionManagementRoutes(gateway: FastifyInstance, deps: Task
         latest = current;
       };
       await awaitSettled(latest, context, {
-        signal: AbortSignal.any([timeoutAbort.signal, disconnected, deps.ending]),
+        signal: AbortSignal.any([timeoutAbort.signal, disconnected, deps.shutdownSignal]),
         onChange,
       }).finally(cancel);
       return { ...latest, ...(warnings && { warnings }) };

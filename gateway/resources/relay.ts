@@ -17,11 +17,11 @@ export async function relay(
   transport: Transport,
   request: ApiRequest,
   reply: FastifyReply,
-  { clock, ending }: Pick<TaskRouteDeps, "clock" | "ending">,
+  { clock, shutdownSignal }: Pick<TaskRouteDeps, "clock" | "shutdownSignal">,
 ): Promise<void> {
   if (transport.streamBytes === undefined) throw new Error("the gateway needs an HTTP connection to the API server");
   const isWatch = request.query?.watch === "true";
-  const signal = isWatch ? AbortSignal.any([disconnectSignal(reply), ending]) : disconnectSignal(reply);
+  const signal = isWatch ? AbortSignal.any([disconnectSignal(reply), shutdownSignal]) : disconnectSignal(reply);
   const chunks = await transport.streamBytes({ ...request, signal });
   reply.hijack();
   const { raw } = reply;

@@ -40,7 +40,7 @@ async function start(respond: (response: ServerResponse) => void = (response) =>
   gateway.removeAllContentTypeParsers();
   gateway.addContentTypeParser("*", { parseAs: "buffer" }, (_, body, done) => done(null, body));
   gateway.setErrorHandler(failureSender("the gateway", defaultLimits, logger));
-  addResourceRoutes(gateway, { callers, clock, ending: shutdownController.signal });
+  addResourceRoutes(gateway, { callers, clock, shutdownSignal: shutdownController.signal });
   const { port } = new URL(await gateway.listen({ host: "127.0.0.1", port: 0 }));
   onTestFinished(async () => {
     await Promise.all([gateway.close(), callers.close()]);

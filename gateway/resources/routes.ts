@@ -10,7 +10,7 @@ import { resultsPath } from "#api/batches/results-api.ts";
 import { ResultsPage, ResultsQuery } from "#api/gateway/batches.ts";
 import { type KindRecord, kindRecords, type Verb } from "#api/kind-records.ts";
 import { batches } from "#api/resources.ts";
-import { Closed, Count, Flag, PassedOn } from "#api/schema/contract.ts";
+import { Closed, Count, Flag, PassThrough } from "#api/schema/contract.ts";
 import { Enum } from "#api/schema/kind.ts";
 import { withArchive } from "#kube/archive-client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
@@ -48,7 +48,7 @@ const writeQuery = Closed({
 const noQuery = Closed({});
 
 const mergePatch = "application/merge-patch+json";
-const Json = (description: string) => PassedOn(Type.Object({}, { description }));
+const Json = (description: string) => PassThrough(Type.Object({}, { description }));
 const returning = (code: number, description: string) => ({ [code]: { description, schema: Json(description) } });
 
 function routeOf({ group, version, kind, plural }: KindRecord["resource"], verb: Verb): Route {

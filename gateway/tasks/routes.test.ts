@@ -12,7 +12,7 @@ import { Callers } from "./callers.ts";
 import { addTaskRoutes } from "./routes.ts";
 
 test("a repeated submission finds its task even though that task has used up the quota", async () => {
-  const deps = { clock: new VirtualClock(), random: seededRandom(1), ending: new AbortController().signal };
+  const deps = { clock: new VirtualClock(), random: seededRandom(1), shutdownSignal: new AbortController().signal };
   const api = createApiServer({ ...deps, crds: platformCrds() });
   const template = { spec: { containers: [{ name: "runtime", image: "debian" }] } };
   await createClient(memoryTransport(api, deps.clock))

@@ -27,7 +27,7 @@ export interface TaskRouteDeps {
   readonly clock: Clock;
   readonly random: Random;
   /** Aborted when the gateway shuts down. */
-  readonly ending: AbortSignal;
+  readonly shutdownSignal: AbortSignal;
 }
 
 /** Proxies close connections that are idle for about a minute. */
@@ -69,7 +69,7 @@ const descriptions = {
 
 /** Adds the POST, GET and DELETE routes below `/tasks` or `/sessions`. */
 export function addCollection(gateway: FastifyInstance, { mode, until, end }: Collection, deps: TaskRouteDeps): void {
-  const { clock, random, ending } = deps;
+  const { clock, random, shutdownSignal } = deps;
   const root = `/v1/namespaces/:namespace/${mode}s` as const;
   const { query, ...operations } = descriptions[mode];
   const current = { description: `The current state of the ${mode}.`, schema: Task };
@@ -87,7 +87,7 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
       onChange: (next: Run) => {
         latest = next;
       },
-      signal: AbortSignal.any([timeoutAbort.signal, disconnected, ending]),
+      signal: AbortSignal.any([timeoutAbort.signal, disconnected, shutdownSignal]),
     };
     await watchObject(runs, { name, namespace }, options, { client, clock, random }).finally(cancel);
     return latest;
@@ -248,7 +248,7 @@ async function follow(
   ref: { readonly namespace: string; readonly name: string },
   client: Client,
   reply: FastifyReply,
-  { clock, random, ending }: TaskRouteDeps,
+  { clock, random, shutdownSignal }: TaskRouteDeps,
 ): Promise<void> {
   reply.hijack();
   const { raw } = reply;
@@ -267,7 +267,7 @@ async function follow(
     if (text !== last) raw.write(`data: ${text}\n\n`);
     last = text;
   };
-  const signal = AbortSignal.any([disconnectSignal(reply), ending]);
+  const signal = AbortSignal.any([disconnectSignal(reply), shutdownSignal]);
   const until = ({ status }: Run) => status?.completionTime !== undefined;
   try {
     await watchObject(runs, ref, { until, onChange, signal }, { client, clock, random });

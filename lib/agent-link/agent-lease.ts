@@ -6,7 +6,7 @@
 import type { RunEndpoint } from "#api/kinds/run.ts";
 import { annotations, labels } from "#api/labels.ts";
 import { leases } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict } from "#kube/transport.ts";
 import { type Clock, type Logger, sleep } from "#system/ports.ts";
@@ -65,7 +65,7 @@ export const publishEndpoint = (client: Client, pod: AgentPod, value: RunEndpoin
 
 export async function publish(client: Client, { namespace, name, uid }: AgentPod, entry: LeaseEntry): Promise<void> {
   const api = client.of(leases);
-  const known = await orNothing(api.get({ namespace, name }));
+  const known = await ignoreNotFound(api.get({ namespace, name }));
   const published = JSON.stringify(entry.value);
   const ownAnnotations = known?.spec?.holderIdentity === uid ? known.metadata.annotations : undefined;
   if (ownAnnotations?.[entry.annotation] === published) return;
@@ -83,7 +83,7 @@ export async function publish(client: Client, { namespace, name, uid }: AgentPod
 
 /** @throws Error if the agent has not published its endpoint yet */
 export async function publishedEndpoint(client: Client, { namespace, name, uid }: AgentPod): Promise<RunEndpoint> {
-  const lease = await orNothing(client.of(leases).get({ namespace, name }));
+  const lease = await ignoreNotFound(client.of(leases).get({ namespace, name }));
   const endpointJson =
     lease?.spec?.holderIdentity === uid ? lease.metadata.annotations?.[annotations.endpoint] : undefined;
   if (endpointJson === undefined) throw new Error(`the agent of Pod ${name} has not published its address yet`);

@@ -7,7 +7,7 @@ import type { RunStatus } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { sessionProtocol } from "#api/sessions/api.ts";
 import { serveServices } from "#runtime/agent/services/service-port.ts";
-import { SessionStage } from "#runtime/testing/session-stage.ts";
+import { SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
@@ -28,7 +28,7 @@ async function connectWhileOpening() {
   const plane = new ControlPlane();
   const clock = new VirtualClock();
   const opened = Promise.withResolvers<void>();
-  const session = await new SessionStage().open();
+  const session = await new SessionFixture().open();
   const directory = await mkdtempDisposable(`${tmpdir()}/relay-`);
   const socket = `${directory.path}/s`;
   const opening = vi.fn<() => Promise<void> | undefined>();

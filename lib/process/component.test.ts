@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { configMaps, leases } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { RoughServer } from "#kube/testing/rough-server.ts";
+import { FaultyServer } from "#kube/testing/faulty-server.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { eventually } from "#system/testing/eventually.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
@@ -18,12 +18,12 @@ import { single } from "./metrics.ts";
 const lease = { namespace: "platform", name: "kruntimes-scheduler" };
 
 let directory: string;
-let server: RoughServer;
+let server: FaultyServer;
 const stops: AbortController[] = [];
 beforeEach(async () => {
   directory = await mkdtemp(join(tmpdir(), "component-"));
   await writeFile(join(directory, "token"), "t");
-  server = await new RoughServer().start();
+  server = await new FaultyServer().start();
 });
 afterEach(async () => {
   for (const stop of stops.splice(0)) stop.abort();

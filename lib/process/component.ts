@@ -9,7 +9,7 @@ import { errorMessage } from "#util/error-message.ts";
 import { apiAccess } from "./api-access.ts";
 import { type ComponentFlags, UsageError } from "./flags.ts";
 import { serveHttp } from "./http-server.ts";
-import { type Shown, single } from "./metrics.ts";
+import { type ExposedMetric, single } from "./metrics.ts";
 import { probeRoutes } from "./probes.ts";
 
 /** The context that a component uses while it is the leader. */
@@ -22,7 +22,7 @@ export interface ComponentContext extends BasePorts {
   /** Call this once the work has started and the caches are synced. */
   readonly started: () => void;
   /** Registers the metrics of the work for scraping. */
-  readonly showMetrics: (metrics: () => readonly Shown[]) => void;
+  readonly showMetrics: (metrics: () => readonly ExposedMetric[]) => void;
 }
 
 export interface ComponentOptions extends BasePorts {
@@ -57,7 +57,7 @@ export async function runComponent(options: ComponentOptions): Promise<boolean> 
   const client = createClient(transport);
   const identity = `${options.env.POD_NAME ?? "local"}_${random.uuid()}`;
   let state: State = "standby";
-  let workMetrics: () => readonly Shown[] = () => [];
+  let workMetrics: () => readonly ExposedMetric[] = () => [];
 
   const leading = () => (state === "starting" || state === "working" ? 1 : 0);
   const probes = await serveHttp({

@@ -7,7 +7,7 @@ import { evictUnprotected, keepAliveMs, serverTimeouts, slowestReaderMs } from "
 
 export type { HttpServer, KeyPair };
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   /** Default `text/plain; charset=utf-8`. */
   readonly type?: string;
@@ -15,7 +15,7 @@ export interface HttpAnswer {
 }
 
 /** Maps `GET /path` to its handler. */
-export type Routes = Readonly<Record<string, () => HttpAnswer | Promise<HttpAnswer>>>;
+export type Routes = Readonly<Record<string, () => HttpResponse | Promise<HttpResponse>>>;
 
 export interface ServeOptions {
   readonly routes: Routes;
@@ -39,7 +39,7 @@ export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const server = createServer({ ...serverTimeouts, keepAliveTimeout: keepAliveMs });
   const protect = evictUnprotected(server);
 
-  async function handleRequest({ method, url = "/" }: IncomingMessage): Promise<HttpAnswer> {
+  async function handleRequest({ method, url = "/" }: IncomingMessage): Promise<HttpResponse> {
     const [path] = url.split("?");
     const route = routes[`${method} ${path}`];
     if (route === undefined)

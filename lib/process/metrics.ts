@@ -14,7 +14,7 @@ export interface Metric {
   readonly samples: readonly Sample[];
 }
 
-export type Shown = Metric | Histogram;
+export type ExposedMetric = Metric | Histogram;
 
 /** A metric with one value and no labels. */
 export const single = (name: string, type: Metric["type"], help: string, value: number): Metric => ({

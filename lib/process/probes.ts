@@ -1,10 +1,10 @@
 import type { Routes } from "./http-server.ts";
-import { type Shown, single } from "./metrics.ts";
+import { type ExposedMetric, single } from "./metrics.ts";
 
 export interface ProbeTarget {
   /** Returns the reason why the component is not ready, or undefined if it is ready. */
   readonly notReady: () => string | undefined;
-  readonly metrics: () => readonly Shown[];
+  readonly metrics: () => readonly ExposedMetric[];
 }
 
 /** Returns the response to a readiness probe. */

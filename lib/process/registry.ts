@@ -1,5 +1,5 @@
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-import type { Shown } from "./metrics.ts";
+import type { ExposedMetric } from "./metrics.ts";
 
 /** `Content-Type` of {@link exposition}. */
 export const expositionType = Registry.PROMETHEUS_CONTENT_TYPE;
@@ -25,7 +25,7 @@ export const bytes = (name: string, help: string, ...labelNames: string[]): Hist
   });
 
 /** Returns the response to a scrape. */
-export function exposition(metrics: readonly Shown[]): Promise<string> {
+export function exposition(metrics: readonly ExposedMetric[]): Promise<string> {
   const registry = new Registry();
   for (const metric of metrics) {
     if (metric instanceof Histogram) {

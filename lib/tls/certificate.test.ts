@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { request } from "node:https";
 import { afterEach, expect, test } from "vitest";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
-import { textAnswer } from "#apiserver/http/message.ts";
+import { textResponse } from "#apiserver/http/message.ts";
 import { systemClock } from "#system/clock.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { isFresh, loopbackCertificate } from "./certificate.ts";
@@ -46,7 +46,7 @@ test("a certificate is used until a year before it expires", () => {
 
 test("only a client that has the certificate trusts the server", async () => {
   const tls = loopbackCertificate(systemClock.now(), seededRandom(1));
-  listener = await listen(async () => textAnswer(200, "hello"), { tls });
+  listener = await listen(async () => textResponse(200, "hello"), { tls });
   expect(listener.url).toMatch(/^https:/);
   const call = (ca: string | undefined) =>
     new Promise<string>((resolve, reject) => {

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { AdmissionRequest, AdmissionRule } from "./admission.ts";
-import { refusal, setup, widget, widgets } from "./testing/setup.ts";
+import { rejectionOf, setup, widget, widgets } from "./testing/setup.ts";
 
 const ref = { name: "a", namespace: "default" };
 
@@ -46,7 +46,7 @@ test("an invalid object gets a 422 that lists every field with the exact message
     { field: "spec.size", value: 5, message: "must be even" },
     { field: "spec.mode", message: "is not supported; use task" },
   ]);
-  const error = await refusal(api.create(widget("a", { size: 5 })));
+  const error = await rejectionOf(api.create(widget("a", { size: 5 })));
   expect(error.status).toMatchObject({
     code: 422,
     reason: "Invalid",
@@ -58,7 +58,7 @@ test("an invalid object gets a 422 that lists every field with the exact message
 
 test("a request that the user is not allowed to make gets a 403", async () => {
   const { api } = watched(() => [{ code: 403, message: "only the scheduler assigns" }]);
-  const error = await refusal(api.create(widget("a")));
+  const error = await rejectionOf(api.create(widget("a")));
   expect(error.status).toMatchObject({
     code: 403,
     reason: "Forbidden",
@@ -71,7 +71,7 @@ test("rules run after the schema and see the requester", async () => {
   const asAgent = server.as({ username: "agent", groups: ["agents"] });
   const path = "/apis/example.com/v1/namespaces/default/widgets";
   const body = { apiVersion: "example.com/v1", kind: "Widget", metadata: { name: "A" } };
-  await refusal(asAgent.handle({ method: "POST", path, body }));
+  await rejectionOf(asAgent.handle({ method: "POST", path, body }));
   expect(requests).toEqual([]);
   await asAgent.handle({ method: "POST", path, body: { ...body, metadata: { name: "a" } } });
   expect(requests[0]?.userInfo).toEqual({ username: "agent", groups: ["agents"] });
@@ -82,7 +82,7 @@ test("a rule that modifies the object fails", async () => {
     (object?.spec as { size: number }).size = 9;
     return undefined;
   });
-  expect((await refusal(api.create(widget("a", { size: 1 })))).code).toBe(500);
+  expect((await rejectionOf(api.create(widget("a", { size: 1 })))).code).toBe(500);
 });
 
 test("the first rule that rejects determines the response", async () => {
@@ -97,7 +97,7 @@ test("the first rule that rejects determines the response", async () => {
       () => void order.push("third"),
     ],
   });
-  await refusal(client.of(widgets).create(widget("a")));
+  await rejectionOf(client.of(widgets).create(widget("a")));
   expect(order).toEqual(["first", "second"]);
 });
 
@@ -134,13 +134,13 @@ test("an update conflicts if another write happens during a slow rule", async ()
   await expect.poll(() => callCount).toBe(2);
   await api.patch(ref, { spec: { size: 2 } });
   release();
-  expect((await refusal(slow)).reason).toBe("Conflict");
+  expect((await rejectionOf(slow)).reason).toBe("Conflict");
   expect((await api.get(ref)).spec).toEqual({ size: 2 });
 });
 
 test("a request that cannot be decided at the moment gets a 503", async () => {
   const { api } = watched(() => [{ code: 503, message: "nobody knows" }]);
-  const error = await refusal(api.create(widget("a")));
+  const error = await rejectionOf(api.create(widget("a")));
   expect(error.status).toMatchObject({
     code: 503,
     reason: "ServiceUnavailable",

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { TransportError } from "#kube/transport.ts";
 import type { Fault, WatchEventFault } from "./faults.ts";
-import { refusal, setup, take, widget, widgets } from "./testing/setup.ts";
+import { rejectionOf, setup, take, widget, widgets } from "./testing/setup.ts";
 import type { ServerEvent } from "./watcher.ts";
 
 const ref = { name: "a", namespace: "default" };
@@ -25,14 +25,14 @@ const rejections: Record<string, { fault: Fault; code: number; reason: string }>
 
 test.each(Object.entries(rejections))("%s writes nothing", async (_, { fault, code, reason }) => {
   const { api, write, object } = await under(fault);
-  const error = await refusal(write());
+  const error = await rejectionOf(write());
   expect(error.status).toMatchObject({ code, reason });
   expect(await api.get(ref)).toEqual(object);
 });
 
 test("a too many requests error specifies when to retry", async () => {
   const { write } = await under({ kind: "tooManyRequests", retryAfterMs: 1500 });
-  expect((await refusal(write())).retryAfterMs).toBe(1500);
+  expect((await rejectionOf(write())).retryAfterMs).toBe(1500);
 });
 
 test("a lost request writes nothing, but a request with a lost response does", async () => {
@@ -130,7 +130,7 @@ test("successful requests are counted by verb, resource and subresource", async 
   await api.create(widget("a"));
   for (const phase of ["A", "B", "C"]) await api.patch(ref, { status: { phase } }, { subresource: "status" });
   await api.patch(ref, { spec: { size: 1 } });
-  await refusal(api.create(widget("a")));
+  await rejectionOf(api.create(widget("a")));
   await api.get(ref);
   expect(server.counters.count("patch", "widgets.example.com", "status")).toBe(3);
   expect(server.counters.count("patch", "widgets.example.com")).toBe(1);

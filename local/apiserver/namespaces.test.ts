@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { configMaps, namespaces } from "#kube/builtin.ts";
-import { refusal, setup, widget, widgets } from "./testing/setup.ts";
+import { rejectionOf, setup, widget, widgets } from "./testing/setup.ts";
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -30,7 +30,7 @@ test("an empty namespace is removed soon after it is deleted", async () => {
   await client.of(namespaces).create({ metadata: { name: "space" } });
   await client.of(namespaces).delete({ name: "space" });
   await settled();
-  expect((await refusal(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
+  expect((await rejectionOf(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
 });
 
 test("deleting a namespace deletes its contents and waits for finalizers", async () => {
@@ -48,7 +48,7 @@ test("deleting a namespace deletes its contents and waits for finalizers", async
 
   await client.of(widgets).patch({ name: "w", ...at }, { metadata: { finalizers: null } });
   await settled();
-  expect((await refusal(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
+  expect((await rejectionOf(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
   expect((await client.of(widgets).list({ namespace: "default" })).items).toHaveLength(1);
 });
 
@@ -57,7 +57,7 @@ test("a terminating namespace accepts no new objects", async () => {
   await client.of(namespaces).create({ metadata: { name: "space" } });
   await client.of(widgets).create(widget("w", {}, { namespace: "space", finalizers: ["example.com/x"] }));
   await client.of(namespaces).delete({ name: "space" });
-  const error = await refusal(client.of(widgets).create(widget("late", {}, { namespace: "space" })));
+  const error = await rejectionOf(client.of(widgets).create(widget("late", {}, { namespace: "space" })));
   expect(error.status).toMatchObject({
     code: 403,
     reason: "Forbidden",
@@ -75,7 +75,7 @@ test("a terminating namespace accepts no new objects", async () => {
 });
 
 test.each(["default", "kube-system", "kube-public"])("%s cannot be deleted", async (name) => {
-  const error = await refusal(setup().client.of(namespaces).delete({ name }));
+  const error = await rejectionOf(setup().client.of(namespaces).delete({ name }));
   expect(error.message).toBe(`namespaces "${name}" is forbidden: this namespace may not be deleted`);
 });
 
@@ -92,11 +92,11 @@ test("spec finalizers only change through their own endpoint", async () => {
     path: "/api/v1/namespaces/space/finalize",
     body: { ...terminating, spec: { finalizers: [] } },
   });
-  expect((await refusal(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
+  expect((await rejectionOf(client.of(namespaces).get({ name: "space" }))).code).toBe(404);
 });
 
 test("a namespace is named by a DNS label", async () => {
-  const error = await refusal(
+  const error = await rejectionOf(
     setup()
       .client.of(namespaces)
       .create({ metadata: { name: "a.b" } }),

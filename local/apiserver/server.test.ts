@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refusal, setup, take, widget, widgets } from "./testing/setup.ts";
+import { rejectionOf, setup, take, widget, widgets } from "./testing/setup.ts";
 
 test("from create to delete, an object has the same versions, times and generations as on a real server", async () => {
   const { client, clock } = setup();
@@ -28,7 +28,7 @@ test("from create to delete, an object has the same versions, times and generati
   expect(status).toMatchObject({ spec: { size: 2 }, status: { phase: "Ready" }, metadata: { generation: 3 } });
 
   await api.delete({ name: "a", namespace: "default" });
-  const error = await refusal(api.get({ name: "a", namespace: "default" }));
+  const error = await rejectionOf(api.get({ name: "a", namespace: "default" }));
   expect(error.message).toBe('widgets.example.com "a" not found');
   expect(error.status).toMatchObject({
     code: 404,

@@ -1,7 +1,7 @@
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { type AgentLogs, PodGoneError } from "#extension-api/logs/ports.ts";
 import { pods } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import type { NodeLayout } from "../node/layout.ts";
 import type { PodLogs } from "../node/pod-logs.ts";
@@ -33,5 +33,5 @@ async function podUid(
   ref: { readonly namespace: string; readonly name: string },
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  return (await orNothing(client.of(pods).get(ref, signal)))?.metadata.uid;
+  return (await ignoreNotFound(client.of(pods).get(ref, signal)))?.metadata.uid;
 }

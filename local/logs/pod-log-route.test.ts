@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { encodeRecord } from "#api/logs/record.ts";
-import type { HttpAnswer } from "#apiserver/http/message.ts";
+import type { HttpResponse } from "#apiserver/http/message.ts";
 import type { StoredObject } from "#apiserver/index.ts";
 import { FileLog, type LogFiles } from "#local/logs/line-file.ts";
 import { podLogRoute } from "./pod-log-route.ts";
@@ -48,7 +48,7 @@ function start(...first: string[]) {
   return { readLog, print, controller, readers, removePod: () => signalDeletion() };
 }
 
-async function textOf({ body }: HttpAnswer): Promise<string> {
+async function textOf({ body }: HttpResponse): Promise<string> {
   let output = "";
   for await (const piece of body as AsyncIterable<string>) output += piece;
   return output;

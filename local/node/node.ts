@@ -1,8 +1,8 @@
 import { type KubeObject, keyOf } from "#api/meta.ts";
 import { configMaps, type Pod, type PodStatus, persistentVolumeClaims, pods, secrets } from "#kube/builtin.ts";
 import { createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { createInformer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome } from "#kube/outcome.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
@@ -191,7 +191,7 @@ export function createNode(deps: NodeDeps): LocalNode {
       return { kind: "after", ms: 0, why: "status after binding" };
     }
     if (status === undefined) return done;
-    const written = await orNothing(podClient.update({ ...pod, status }, "status"));
+    const written = await ignoreNotFound(podClient.update({ ...pod, status }, "status"));
     if (written !== undefined) informer.noteWrite(written, pod.metadata.resourceVersion);
     return done;
   }

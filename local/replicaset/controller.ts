@@ -2,8 +2,8 @@ import { keyOf } from "#api/meta.ts";
 import { recheckIntervalMs } from "#controllers/stale-cache.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
 import { createController } from "#kube/controller.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { createInformer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import type { KubeDeps } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
@@ -100,7 +100,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
    */
   async function confirmed(set: ReplicaSet, planned: Plan): Promise<Pick<Plan, "create" | "remove">> {
     const { uid, namespace } = set.metadata;
-    const live = await orNothing(setApi.get(set.metadata));
+    const live = await ignoreNotFound(setApi.get(set.metadata));
     if (live === undefined || live.metadata.uid !== uid) return { create: 0, remove: [] };
     const { items } = await podApi.list({ namespace });
     const { create, remove } = plan(
@@ -139,7 +139,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
 
   async function writeStatus(set: ReplicaSet, status: NonNullable<ReplicaSet["status"]>): Promise<void> {
     if (jsonEqual(status, set.status)) return;
-    const written = await orNothing(setApi.update({ ...set, status }, "status"));
+    const written = await ignoreNotFound(setApi.update({ ...set, status }, "status"));
     if (written !== undefined) sets.noteWrite(written, set.metadata.resourceVersion);
   }
 

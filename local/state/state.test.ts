@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { bearerCheck } from "#apiserver/http/bearer.ts";
-import { jsonAnswer, textAnswer } from "#apiserver/http/message.ts";
+import { jsonResponse, textResponse } from "#apiserver/http/message.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
@@ -27,7 +27,7 @@ function open(directory: string, choice: StorageChoice = "sqlite"): ClusterState
   return openState(directory, choice, { clock: systemClock, random: systemRandom });
 }
 
-const hello = async () => textAnswer(200, "hello");
+const hello = async () => textResponse(200, "hello");
 
 const openToOthers = (directory: string) =>
   readdirSync(directory).filter((name) => (statSync(join(directory, name)).mode & 0o077) !== 0);
@@ -72,7 +72,8 @@ test("the kubeconfig reaches the server, and both sides authenticate", async () 
   const state = open(directory, "memory");
   const authorized = bearerCheck(state.credentials.token);
   const served = await state.serve(
-    async ({ headers, path }) => (authorized(headers.authorization) ? jsonAnswer(200, { path }) : textAnswer(401, "")),
+    async ({ headers, path }) =>
+      authorized(headers.authorization) ? jsonResponse(200, { path }) : textResponse(401, ""),
     {},
   );
   const access = loadClusterAccess({ file: served.kubeconfig, context: "krt-local" });

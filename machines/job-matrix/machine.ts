@@ -13,7 +13,7 @@ import { stored } from "../lib/persist.ts";
 import { notSucceeded } from "../lib/text.ts";
 import { write } from "../lib/write.ts";
 import { cannotStartReasons } from "../step/status.ts";
-import { failsRun, isBad, sumOfJobs } from "../work/derive.ts";
+import { failsRun, isUnsuccessful, sumOfJobs } from "../work/derive.ts";
 import { failsToStart } from "../work/start.ts";
 
 /** The reasons why a matrix job fails. The job takes its instance's reason if that is more specific than JobFailed. */
@@ -48,7 +48,7 @@ const failFastTrigger = ({ instances, runAttempt = 1 }: Instances) =>
   instances.find(
     ([, job]) =>
       job.phase === "Failed" &&
-      isBad(job) &&
+      isUnsuccessful(job) &&
       job.reason !== "Superseded" &&
       (job.opened?.runAttempt ?? 1) === runAttempt,
   );
@@ -59,7 +59,7 @@ function firstFailed(
 ): readonly [string, JobStatus] | undefined {
   const completedAt = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
   return instances
-    .filter(([, status]) => (status.phase === "Failed" || status.reason === "Superseded") && isBad(status))
+    .filter(([, status]) => (status.phase === "Failed" || status.reason === "Superseded") && isUnsuccessful(status))
     .toSorted(([, a], [, b]) => completedAt(a) - completedAt(b))[0];
 }
 

@@ -18,7 +18,7 @@ import { step } from "../lib/settle.ts";
 import { clip, notSucceeded } from "../lib/text.ts";
 import { newStep, restoreStep, stepMachine, stepStatus } from "../step/machine.ts";
 import { cannotStartReasons, type SkipReason, skipReasonOf } from "../step/status.ts";
-import { isActive, isBad } from "../work/derive.ts";
+import { isActive, isUnsuccessful } from "../work/derive.ts";
 
 /** A job's status without its phase. */
 export type JobFields = Omit<JobStatus, "phase">;
@@ -191,7 +191,7 @@ export function formerInstances(
 
 /** Returns the reason why an attempt failed, once all its steps have finished. */
 export function causeOf(steps: readonly StepStatus[]): { reason: SkipReason; message: string } {
-  const unsuccessful = steps.find(isBad);
+  const unsuccessful = steps.find(isUnsuccessful);
   return {
     reason: reasonOf(unsuccessful?.reason),
     message: notSucceeded(`step ${unsuccessful && quotedStepName(unsuccessful)}`, unsuccessful ?? {}),

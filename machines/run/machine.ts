@@ -4,7 +4,7 @@ import type { ChunkReport } from "#api/kinds/chunk.ts";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import { type RunEndpoint, RunStatus } from "#api/kinds/run.ts";
 import { limitReasons } from "#api/runs/limits.ts";
-import { isInstalling, isRetried, type Retry, withExcused } from "#api/runs/spec.ts";
+import { isInstalling, isRetried, type Retry, withUncountedAttempts } from "#api/runs/spec.ts";
 import type { RunFailureReason, WaitingReason } from "#api/status/reasons.ts";
 import { jsonEqual } from "#util/json.ts";
 import { flatten } from "../lib/flatten.ts";
@@ -99,7 +99,7 @@ const base = setup({
     /** The policy has an attempt left and selects the reason or the exit code. */
     retryAllowed: ({ context }, failure: { reason: RunFailureReason; exitCode?: number; retry: Retry }) =>
       isRetried(
-        withExcused(failure.retry, context.status, failure.reason),
+        withUncountedAttempts(failure.retry, context.status, failure.reason),
         context.status.attempt ?? 0,
         failure.reason,
         failure.exitCode,

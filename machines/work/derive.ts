@@ -13,7 +13,7 @@ export function isActive(member: { readonly phase: StepStatus["phase"] | JobStat
 }
 
 /** Whether a step or job was cancelled, or failed without `continue-on-error`. */
-export function isBad(member: Pick<StepStatus | JobStatus, "phase" | "continued">): boolean {
+export function isUnsuccessful(member: Pick<StepStatus | JobStatus, "phase" | "continued">): boolean {
   return member.phase === "Cancelled" || (member.phase === "Failed" && member.continued !== true);
 }
 
@@ -30,7 +30,7 @@ const skippedByStop: readonly (string | undefined)[] = [
  * can remove the cause of the stop.
  */
 export function failsRun(job: JobStatus): boolean {
-  return isBad(job) || (job.phase === "Skipped" && skippedByStop.includes(job.reason));
+  return isUnsuccessful(job) || (job.phase === "Skipped" && skippedByStop.includes(job.reason));
 }
 
 /** The combined outcome of a group's members. It is `Open` while any member is active or has yet to start. */
@@ -41,7 +41,7 @@ export type Sum = "Open" | "Succeeded" | "Failed";
  * skipped by their conditions.
  */
 export function sumOfSteps(steps: readonly StepStatus[]): Sum {
-  return sum(steps, isBad);
+  return sum(steps, isUnsuccessful);
 }
 
 /** Jobs are independent. The run continues after one job fails, so all jobs must have finished. */
@@ -89,7 +89,7 @@ export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" 
 
 /** Returns the first failure in a job or step. If its steps were only cancelled or skipped, its own reason is the cause. */
 export function firstFailure({ reason, exitCode, steps = [] }: FailureCause & Pick<JobStatus, "steps">): FailureCause {
-  const unsuccessful = steps.find(isBad);
+  const unsuccessful = steps.find(isUnsuccessful);
   return unsuccessful?.phase === "Failed" ? firstFailure(unsuccessful) : { reason, exitCode };
 }
 

@@ -22,7 +22,7 @@ import { withCondition } from "../lib/conditions.ts";
 import { step } from "../lib/settle.ts";
 import { clip, notSucceeded } from "../lib/text.ts";
 import { cannotStartReasons } from "../step/status.ts";
-import { failsRun, isBad, progressOf } from "../work/derive.ts";
+import { failsRun, isUnsuccessful, progressOf } from "../work/derive.ts";
 import { addToActionHistory } from "./action-history.ts";
 
 export { conditionChanged } from "../lib/conditions.ts";
@@ -132,12 +132,12 @@ export function fail(fields: WorkflowRunFields, cause: Cause): WorkflowRunFields
 
 /** Ends the run because a job failed. */
 export function failByJob(fields: WorkflowRunFields, completion: End): WorkflowRunFields {
-  const cause = whyBad(fields.jobs ?? {}) ?? { reason: "JobFailed", message: "a job did not succeed" };
+  const cause = failureCauseOf(fields.jobs ?? {}) ?? { reason: "JobFailed", message: "a job did not succeed" };
   return fail(fields, { ...cause, ...completion });
 }
 
 /** Returns why the run can no longer succeed, based on the first job that failed. Undefined if it can still succeed. */
-export function whyBad(
+export function failureCauseOf(
   jobs: Readonly<Record<string, JobStatus>>,
 ): { readonly reason: Reason; readonly message: string } | undefined {
   const [id, job] = firstFailedJob(jobs) ?? [];
@@ -352,7 +352,7 @@ export function firstFailedJob(jobs: Readonly<Jobs>): [string, JobStatus] | unde
   const completedAt = (job: JobStatus) => parseTime(job.completionTime) ?? Number.POSITIVE_INFINITY;
   const failedJobs = Object.entries(jobs).filter(([, job]) => failsRun(job));
   // A skipped job is a consequence, unless a Retry has fixed its cause.
-  const causes = failedJobs.filter(([, job]) => isBad(job));
+  const causes = failedJobs.filter(([, job]) => isUnsuccessful(job));
   return (causes.length > 0 ? causes : failedJobs).sort(
     ([idA, a], [idB, b]) => completedAt(a) - completedAt(b) || (idA < idB ? -1 : 1),
   )[0];

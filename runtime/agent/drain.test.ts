@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { type ApiRequest, failure, StatusError, TransportError } from "#kube/transport.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
@@ -15,7 +15,7 @@ async function arrange(
   change: { deleted?: boolean; namespaceDeleted?: boolean; otherUid?: boolean; idle?: boolean } = {},
 ) {
   const clock = new VirtualClock();
-  const api = new TinyApi();
+  const api = new FakeApi();
   const client = createClient(memoryTransport(api, clock));
   // Finalizers keep deleted objects around.
   const finalizers = ["example.com/kept"];
@@ -48,7 +48,7 @@ async function arrange(
   return { api, client, clock, drain, drains, requestDrain };
 }
 
-const readsOf = (api: TinyApi) => api.requests.filter(({ path }) => path.endsWith("/pods/p")).length;
+const readsOf = (api: FakeApi) => api.requests.filter(({ path }) => path.endsWith("/pods/p")).length;
 
 test("a Pod that is being deleted drains for the remaining time", async () => {
   const { drain, drains, requestDrain } = await arrange({ deleted: true });

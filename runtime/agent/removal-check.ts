@@ -1,6 +1,6 @@
 import { isMarkedForRemoval, podCheckMs } from "#api/runtimes/retirement.ts";
 import { pods } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { sleep } from "#system/ports.ts";
 import type { AgentDeps } from "./deps.ts";
 
@@ -19,7 +19,9 @@ export function createRemovalCheck(
   async function read(): Promise<boolean> {
     for (;;) {
       try {
-        const pod = await orNothing(client.of(pods).get({ name: self.pod, namespace: self.namespace }, shutdownSignal));
+        const pod = await ignoreNotFound(
+          client.of(pods).get({ name: self.pod, namespace: self.namespace }, shutdownSignal),
+        );
         return pod !== undefined && isMarkedForRemoval(pod);
       } catch (error) {
         shutdownSignal.throwIfAborted();

@@ -5,8 +5,8 @@ import { checkRequest } from "#runtime/executor/check-request.ts";
 import type { Marks } from "#runtime/executor/environment.ts";
 import type { EventLog } from "#runtime/executor/event-log.ts";
 import { Execution, type ExecutionDeps } from "#runtime/executor/execution.ts";
+import { FinishedAttempts } from "#runtime/executor/finished-attempts.ts";
 import { killAll } from "#runtime/executor/kill.ts";
-import { FinishedAttempts } from "#runtime/executor/over-attempts.ts";
 import {
   type AccountRequest,
   AttemptOverError,

@@ -5,7 +5,7 @@ import { recordBytes } from "#api/logs/record.ts";
 import { EventLog } from "#runtime/executor/event-log.ts";
 import type { OutputStream } from "#runtime/executor-client.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
-import { OutputTracker } from "#runtime/logs/printed.ts";
+import { OutputTracker } from "#runtime/logs/output-tracker.ts";
 import { RunLog } from "#runtime/logs/run-log.ts";
 import { eventToWire } from "#runtime/proto/convert.ts";
 import { outputChunkBytes, retainedBytes } from "#runtime/proto/limits.ts";

@@ -3,7 +3,7 @@
  */
 
 import { checkRequest } from "#runtime/executor/check-request.ts";
-import { FinishedAttempts } from "#runtime/executor/over-attempts.ts";
+import { FinishedAttempts } from "#runtime/executor/finished-attempts.ts";
 import {
   AttemptOverError,
   BootIdChangedError,

@@ -9,7 +9,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";
 import { networkPolicies, type Pod, pods, roleBindings, serviceAccounts } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { wholeNumber } from "../options.ts";
 import {
@@ -122,7 +122,7 @@ export async function measure(
 ): Promise<void> {
   if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
   const target = { client: connectTo(cleanup).client, namespace };
-  if ((await orNothing(target.client.of(argoWorkflows).list({ namespace, limit: 1 }))) === undefined)
+  if ((await ignoreNotFound(target.client.of(argoWorkflows).list({ namespace, limit: 1 }))) === undefined)
     throw new Error("The cluster does not have Argo Workflows. See docs/operations/performance.md for its settings.");
   const settings = await prepareArgo(target, cleanup);
 

@@ -8,7 +8,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
-import { ownConsole } from "#console/server/own-console.ts";
+import { serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
@@ -59,7 +59,7 @@ async function pageTime(browser: Browser): Promise<number> {
 export async function measure(table: Table, cleanup: AsyncDisposableStack, size: Size): Promise<void> {
   await fill(size);
   const options = { client, server: "https://localhost", namespace, clock, random };
-  const running = cleanup.adopt(await ownConsole(options, 0, true), (server) => server.close());
+  const running = cleanup.adopt(await serveSingleUserConsole(options, 0, true), (server) => server.close());
   const browser = cleanup.use(await startChromium());
   const views = [
     { path: "/ns/default/runs", first: ".phase", whole: `text=${size.runs} of ${size.runs}` },

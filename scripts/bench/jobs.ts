@@ -4,7 +4,7 @@
  */
 import type { Command } from "commander";
 import { runtimes } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { namesOf, wholeNumber } from "../options.ts";
 import { runAsKubernetesJobs } from "./jobs/kubernetes-jobs.ts";
 import { runAsWorkflows } from "./jobs/workflow-runs.ts";
@@ -44,7 +44,7 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
   const { namespace, only } = options;
   const { client } = connectTo(cleanup);
-  const installed = await orNothing(client.of(runtimes).get({ namespace, name: "bash" }));
+  const installed = await ignoreNotFound(client.of(runtimes).get({ namespace, name: "bash" }));
   const image = installed?.spec.template.spec.containers[0]?.image;
   if (installed === undefined || image === undefined)
     throw new Error(`Namespace "${namespace}" has no Runtime "bash". Install it with scripts/install.sh.`);

@@ -9,8 +9,8 @@ import { Backlogs } from "#controllers/runtime-pool/backlog.ts";
 import { pack } from "#controllers/runtime-pool/demand.ts";
 import type { Task } from "#controllers/scheduler/task.ts";
 import { makePod, makeReplicaSet, makeRun, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
-import { crowd, decideAll, shapes } from "#controllers/scheduler/testing/crowd.ts";
 import type { FakeCluster } from "#controllers/scheduler/testing/fake-cluster.ts";
+import { decideAll, largeCluster, shapes } from "#controllers/scheduler/testing/large-cluster.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { Table } from "./table.ts";
 import { median, percentile, timedSync } from "./timing.ts";
@@ -31,7 +31,7 @@ export async function scheduler(table: Table, isDetailed: boolean): Promise<void
   ];
   for (const { name, shape, finished } of cases) {
     await setImmediate(); // let Ctrl-C through
-    const cluster = crowd(shape, size);
+    const cluster = largeCluster(shape, size);
     for (let n = 0; n < finished; n++) {
       cluster.runs.set(makeRun(`over${n}`));
       cluster.setStatus(`ns/over${n}`, { phase: "Succeeded" });
@@ -83,7 +83,7 @@ function decisionTimes(cluster: FakeCluster, onTask: (task: Task) => void): numb
 }
 
 function aheadOfLatecomer(): number {
-  const cluster = crowd(() => ({}), size);
+  const cluster = largeCluster(() => ({}), size);
   const moved = <T extends KubeObject>(object: T): T => ({
     ...object,
     metadata: { ...object.metadata, namespace: "other" },

@@ -105,7 +105,7 @@ export const assembly: readonly string[] = [
   "runtime/agent/main.ts",
   "runtime/agent/services/service-port.ts",
   // Tables of implementations.
-  "cli/doctor/examine.ts",
+  "cli/doctor/run-checks.ts",
   "cli/kinds/kinds.ts",
   "controllers/index.ts",
   "controllers/workflow-run/job/child-kinds.ts",

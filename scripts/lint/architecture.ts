@@ -167,7 +167,7 @@ export const adapters: readonly string[] = [
   "console/read-file.ts",
   "lib/process/server-lifecycle.ts",
   "console/server/sockets.ts",
-  "console/server/trusting-fetch.ts",
+  "console/server/fetch-with-ca.ts",
   "console/web/browser/",
   "sdk/typescript/functions/code-files.ts",
   "sdk/typescript/gateway/gateway.ts",

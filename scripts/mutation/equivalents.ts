@@ -85,13 +85,13 @@ export const equivalents: readonly Equivalent[] = [
   },
   {
     file: "controllers/scheduler/reports.ts",
-    line: "if (head !== undefined) this.#look(head, now);",
+    line: "if (head !== undefined) this.#examine(head, now);",
     replacements: ["true"],
     why: forTypes,
   },
   {
     file: "controllers/scheduler/reports.ts",
-    line: "for (; looks > 0; looks--) {",
+    line: "for (; budget > 0; budget--) {",
     replacements: ["looks >= 0"],
     why: "whether 1,000 or 1,001 Runs are looked at in one go, the same are reported",
   },

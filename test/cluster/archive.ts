@@ -1,7 +1,7 @@
 import { expect, vi } from "vitest";
 import { archiveLease, identityAnnotations, identityRecordOf } from "#api/archive/identity.ts";
 import { leases, secrets } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { startPostgres } from "#test/support/postgres.ts";
 import { installPlatform, platformNamespace, platformValues } from "./platform.ts";
 import { adminClient, apply, kubectl, nodeAddress } from "./support.ts";
@@ -27,7 +27,7 @@ export async function turnOffArchive(): Promise<void> {
   await installPlatform();
   const api = adminClient().of(leases);
   const ref = archiveLease({ namespace: platformNamespace });
-  const revision = async () => identityRecordOf(await orNothing(api.get(ref))).revision;
+  const revision = async () => identityRecordOf(await ignoreNotFound(api.get(ref))).revision;
   if ((await revision()) === 0) return;
   await api.patch(ref, { metadata: { annotations: { [identityAnnotations.accept]: "none" } } });
   // `expect.poll` does not work in `afterAll`.

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { injectedBugs } from "./plants.ts";
+import { injectedBugs } from "./injected-bugs.ts";
 import { targets } from "./targets.ts";
 
 test.each(targets.map((target) => [`${target.name}: ${target.holds}`, target] as const))("%s", async (_, target) => {

@@ -10,7 +10,7 @@ import { createInformer } from "#kube/informer.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ControlPlane } from "./support/control-plane.ts";
-import { ControllerProcess } from "./support/life.ts";
+import { ControllerProcess } from "./support/controller-process.ts";
 
 const namespace = "default";
 

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "./support/control-plane.ts";
-import { ControllerProcess } from "./support/life.ts";
+import { ControllerProcess } from "./support/controller-process.ts";
 
 const namespace = "default";
 let plane: ControlPlane;

@@ -1,6 +1,6 @@
 import { afterEach, expect, test } from "vitest";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 let fixture: AgentFixture | undefined;
 afterEach(() => {

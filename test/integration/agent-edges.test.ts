@@ -7,7 +7,7 @@ import { agentRoutes } from "#runtime/agent/probes.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
 import { sleep } from "#system/ports.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture, pod } from "./support/agent-world.ts";
+import { AgentFixture, pod } from "./support/agent-fixture.ts";
 
 let fixture: AgentFixture;
 afterEach(() => {

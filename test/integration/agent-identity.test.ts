@@ -8,7 +8,7 @@ import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { packWorkspace } from "#runtime/snapshots/pack-workspace.ts";
 import { workspaceFiles } from "#runtime/snapshots/transfer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const minute = 60_000;
 const step = { workspace: { name: "ws" }, mode: { task: { shared: {} } } };

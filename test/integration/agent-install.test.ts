@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isInstalling } from "#api/runs/spec.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 import { simulateInstall } from "./support/simulated-install.ts";
 
 /** Starts Run `a`, which installs for a minute, and Run `b`, which waits for it. */

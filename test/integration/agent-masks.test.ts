@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from "vitest";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 let fixture: AgentFixture;
 beforeEach(async () => {

@@ -6,7 +6,7 @@ import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 let fixture: AgentFixture;
 beforeEach(() => {

@@ -3,7 +3,7 @@ import { persistentWorkspaces, runs } from "#api/resources.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
 import { parseDuration } from "#util/duration.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 let fixture: AgentFixture;
 afterEach(() => {

@@ -26,7 +26,7 @@ test("the Archive API honors DeleteOptions, and shows a terminating namespace as
     pair,
     requestHeaders,
     logger,
-    onAnswer() {},
+    onResponse() {},
     routes: (app) => addArchiveRoutes(app, reader, clock),
   });
   cleanup.defer(() => server.close());

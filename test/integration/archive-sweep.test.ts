@@ -5,7 +5,7 @@ import { createClient } from "#kube/client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const namespace = "default";
 const visitExpiring = () => Promise.reject(new Error("this sweep does not ask about expiry"));

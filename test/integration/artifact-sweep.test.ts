@@ -11,7 +11,7 @@ import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const hour = 3_600_000;
 const namespace = "default";

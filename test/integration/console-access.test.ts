@@ -9,20 +9,25 @@ import { sessionMs } from "#console/server/login.ts";
 import type { Console } from "#console/server/server.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
-import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
+import {
+  certificate,
+  SkippingClock,
+  startSharedConsole,
+  type Tokens,
+} from "#test/integration/browser/shared-console.ts";
 import { ConsolePage } from "./support/console-page.ts";
 
 const tls = { ca: certificate.cert, servername: "localhost" };
 const tokens: Tokens = new Map();
-let api: TinyApi;
+let api: FakeApi;
 let clock: SkippingClock;
 let running: Console;
 
 beforeEach(async () => {
-  api = new TinyApi();
+  api = new FakeApi();
   clock = new SkippingClock();
-  running = await consoleForMany(memoryTransport(api, clock), tokens, { clock });
+  running = await startSharedConsole(memoryTransport(api, clock), tokens, { clock });
 });
 afterEach(() => running.close());
 

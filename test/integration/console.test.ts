@@ -3,18 +3,23 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { Capture } from "#cli/testing/capture.ts";
-import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
+import { type SingleUserConsole, serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
-import { certificate, consoleForMany, SkippingClock, type Tokens } from "#test/integration/browser/many.ts";
+import {
+  certificate,
+  SkippingClock,
+  startSharedConsole,
+  type Tokens,
+} from "#test/integration/browser/shared-console.ts";
 import { freePort } from "#test/support/free-port.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { ConsolePage } from "./support/console-page.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
 let cluster: TestCluster;
-let running: OwnConsole;
+let running: SingleUserConsole;
 let page: ConsolePage;
 
 beforeAll(async () => {
@@ -27,7 +32,7 @@ beforeAll(async () => {
     clock: systemClock,
     random: systemRandom,
   };
-  running = await ownConsole({ ...options, client: createClient(cluster.transport) }, 0, true);
+  running = await serveSingleUserConsole({ ...options, client: createClient(cluster.transport) }, 0, true);
   page = new ConsolePage(running.port);
   expect(await page.logIn(keyOf(running))).toBe(204);
 });
@@ -36,7 +41,7 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-const keyOf = ({ link }: OwnConsole) => /#key=(.+)$/.exec(link)?.[1] ?? "";
+const keyOf = ({ link }: SingleUserConsole) => /#key=(.+)$/.exec(link)?.[1] ?? "";
 
 test("every view of the page is public, but cluster data requires the key", async () => {
   const anonymousPage = new ConsolePage(running.port);
@@ -160,7 +165,7 @@ test("an artifact is downloaded as it was stored", async () => {
 test("a followed log and a download end when the permission is revoked", async () => {
   const tokens: Tokens = new Map([["ann", [namespace]]]);
   const clock = new SkippingClock();
-  const team = await consoleForMany(cluster.transport, tokens, { clock });
+  const team = await startSharedConsole(cluster.transport, tokens, { clock });
   onTestFinished(() => team.close());
   const tls = { ca: certificate.cert, servername: "localhost" };
   const ann = new ConsolePage(team.port, tls);

@@ -7,7 +7,7 @@ import { type Kind, kinds } from "#api/crd/kinds.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import type { CustomResourceDefinition } from "#apiserver/crd/types.ts";
-import { refusal, setup } from "#apiserver/testing/setup.ts";
+import { rejectionOf, setup } from "#apiserver/testing/setup.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { type RuleCase, ruleCases } from "./crd-rule-cases.ts";
 
@@ -45,7 +45,7 @@ test.each(Object.entries(ruleCases))("%s", async (_, rule) => {
     await expect(attempt(rule)).resolves.toBeDefined();
     return;
   }
-  const { status } = await refusal(attempt(rule));
+  const { status } = await rejectionOf(attempt(rule));
   expect(status.code).toBe(422);
   const causes = (status.details?.causes ?? [])
     .map(({ field = "", message = "" }) => ({ path: plain(field), message }))

@@ -16,7 +16,7 @@ import { sweepFullStore } from "#runtime/agent/storage/sweeper.ts";
 import { only } from "#stores/streams.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const namespace = "default";
 const hour = 3_600_000;

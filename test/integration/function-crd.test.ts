@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { functions } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
-import { refusal, setup } from "#apiserver/testing/setup.ts";
+import { rejectionOf, setup } from "#apiserver/testing/setup.ts";
 
 const api = setup({ crds: platformCrds() }).client.of(functions);
 const program = {
@@ -28,7 +28,7 @@ test.each<[string, object, object?]>([
   ["spec.replicas", {}, { replicas: 2, autoscaling: { minReplicas: 0, maxReplicas: 3 } }],
   ["spec.autoscaling", {}, { autoscaling: { minReplicas: 4, maxReplicas: 3 } }],
 ])("a Function with a wrong %s is rejected", async (field, replica, spec) => {
-  const { status } = await refusal(create("wrong", replica, spec));
+  const { status } = await rejectionOf(create("wrong", replica, spec));
   expect(status.details?.causes).toMatchObject([{ field }]);
 });
 

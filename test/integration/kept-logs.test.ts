@@ -13,7 +13,7 @@ import { createArtifacts } from "#sdk/artifacts/artifacts.ts";
 import { systemDownloadFiles as files } from "#sdk/artifacts/download-files.ts";
 import { createLogs, fromStart, type LogItem, type RunLogOptions } from "#sdk/logs/logs.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
-import { refusal } from "#test/support/s3/objects.ts";
+import { errorResponse } from "#test/support/s3/objects.ts";
 import { ScriptedS3 } from "#test/support/s3/scripted-server.ts";
 import { bucketSecret, bucketStore, keys } from "#test/support/s3/versitygw.ts";
 import { bashRun, bashRuntime, namespace, TestCluster } from "./support/cluster.ts";
@@ -120,10 +120,10 @@ test.each(["bash", "no-store"])(
 
 test("a Run succeeds only after its artifacts are stored, and reports bucket errors immediately", async () => {
   const script = "echo x > $KRUNTIME_ARTIFACTS_DIR/a";
-  s3.fail("PutObject", refusal(500, "InternalError"), 4);
+  s3.fail("PutObject", errorResponse(500, "InternalError"), 4);
   const { status } = await runToEnd("patient", script);
   expect(s3.objects.get(status?.artifactRefs?.[0]?.location.s3?.key ?? "")?.toString()).toBe("x\n");
-  s3.script = () => refusal(404, "NoSuchBucket");
+  s3.script = () => errorResponse(404, "NoSuchBucket");
   const artifactInputs = (status?.artifactRefs ?? []).map((ref) => ({ ref, path: "a" }));
   for (const run of [await runToEnd("storing", script), await runToEnd("taking", "true", { artifactInputs })]) {
     expect(run.status).toMatchObject({

@@ -9,7 +9,7 @@ import type { Environment } from "#cli/environment.ts";
 import { kinds } from "#cli/kinds/kinds.ts";
 import { Capture } from "#cli/testing/capture.ts";
 import { events, persistentVolumeClaims } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
@@ -136,7 +136,7 @@ const cases: Record<keyof typeof kinds, Case> = {
 };
 
 const exists = async (resource: ResourceType<KubeObject>, name: string) => {
-  const found = await orNothing(cluster.get(resource, name));
+  const found = await ignoreNotFound(cluster.get(resource, name));
   return found !== undefined && found.metadata.deletionTimestamp === undefined;
 };
 
@@ -202,7 +202,7 @@ test("delete does not guess between a Workflow and a WorkflowRun", async () => {
   expect((await krt("delete twin")).err).toContain("twin is a Workflow and a WorkflowRun. Specify workflow/twin or");
   expect(await left()).toEqual([true, true]);
   await output("workflow delete -l test=twin");
-  await expect.poll(() => orNothing(cluster.get(resources.workflowRuns, "twin"))).toBeUndefined();
+  await expect.poll(() => ignoreNotFound(cluster.get(resources.workflowRuns, "twin"))).toBeUndefined();
   expect((await krt("workflow delete twin")).code).toBe(5);
   expect(await left()).toEqual([true, false]);
 });
@@ -210,7 +210,7 @@ test("delete does not guess between a Workflow and a WorkflowRun", async () => {
 test("an archived run can be read and waited for, and delete leaves it in the archive", async () => {
   await output("workflow run template --name old --follow");
   await output("delete wfr old");
-  await expect.poll(() => orNothing(cluster.get(resources.workflowRuns, "old"))).toBeUndefined();
+  await expect.poll(() => ignoreNotFound(cluster.get(resources.workflowRuns, "old"))).toBeUndefined();
   expect(await krt("delete wfr/old")).toMatchObject({ code: 5, err: expect.stringContaining("delete-archived old") });
   expect(await output("wait wfr/old")).toBe("WorkflowRun old ended as Succeeded\n");
   expect(await output("describe wfr/old")).toMatch(/^Jobs:\n.*say/ms);

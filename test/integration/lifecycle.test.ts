@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { KubeObject, New } from "#api/meta.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { namespaces, persistentVolumeClaims, pods, replicaSets } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 
@@ -38,7 +38,7 @@ const started = (name: string) =>
 const step = (name: string, run: string) => ({ name, run });
 
 function untilDeleted<T extends KubeObject>(resource: ResourceType<T>, name: string, where = namespace): Promise<void> {
-  return expect.poll(() => orNothing(cluster.client.of(resource).get({ name, namespace: where }))).toBeUndefined();
+  return expect.poll(() => ignoreNotFound(cluster.client.of(resource).get({ name, namespace: where }))).toBeUndefined();
 }
 
 async function named<T extends KubeObject>(resource: ResourceType<T>, prefix: string): Promise<T[]> {

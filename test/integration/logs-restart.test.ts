@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from "vitest";
 import type { LogItem } from "#api/logs/api.ts";
 import { encodeRecord } from "#api/logs/record.ts";
-import { LogWorld } from "#test/support/log-world.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { LogFixture } from "#test/support/log-fixture.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 let fixture: AgentFixture | undefined;
 afterEach(() => {
@@ -57,7 +57,7 @@ async function printed(when: "before" | "after", kills: readonly number[]) {
 
 /** Reads the log in every way that the log API supports. */
 async function readings(lines: readonly string[]): Promise<Record<string, readonly LogItem[]>> {
-  const logs = new LogWorld();
+  const logs = new LogFixture();
   logs.run("a", logs.on("p", { phase: "Succeeded" }));
   logs.pod("p").print(lines.join(""));
   const all = await (await logs.follow("a", { cursor: "start" })).rest();

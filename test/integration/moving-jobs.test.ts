@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
@@ -45,7 +45,7 @@ test("jobs continue with their files, paths and masks when their Pod is deleted,
   for (const { metadata } of await cluster.pods("bash")) await cluster.client.of(pods).delete(metadata);
   const { items } = await cluster.client.of(persistentWorkspaces).list({ namespace });
   const hasLeft = async ({ metadata }: (typeof items)[number]) => {
-    const current = await orNothing(cluster.get(persistentWorkspaces, metadata.name));
+    const current = await ignoreNotFound(cluster.get(persistentWorkspaces, metadata.name));
     return current?.metadata.uid !== metadata.uid || current.status?.phase === "Lost";
   };
   for (const workspace of items) await expect.poll(() => hasLeft(workspace), { timeout: 60_000 }).toBe(true);

@@ -3,7 +3,7 @@ import { labels } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture, pod } from "./support/agent-world.ts";
+import { AgentFixture, pod } from "./support/agent-fixture.ts";
 
 async function started(): Promise<AgentFixture> {
   const fixture = new AgentFixture();

@@ -12,7 +12,7 @@ import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { sleep } from "#system/ports.ts";
 import { namespace, Pool } from "#test/model/arrangements/pool.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const name = "lab";
 

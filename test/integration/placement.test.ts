@@ -5,7 +5,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { namespaces, type Pod, pods } from "#kube/builtin.ts";
-import { namespace, SchedulerFixture } from "./support/scheduler-world.ts";
+import { namespace, SchedulerFixture } from "./support/scheduler-fixture.ts";
 
 let fixture = new SchedulerFixture();
 afterEach(async () => {

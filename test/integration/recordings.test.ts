@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { platformCrds } from "#apiserver/crds.ts";
 import { createFront } from "#apiserver/http/front.ts";
-import type { HttpAnswer, HttpHandler } from "#apiserver/http/message.ts";
+import type { HttpHandler, HttpResponse } from "#apiserver/http/message.ts";
 import type { Exchange } from "#apiserver/http/recorder.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { clientLibraryModels } from "#apiserver/openapi/model-files.ts";
@@ -25,7 +25,7 @@ function newServer(): HttpHandler {
 const sendable = (contentType: string | undefined) =>
   contentType === "application/vnd.kubernetes.protobuf" ? "application/json" : contentType;
 
-async function send(server: HttpHandler, request: Exchange["request"], bindings: Bindings): Promise<HttpAnswer> {
+async function send(server: HttpHandler, request: Exchange["request"], bindings: Bindings): Promise<HttpResponse> {
   const abortController = new AbortController();
   const response = await server({
     method: request.method,

@@ -4,7 +4,7 @@ import { runtimes } from "#api/resources.ts";
 import type { Fault } from "#apiserver/faults.ts";
 import { references } from "#controllers/runtime-pool/references.ts";
 import type { ReplicaSet } from "#kube/builtin.ts";
-import { namespace, SchedulerFixture } from "./support/scheduler-world.ts";
+import { namespace, SchedulerFixture } from "./support/scheduler-fixture.ts";
 
 let fixture: SchedulerFixture;
 let set: ReplicaSet;

@@ -3,7 +3,7 @@ import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { namespace, SchedulerFixture } from "./support/scheduler-world.ts";
+import { namespace, SchedulerFixture } from "./support/scheduler-fixture.ts";
 
 let fixture = new SchedulerFixture();
 afterEach(async () => {

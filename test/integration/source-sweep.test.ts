@@ -14,7 +14,7 @@ import { runUidOf } from "#stores/location.ts";
 import { receiveUpload } from "#stores/uploads.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const hour = 3_600_000;
 const namespace = "default";

@@ -4,7 +4,7 @@ import { runs } from "#api/resources.ts";
 import { FilesError } from "#files/port.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { sleep } from "#system/ports.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 /** Tests full, unavailable and slow volumes and stores. The Run reports what happened, and nothing else is affected. */
 let fixture: AgentFixture;

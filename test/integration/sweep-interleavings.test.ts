@@ -13,8 +13,8 @@ import { platformCrds } from "#apiserver/crds.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { sweepArtifacts } from "#runtime/agent/artifacts/artifact-sweep.ts";
@@ -132,7 +132,7 @@ class SweepScenario {
   async #attempt(name: string): Promise<boolean> {
     const client = this.client(0.03);
     const store = this.store(0.03);
-    const run = await orNothing(client.of(runs).get({ name, namespace }));
+    const run = await ignoreNotFound(client.of(runs).get({ name, namespace }));
     if (run === undefined || isTerminal(run.status?.phase)) return true;
     const { uid } = run.metadata;
     for (const { ref } of run.spec.artifactInputs ?? []) {
@@ -182,7 +182,7 @@ class SweepScenario {
     const workflowRun = await client.of(workflowRuns).create({ metadata: { name, namespace }, spec: { jobs } });
     const children: string[] = [];
     const exists = async () =>
-      (await orNothing(client.of(workflowRuns).get({ name, namespace })))?.metadata.uid !== undefined;
+      (await ignoreNotFound(client.of(workflowRuns).get({ name, namespace })))?.metadata.uid !== undefined;
     const child = async (title: string, inputs: readonly ArtifactRef[]): Promise<Run | undefined> => {
       children.push(title);
       await client.of(runs).create({
@@ -194,7 +194,7 @@ class SweepScenario {
         },
       });
       await this.agent(title);
-      return orNothing(client.of(runs).get({ name: title, namespace }));
+      return ignoreNotFound(client.of(runs).get({ name: title, namespace }));
     };
     for (let attempt = 1; attempt <= attempts && (await exists()); attempt++) {
       const producer = await child(`${name}-${attempt}-make`, []);
@@ -211,7 +211,7 @@ class SweepScenario {
   /** Records references in the status if the WorkflowRun still exists. */
   async #record(client: Client, name: string, refs: readonly ArtifactRef[]): Promise<boolean> {
     for (;;) {
-      const workflowRun = await orNothing(client.of(workflowRuns).get({ name, namespace }));
+      const workflowRun = await ignoreNotFound(client.of(workflowRuns).get({ name, namespace }));
       if (workflowRun === undefined) return false;
       const artifacts = Object.fromEntries(refs.map((ref) => [ref.name, ref]));
       const status = { phase: "Running" as const, jobs: { build: { phase: "Running" as const, artifacts } } };

@@ -14,7 +14,7 @@ import { systemClock as clock } from "#system/adapters.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { sha256 } from "#util/hash.ts";
 import { frontProxy, requestHeaders } from "../support/extension-server.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 import { bashRuntime, namespace } from "./support/cluster.ts";
 
 const body = JSON.stringify({ digest: `sha256:${sha256("a")}`, sizeBytes: 1, part: { offset: 0, data: btoa("a") } });
@@ -40,7 +40,7 @@ async function start(caller: CallerName) {
       ? connect({ ...tls, host: "127.0.0.1", port: Number(new URL(agent.endpoint.url).port) })
       : Promise.reject(new Error("no route"));
   const routes: Parameters<typeof serveApi>[0]["routes"] = (api) => addUploadRoutes(api, { client, clock, link });
-  const server = await serveApi({ port: 0, pair, requestHeaders, logger, routes, onAnswer() {} });
+  const server = await serveApi({ port: 0, pair, requestHeaders, logger, routes, onResponse() {} });
   onTestFinished(() => server.close().then(() => agent.close()));
   return async (text: string, { cert, key } = frontProxy) => {
     const dispatcher = new Agent({ connect: { ...tls, cert, key } });

@@ -7,7 +7,7 @@ import { receiveUpload, uploadTarget } from "#stores/uploads.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
 import { sha256 } from "#util/hash.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const hour = 3_600_000;
 const namespace = "default";

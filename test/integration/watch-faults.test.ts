@@ -4,10 +4,10 @@ import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { createPersistentWorkspace } from "#controllers/persistent-workspace/index.ts";
 import { controllerReference, type Pod, pods, replicaSets } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 import { ControlPlane } from "./support/control-plane.ts";
 
 const namespace = "default";
@@ -70,7 +70,7 @@ test.each(Object.entries(faults))(
       .of(runs)
       .patch({ name: "endless", namespace }, { spec: { termination: { mode: "Immediate", message: "enough" } } });
     expect(await fixture.untilOver("endless")).toMatchObject({ phase: "Cancelled", attempt: 1 });
-    await fixture.until(async () => (await orNothing(api.get({ name: "ws", namespace }))) === undefined);
+    await fixture.until(async () => (await ignoreNotFound(api.get({ name: "ws", namespace }))) === undefined);
     expect(await fixture.files.stat("/workspace/persistent/ws")).toBeUndefined();
     expect([...fixture.executor.starts.values()]).toEqual([1, 1, 1]);
     await fixture.until(async () => (await fixture.executor.list()).length === 0);

@@ -10,7 +10,7 @@ import { apiVersion } from "#api/labels.ts";
 import { actions, runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { uploadThroughApi } from "#sdk/source/upload.ts";
 import { packSources } from "#sdk/workflows/local-sources.ts";
 import { systemClock } from "#system/adapters.ts";
@@ -51,7 +51,7 @@ async function deploy(name: string, version: string, jobs: Record<string, JobSpe
   const sources = await packSources([{ object, file }]);
   const workflow = await sources.upload(object, { client, namespace, upload });
   const api = client.of(workflows);
-  const stored = await orNothing(api.get({ name, namespace }));
+  const stored = await ignoreNotFound(api.get({ name, namespace }));
   if (stored !== undefined) await api.delete(stored.metadata);
   await api.create(workflow);
   return file;
@@ -157,7 +157,7 @@ test("a run keeps its sources through a deployment and through Retries, also fro
   const api = cluster.client.of(workflowRuns);
   const { metadata } = await cluster.until(workflowRuns, "kept", isArchived, timeout);
   await api.delete(metadata);
-  await expect.poll(() => orNothing(api.get(metadata)), { timeout }).toBeUndefined();
+  await expect.poll(() => ignoreNotFound(api.get(metadata)), { timeout }).toBeUndefined();
   expect((await krt("retry", "kept", "--dry-run")).out).toContain(notice);
   expect((await krt("retry", "kept")).out).toContain(notice);
   expect(await failures("kept", 3)).toEqual({});

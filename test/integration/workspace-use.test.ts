@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { timestamp } from "#util/time.ts";
-import { AgentFixture } from "./support/agent-world.ts";
+import { AgentFixture } from "./support/agent-fixture.ts";
 
 const namespace = "default";
 const hour = 3_600_000;

@@ -18,7 +18,7 @@ import { createRecorder } from "#kube/events.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { createLeaseElection } from "#kube/lease.ts";
 import { pathOf } from "#kube/resource.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import type { Transport } from "#kube/transport.ts";
 import { AccessControl } from "#serving/access/access.ts";
 import { tokenReviews } from "#serving/access/token-review.ts";
@@ -35,7 +35,7 @@ const clock = systemClock;
 
 /** Creates an API server that records its requests. */
 function arrange() {
-  const api = new TinyApi();
+  const api = new FakeApi();
   const usedPermissions = new Set<string>();
   api.before = (request) => void usedPermissions.add(permissionFor(request));
   const transport: Transport = {

@@ -7,14 +7,14 @@ import { namespaces } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { controllerUser } from "#local/identities.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace, resourceOf } from "./cluster.ts";
 import { explainFailure } from "./failure.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { SimArchive } from "./sim-archive.ts";
 import { simulate } from "./simulate.ts";
-import { SimulatedUser } from "./workloads/person.ts";
 import { claimName, createClaim, storeIn } from "./workloads/pools.ts";
-import { namespace, resourceOf } from "./world.ts";
+import { SimulatedUser } from "./workloads/user.ts";
 
 const templates = parse(`
 lint:
@@ -46,11 +46,11 @@ const other = { jobs: { other: { "runs-on": "bash", steps: [{ name: "s", run: "s
 /** The job `test` has failed, and the run and its Workflows have left the cluster. */
 async function archivedFailure(
   workflow = "ci",
-  whileLive?: (simulation: Awaited<ReturnType<typeof calmWorld>>) => Promise<void>,
+  whileLive?: (simulation: Awaited<ReturnType<typeof createFaultFreeSimulation>>) => Promise<void>,
 ) {
   const archive = new SimArchive();
-  const simulation = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
-  const { world: cluster } = simulation;
+  const simulation = await createFaultFreeSimulation({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
+  const { cluster } = simulation;
   await createClaim(new SimulatedUser(cluster, "test"));
   for (const name of Object.keys(templates))
     await cluster.user.of(workflows).create({ metadata: { name, namespace }, spec: templates[name] });
@@ -98,21 +98,21 @@ test("two simultaneous Retries recreate one run, which keeps its successful jobs
   expect(second()).toMatchObject({ reason: "NameCollision", message: expect.stringContaining("another Retry") });
   expect(t.live()?.status).toMatchObject({ phase: "Succeeded", attempt: 2, restoredFrom: { uid: t.uid } });
   expect(t.started).toEqual(["test", "check"]);
-  const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
+  const called = t.cluster.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
   expect(called?.status).toMatchObject({ phase: "Succeeded", jobs: { check: { artifacts: { report: {} } } } });
 });
 
 test("a restored run and its called runs keep the record of their exec commands", async () => {
   const exec = { time: "2026-01-01T00:00:00Z", job: "check", user: "ann", run: "exec-1", command: "vi plan" };
   const recorded = { [annotations.execs]: JSON.stringify([exec]) };
-  using t = await archivedFailure("ci", async ({ world: cluster, elapse }) => {
+  using t = await archivedFailure("ci", async ({ cluster, elapse }) => {
     while (cluster.objects(workflowRuns).length < 2) await elapse(5);
     for (const run of cluster.objects(workflowRuns))
       await cluster.user.of(workflowRuns).patch(run.metadata, { metadata: { annotations: recorded } });
   });
   await t.retry();
   await t.elapse(3000);
-  const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
+  const called = t.cluster.object(workflowRuns, t.live()?.status?.jobs?.call?.workflowRunName ?? "");
   expect([t.live()?.metadata.annotations, called?.metadata.annotations]).toMatchObject([recorded, recorded]);
 });
 
@@ -122,13 +122,13 @@ test("after the sweep, a Retry repeats only the failed job of a call, and a Skip
   const retried = await t.retry({ retry: {} });
   await t.elapse(3000);
   const workflowRef = retried()?.resultingWorkflow ?? expect.unreachable();
-  const called = t.world.object(workflowRuns, t.live()?.status?.jobs?.["item.1"]?.workflowRunName ?? "");
+  const called = t.cluster.object(workflowRuns, t.live()?.status?.jobs?.["item.1"]?.workflowRunName ?? "");
   // The step has an exit code, so it has received the artifact of the kept job.
   expect(called?.status?.jobs?.test).toMatchObject({ attempt: 2, steps: [{ exitCode: 1 }] });
   await t.elapse(30_000);
   expect(t.live()).toBeUndefined();
   const spec = { action: "Skip", workflowRef, skip: { nodeFieldSelector: "name=item.1" } };
-  await t.world.user.of(workflowActions).create({ metadata, spec });
+  await t.cluster.user.of(workflowActions).create({ metadata, spec });
   await t.elapse(3000);
   expect(t.live()?.status).toMatchObject({ phase: "Succeeded", attempt: 3 });
   expect(t.started).toEqual(["test", "report"]);
@@ -194,9 +194,9 @@ test("a rejected Retry creates nothing, and leaves a run with the same name alon
     "NothingToRetry",
     "InvalidInputs",
   ]);
-  expect(t.world.objects(workflowRuns)).toEqual([]);
+  expect(t.cluster.objects(workflowRuns)).toEqual([]);
 
-  await t.world.user.of(workflowRuns).create({ metadata, spec: other });
+  await t.cluster.user.of(workflowRuns).create({ metadata, spec: other });
   await t.elapse(3000);
   const before = t.live();
   const collision = await t.retry();
@@ -220,7 +220,7 @@ test.each([false, true])(
     if (isPending) await t.retry();
     await t.elapse(1000);
     // The webhook admits this user, as the API server admits everybody while the webhook is unavailable.
-    const forged = await createClient(memoryTransport(t.world.api.as(controllerUser), t.world.clock))
+    const forged = await createClient(memoryTransport(t.cluster.api.as(controllerUser), t.cluster.clock))
       .of(workflowRuns)
       .create({ metadata: { ...metadata, annotations: { [annotations.restoredFrom]: t.uid } }, spec: other });
     t.archive.isDown = false;
@@ -234,11 +234,11 @@ test("a crash after every single write still creates one run", async () => {
   using t = await archivedFailure();
   const result = await t.retry();
   let crashes = 0;
-  t.world.addRules({
+  t.cluster.addRules({
     change({ resource }) {
       if (result()?.phase !== "Pending" || !/workflow|controllerrevisions/.test(resource)) return;
       crashes++;
-      for (const proc of t.world.processes) if (proc.kind === "controllers") proc.end();
+      for (const proc of t.cluster.processes) if (proc.kind === "controllers") proc.end();
     },
   });
   await t.elapse(300_000);

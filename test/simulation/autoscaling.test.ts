@@ -3,17 +3,17 @@ import { annotations } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { isMarkedForRemoval, podCheckMs } from "#api/runtimes/retirement.ts";
 import { pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace, resourceOf, type SimulatedCluster } from "./cluster.ts";
 import { explainFailure } from "./failure.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { simulate } from "./simulate.ts";
-import { namespace, resourceOf, type SimulatedCluster } from "./world.ts";
 
 const podStartMs = 3000;
 const fromZero = { autoscaling: { minReplicas: 0, maxReplicas: 10, idleTimeout: "10s" } };
 
 test("a pool grows from zero to its backlog, keeps its busy Pod, and returns to zero", async () => {
-  using simulation = await calmWorld(fromZero, podStartMs);
-  const { world: cluster } = simulation;
+  using simulation = await createFaultFreeSimulation(fromZero, podStartMs);
+  const { cluster } = simulation;
   const sizes = new Set<number | undefined>();
   cluster.addRules({
     change({ resource, object }) {
@@ -40,7 +40,7 @@ test("a pool grows from zero to its backlog, keeps its busy Pod, and returns to 
 });
 
 test("a steady trickle of short Runs is packed onto one Pod, which is never replaced", async () => {
-  using simulation = await calmWorld(fromZero, podStartMs);
+  using simulation = await createFaultFreeSimulation(fromZero, podStartMs);
   for (let n = 0; n < 8; n++) await simulation.submit(2000);
   await simulation.elapse(6000);
   const first = simulation.pods().map(({ metadata }) => metadata.name);
@@ -53,8 +53,8 @@ test("a steady trickle of short Runs is packed onto one Pod, which is never repl
 });
 
 test("a workspace starts a Pod and keeps it, and Runs that wait for that Pod add no Pods", async () => {
-  using simulation = await calmWorld(fromZero, podStartMs);
-  const { user } = simulation.world;
+  using simulation = await createFaultFreeSimulation(fromZero, podStartMs);
+  const { user } = simulation.cluster;
   await user.of(persistentWorkspaces).create({ metadata: { name: "files", namespace }, spec: { runtime: "bash" } });
   for (let n = 0; n < 6; n++) {
     const spec = { runtime: "bash", workspace: { name: "files" }, source: { inline: "sim lasts 4000" } };
@@ -63,35 +63,35 @@ test("a workspace starts a Pod and keeps it, and Runs that wait for that Pod add
   await simulation.elapse(6000);
   expect(simulation.pods()).toHaveLength(1);
   await simulation.elapse(600_000);
-  expect(simulation.world.object(persistentWorkspaces, "files")?.status?.phase).toBe("Bound");
+  expect(simulation.cluster.object(persistentWorkspaces, "files")?.status?.phase).toBe("Bound");
   await user.of(persistentWorkspaces).delete({ name: "files", namespace });
   await simulation.elapse(20_000);
   expect(simulation.pods()).toEqual([]);
 });
 
 test("a failed job's files stay for their TTL on a Pod that stays anyway", async () => {
-  using simulation = await calmWorld(
+  using simulation = await createFaultFreeSimulation(
     { autoscaling: { ...fromZero.autoscaling, minReplicas: 1 } },
     podStartMs,
     undefined,
     120,
   );
   const jobs = { build: { "runs-on": "bash", steps: [{ name: "one", run: "sim exits 1" }] } };
-  await simulation.world.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
+  await simulation.cluster.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
   await simulation.elapse(110_000);
-  expect(simulation.world.objects(persistentWorkspaces)).toMatchObject([{ status: { phase: "Bound" } }]);
+  expect(simulation.cluster.objects(persistentWorkspaces)).toMatchObject([{ status: { phase: "Bound" } }]);
   await simulation.elapse(30_000);
-  expect(simulation.world.objects(persistentWorkspaces)).toEqual([]);
+  expect(simulation.cluster.objects(persistentWorkspaces)).toEqual([]);
 });
 
 test("a workflow starts a Pod, and the workspace of its finished job does not delay the Pod's removal", async () => {
-  using simulation = await calmWorld(fromZero, podStartMs);
+  using simulation = await createFaultFreeSimulation(fromZero, podStartMs);
   const jobs = { build: { "runs-on": "bash", steps: [{ name: "one", run: "sim lasts 1000" }] } };
-  await simulation.world.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
+  await simulation.cluster.user.of(workflowRuns).create({ metadata: { name: "ci", namespace }, spec: { jobs } });
   await simulation.elapse(8000);
-  expect(simulation.world.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
+  expect(simulation.cluster.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
   await simulation.elapse(12_000);
-  expect([simulation.pods(), simulation.world.objects(persistentWorkspaces)]).toEqual([[], []]);
+  expect([simulation.pods(), simulation.cluster.objects(persistentWorkspaces)]).toEqual([[], []]);
 });
 
 /** Starts a workflow whose jobs all run at the same time, for five minutes each. */
@@ -105,41 +105,44 @@ const boundPods = (cluster: SimulatedCluster) =>
   cluster.objects(persistentWorkspaces).flatMap(({ status }) => status?.boundPod ?? []);
 
 test.each([0, 1])("parallel jobs grow a pool of %i Pods, and the new Pods take them", async (minReplicas) => {
-  using simulation = await calmWorld({ autoscaling: { ...fromZero.autoscaling, minReplicas } }, podStartMs);
+  using simulation = await createFaultFreeSimulation(
+    { autoscaling: { ...fromZero.autoscaling, minReplicas } },
+    podStartMs,
+  );
   await simulation.elapse(5000);
   const before = simulation.pods().map(({ metadata }) => metadata.name);
-  await startJobs(simulation.world, 12);
+  await startJobs(simulation.cluster, 12);
   await simulation.elapse(2000);
   expect(simulation.pods()).toHaveLength(6);
   // Jobs that fit on a ready Pod do not wait.
-  expect(boundPods(simulation.world)).toEqual([...before, ...before]);
+  expect(boundPods(simulation.cluster)).toEqual([...before, ...before]);
   await simulation.elapse(5000);
-  expect(boundPods(simulation.world)).toHaveLength(12);
-  expect(new Set(boundPods(simulation.world)).size).toBe(6);
+  expect(boundPods(simulation.cluster)).toHaveLength(12);
+  expect(new Set(boundPods(simulation.cluster)).size).toBe(6);
 });
 
 test("jobs beyond the maximum wait without a Pod", async () => {
-  using simulation = await calmWorld({ autoscaling: { minReplicas: 1, maxReplicas: 1 } }, podStartMs);
-  await startJobs(simulation.world, 5);
+  using simulation = await createFaultFreeSimulation({ autoscaling: { minReplicas: 1, maxReplicas: 1 } }, podStartMs);
+  await startJobs(simulation.cluster, 5);
   await simulation.elapse(5000);
-  expect(boundPods(simulation.world)).toHaveLength(2);
+  expect(boundPods(simulation.cluster)).toHaveLength(2);
   await simulation.elapse(910_000);
-  expect(simulation.world.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
+  expect(simulation.cluster.object(workflowRuns, "ci")?.status?.phase).toBe("Succeeded");
 });
 
 test("waiting jobs take Pods that are slow to start", async () => {
-  using simulation = await calmWorld({ autoscaling: { minReplicas: 1, maxReplicas: 10 } }, 200_000);
+  using simulation = await createFaultFreeSimulation({ autoscaling: { minReplicas: 1, maxReplicas: 10 } }, 200_000);
   await simulation.elapse(205_000);
-  await startJobs(simulation.world, 5);
+  await startJobs(simulation.cluster, 5);
   await simulation.elapse(205_000);
-  expect(boundPods(simulation.world)).toHaveLength(5);
-  expect(new Set(boundPods(simulation.world)).size).toBe(3);
+  expect(boundPods(simulation.cluster)).toHaveLength(5);
+  expect(new Set(boundPods(simulation.cluster)).size).toBe(3);
 });
 
 test("a Run that is assigned to a Pod during its removal runs once, on another Pod", async () => {
   const capacity = { resources: { runs: 1 } };
-  using simulation = await calmWorld({ ...fromZero, capacity, drain: { timeout: "5s" } }, podStartMs);
-  const { world: cluster } = simulation;
+  using simulation = await createFaultFreeSimulation({ ...fromZero, capacity, drain: { timeout: "5s" } }, podStartMs);
+  const { cluster } = simulation;
   // A pool with no other Pod would remove the mark at once, possibly before the agent has read it.
   await simulation.submit(200_000);
   await simulation.submit(10);
@@ -164,16 +167,16 @@ test("a Run that is assigned to a Pod during its removal runs once, on another P
 });
 
 test("a Run that is too large adds no Pod, and reports that it can never fit", async () => {
-  using simulation = await calmWorld(fromZero, podStartMs);
+  using simulation = await createFaultFreeSimulation(fromZero, podStartMs);
   const spec = { runtime: "bash", source: { inline: "sim lasts 1" }, resources: { requests: { gpu: 1 } } };
-  await simulation.world.user.of(runs).create({ metadata: { name: "large", namespace }, spec });
+  await simulation.cluster.user.of(runs).create({ metadata: { name: "large", namespace }, spec });
   await simulation.elapse(10_000);
   expect(simulation.pods()).toEqual([]);
-  expect(simulation.world.object(runs, "large")?.status?.message).toContain("can never fit");
+  expect(simulation.cluster.object(runs, "large")?.status?.message).toContain("can never fit");
 });
 
 test("a Pod of a fixed pool blocks eviction only while it has work", async () => {
-  using simulation = await calmWorld({ replicas: 1 }, podStartMs);
+  using simulation = await createFaultFreeSimulation({ replicas: 1 }, podStartMs);
   const marks = () =>
     [annotations.safeToEvict, annotations.doNotDisrupt].map((key) => simulation.pods()[0]?.metadata.annotations?.[key]);
   await simulation.elapse(40_000);
@@ -190,7 +193,7 @@ test("a Pod of a fixed pool blocks eviction only while it has work", async () =>
 test("eviction annotations in the Runtime's template are left alone", async () => {
   const metadata = { annotations: { [annotations.safeToEvict]: "false", [annotations.doNotDisrupt]: "true" } };
   const template = { metadata, spec: { containers: [{ name: "runtime", image: "bash:5" }] } };
-  using simulation = await calmWorld({ template }, podStartMs);
+  using simulation = await createFaultFreeSimulation({ template }, podStartMs);
   await simulation.elapse(60_000);
   expect(simulation.pods()[0]?.metadata.annotations).toMatchObject(metadata.annotations);
 });

@@ -6,14 +6,14 @@ import type { Client } from "#kube/resource.ts";
 import { createNode } from "#local/node/node.ts";
 import { PodLogs } from "#local/node/pod-logs.ts";
 import { createReplicaSetController } from "#local/replicaset/index.ts";
+import type { SimulatedCluster } from "./cluster.ts";
 import type { Defect } from "./defects.ts";
-import type { SimulatedProcess } from "./life.ts";
 import type { Nodes } from "./nodes.ts";
 import { nodeMachine } from "./pod.ts";
+import type { SimulatedProcess } from "./process.ts";
 import { retentionSeconds } from "./rules/retention.ts";
 import { clusterRetentionSeconds } from "./sim-archive.ts";
 import { layout, type SimNode } from "./sim-node.ts";
-import type { SimulatedCluster } from "./world.ts";
 
 export const componentNames = ["scheduler", "controllers", "replicaSets", "node"] as const;
 export type ComponentName = (typeof componentNames)[number];

@@ -17,7 +17,7 @@ async function setNode(simulation: Simulation, placement: cordon.Placement) {
   const node = vi.spyOn(cordon, "placementOf");
   node.mockImplementation(({ metadata }) => (metadata.uid === pod.metadata.uid ? placement : "open"));
   onTestFinished(() => node.mockRestore());
-  await simulation.world.user.of(pods).patch(pod.metadata, { metadata: { annotations: { node: placement } } });
+  await simulation.cluster.user.of(pods).patch(pod.metadata, { metadata: { annotations: { node: placement } } });
   await simulation.elapse(1000);
   return pod;
 }
@@ -63,7 +63,7 @@ test("a job without a destination keeps the store running, and is saved when its
   await simulation.elapse(10_000);
   expect(simulation.workspace()?.status?.save).toBeUndefined();
   await (await simulation.store.open(`${metadata.uid}.pending`)).close();
-  await simulation.world.user.of(pods).delete(metadata);
+  await simulation.cluster.user.of(pods).delete(metadata);
   await simulation.until(() => simulation.job()?.savedFiles);
   await simulation.act("Resume");
   await simulation.expectToContinue();

@@ -1,9 +1,9 @@
 import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { isNotFound } from "#kube/transport.ts";
+import { namespace, type SimulatedCluster } from "./cluster.ts";
 import { meanBetweenMs, type TimedFault } from "./faults.ts";
 import type { SimNode } from "./sim-node.ts";
-import { namespace, type SimulatedCluster } from "./world.ts";
 
 /** Injects periodic faults, in addition to the faults of individual requests and events. */
 export class Disturbances {

@@ -1,5 +1,5 @@
 import type { Fault, FaultRequest, WatchEventFault, WatchInfo } from "#apiserver/index.ts";
-import { RandomStream } from "./dice.ts";
+import { RandomStream } from "./random-stream.ts";
 
 /** All faults in a simulation. Each can be disabled. */
 export const faultKinds = [

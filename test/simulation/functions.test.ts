@@ -7,13 +7,13 @@ import { replicaName } from "#api/names.ts";
 import { functions, runs, runtimes } from "#api/resources.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { controllerRevisions, pods } from "#kube/builtin.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace } from "./cluster.ts";
 import { explainFailure } from "./failure.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { permissionMismatches } from "./permissions.ts";
 import { functionRules, replicasOf } from "./rules/functions.ts";
 import { simulate } from "./simulate.ts";
 import { reportCalls, templateOf } from "./workloads/functions.ts";
-import { namespace } from "./world.ts";
 
 const ref = { name: "greet", namespace };
 const working = (version: string) => templateOf("bash", version, 1000);
@@ -22,8 +22,8 @@ const versionOf = ({ spec }: Run) => /^# (.*)/.exec(spec.source?.inline ?? "")?.
 
 /** Deploys version `one` on a Runtime with two Pods of two slots, and waits until it is ready. */
 async function deployed(spec: Partial<FunctionSpec> = { replicas: 2 }, runtime: Partial<RuntimeSpec> = {}) {
-  const simulation = await calmWorld({ replicas: 2, ...runtime }, 2000);
-  const { world: cluster } = simulation;
+  const simulation = await createFaultFreeSimulation({ replicas: 2, ...runtime }, 2000);
+  const { cluster } = simulation;
   cluster.addRules(functionRules(cluster, cluster.report));
   await simulation.elapse(5000);
   const owner = await cluster.user.of(functions).create({ metadata: ref, spec: { template: working("one"), ...spec } });
@@ -79,11 +79,11 @@ test("a broken revision backs off and reports its cause, while the old revision 
   expect(fn.condition("Degraded")).toMatchObject({ status: "True", message: expect.stringContaining("exit code 2") });
   const failure = fn.status()?.revisions?.at(-1)?.failure;
   expect(failure?.count).toBeLessThan(12);
-  expect(replicasOf(fn.world, fn.owner).filter(({ status }) => status?.phase === "Failed")).toMatchObject([
+  expect(replicasOf(fn.cluster, fn.owner).filter(({ status }) => status?.phase === "Failed")).toMatchObject([
     { metadata: { name: failure?.run } },
   ]);
 
-  await fn.world.user.of(runs).delete({ name: fn.ready()[0]?.metadata.name ?? "", namespace });
+  await fn.cluster.user.of(runs).delete({ name: fn.ready()[0]?.metadata.name ?? "", namespace });
   await fn.elapse(3000);
   expect(fn.versions()).toEqual(["one", "one"]);
 });
@@ -91,20 +91,20 @@ test("a broken revision backs off and reports its cause, while the old revision 
 test("the Run that a failure names outlives later failures, so that a client can still read its log", async () => {
   using fn = await deployed();
   const named = new Set<string>();
-  fn.world.addRules({ change: () => void named.add(fn.status()?.revisions?.at(-1)?.failure?.run ?? "") });
+  fn.cluster.addRules({ change: () => void named.add(fn.status()?.revisions?.at(-1)?.failure?.run ?? "") });
   await fn.change({ template: broken });
   await fn.elapse(8000);
   named.delete("");
   expect(named.size).toBeGreaterThan(1);
-  expect([...named].filter((name) => fn.world.object(runs, name) === undefined)).toEqual([]);
+  expect([...named].filter((name) => fn.cluster.object(runs, name) === undefined)).toEqual([]);
 });
 
 test("a rollback from a failed rollout keeps the replicas that are serving", async () => {
   using fn = await deployed();
   await fn.change({ template: broken });
   await fn.elapse(3000);
-  const target = rollbackTarget(await fn.world.user.of(functions).get(ref));
-  await fn.change({ template: fn.world.object(controllerRevisions, target?.name ?? "")?.data });
+  const target = rollbackTarget(await fn.cluster.user.of(functions).get(ref));
+  await fn.change({ template: fn.cluster.object(controllerRevisions, target?.name ?? "")?.data });
   await fn.elapse(1000);
   expect(fn.status()).toMatchObject({ phase: "Deployed", revision: 3, deployedRevision: 3 });
   expect(fn.counts).toEqual([2]);
@@ -117,15 +117,15 @@ test("old revisions and finished replicas are deleted", async () => {
     await fn.elapse(5000);
   }
   expect(fn.status()?.revisions?.map(({ number }) => number)).toEqual([3, 4]);
-  expect(fn.world.objects(controllerRevisions)).toHaveLength(2);
-  expect(fn.world.objects(runs)).toHaveLength(2 + 3);
+  expect(fn.cluster.objects(controllerRevisions)).toHaveLength(2);
+  expect(fn.cluster.objects(runs)).toHaveLength(2 + 3);
 });
 
 test("a change to the Runtime moves the replicas before their Pods are deleted", async () => {
   using fn = await deployed();
   const before = fn.podNames();
   const template = { spec: { containers: [{ name: "runtime", image: "bash:6" }] } };
-  await fn.world.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { template } });
+  await fn.cluster.user.of(runtimes).patch({ name: "bash", namespace }, { spec: { template } });
   await fn.elapse(30_000);
   expect([...fn.podNames()].filter((name) => !before.has(name))).toHaveLength(2);
   expect(fn.pods()).toHaveLength(2);
@@ -137,7 +137,7 @@ test.each([
   ["is lost", { gracePeriodSeconds: 0 }, 1],
 ])("when a Pod %s, its replica is replaced, and the replicas spread out again", async (_, options, fewest) => {
   using fn = await deployed();
-  await fn.world.user.of(pods).delete({ name: [...fn.podNames()][0] ?? "", namespace }, options);
+  await fn.cluster.user.of(pods).delete({ name: [...fn.podNames()][0] ?? "", namespace }, options);
   await fn.elapse(60_000);
   expect([fn.ready().length, fn.podNames().size]).toEqual([2, 2]);
   expect(Math.min(...fn.counts)).toBeGreaterThanOrEqual(fewest);
@@ -180,7 +180,7 @@ test("the only replica keeps serving if its slot is too small for the new revisi
   using fn = await deployed({ replicas: 1 }, { replicas: 1, capacity: { resources: { runs: 1 } } });
   await fn.change({ template: { spec: { resources: { requests: { runs: 2 } } } } });
   await fn.elapse(20_000);
-  await fn.world.user
+  await fn.cluster.user
     .of(functions)
     .create({ metadata: { name: "other", namespace }, spec: { template: working("a") } });
   await fn.change({ template: { spec: { ...working("two").spec, resources: null } } });
@@ -233,7 +233,7 @@ test("failed revisions do not push working revisions out of the history", async 
 test("a revision that was never loaded does not replace the deployed one while the Function is scaled to zero", async () => {
   using fn = await deployed();
   const scale = (replicas: number) =>
-    fn.world.user.of(functions).patch(ref, { spec: { replicas } }, { subresource: "scale" });
+    fn.cluster.user.of(functions).patch(ref, { spec: { replicas } }, { subresource: "scale" });
   await scale(0);
   await fn.change({ template: broken });
   await fn.elapse(5000);
@@ -246,7 +246,7 @@ test("a revision that was never loaded does not replace the deployed one while t
 test("a replica whose name is taken is reported and skipped, and its failure is later forgotten", async () => {
   using fn = await deployed({ replicas: 1 });
   const metadata = { name: replicaName(fn.owner.metadata, 2), namespace };
-  await fn.world.user.of(runs).create({ metadata, spec: { runtime: "bash", source: { inline: "sim lasts 1" } } });
+  await fn.cluster.user.of(runs).create({ metadata, spec: { runtime: "bash", source: { inline: "sim lasts 1" } } });
   await fn.change({ replicas: 2 });
   await fn.elapse(500);
   expect(fn.condition("Degraded")).toMatchObject({
@@ -260,10 +260,10 @@ test("a replica whose name is taken is reported and skipped, and its failure is 
 test("deleting a Function drains its replicas first, and leaves nothing behind", async () => {
   using fn = await deployed();
   const uids = fn.ready().map(({ metadata }) => metadata.uid);
-  await fn.world.user.of(functions).delete(ref);
+  await fn.cluster.user.of(functions).delete(ref);
   await fn.elapse(10_000);
-  expect(uids.map((uid) => fn.world.runOf(uid)?.status?.phase)).toEqual(["Succeeded", "Succeeded"]);
-  expect([fn.status(), fn.world.objects(runs), fn.world.objects(controllerRevisions)]).toEqual([undefined, [], []]);
+  expect(uids.map((uid) => fn.cluster.runOf(uid)?.status?.phase)).toEqual(["Succeeded", "Succeeded"]);
+  expect([fn.status(), fn.cluster.objects(runs), fn.cluster.objects(controllerRevisions)]).toEqual([undefined, [], []]);
 });
 
 test.each([1, 2])("seed %i satisfies all rules with Functions and faults", async (seed) => {

@@ -4,13 +4,13 @@ import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.t
 import { requestIn } from "#workflows/github/runner/launch.ts";
 import type { JsonObject } from "#workflows/runner-protocol.ts";
 import { importGithub } from "#workflows/testing/github.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace, resourceOf } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { SimArchive } from "./sim-archive.ts";
-import { namespace, resourceOf } from "./world.ts";
 
 test("a Retry from the archive keeps the ID, the number and the commit of a GitHub run", async () => {
-  using simulation = await calmWorld({ replicas: 1 }, 100, new SimArchive());
-  const { world: cluster } = simulation;
+  using simulation = await createFaultFreeSimulation({ replicas: 1 }, 100, new SimArchive());
+  const { cluster } = simulation;
   const contexts: JsonObject[] = [];
   cluster.addRules({
     change({ type, resource, object }) {

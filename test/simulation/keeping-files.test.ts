@@ -4,8 +4,8 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { saves } from "#cli/doctor/saves.ts";
 import { StoreRefusedError } from "#stores/port.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
+import { namespace } from "./cluster.ts";
 import { createSavingSimulation, gate, minute, read, write } from "./saving-cluster.ts";
-import { namespace } from "./world.ts";
 
 const long = { name: "long", run: "sim hangs-until 2" };
 const retried = { ...long, retry: { attempts: 2 } };
@@ -15,7 +15,7 @@ const gib = 1024 ** 3;
 type Simulation = Awaited<ReturnType<typeof createSavingSimulation>>;
 
 /** Starts a Run that outlasts any drain, in a Retain workspace with the same name. */
-async function startBusy({ world: cluster, until }: Simulation, name: string): Promise<void> {
+async function startBusy({ cluster, until }: Simulation, name: string): Promise<void> {
   const metadata = { name, namespace };
   await cluster.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash", cleanupPolicy: "Retain" } });
   await cluster.user
@@ -24,10 +24,10 @@ async function startBusy({ world: cluster, until }: Simulation, name: string): P
   await until(() => cluster.object(runs, name)?.status?.phase === "Running");
 }
 
-const isSaved = ({ world: cluster }: Simulation, name: string): boolean =>
+const isSaved = ({ cluster }: Simulation, name: string): boolean =>
   cluster.object(persistentWorkspaces, name)?.status?.save?.archive !== undefined;
 
-async function doctorFindings({ world: cluster }: Simulation): Promise<string[]> {
+async function doctorFindings({ cluster }: Simulation): Promise<string[]> {
   const { user: client, clock } = cluster;
   const findings = await saves({ client, clock, random: seededRandom(1), namespace, only: namespace, version: "" });
   return findings.map(({ text }) => text);
@@ -42,7 +42,7 @@ test.each([
   await simulation.until(() => simulation.started.includes("long"));
   await simulation.deletePods();
   await simulation.elapse(19_000);
-  expect(simulation.world.objects(runs).map(({ status }) => status?.phase)).toContain("Running");
+  expect(simulation.cluster.objects(runs).map(({ status }) => status?.phase)).toContain("Running");
   expect(await simulation.ended()).toMatchObject({
     phase,
     attempt: 1,
@@ -77,8 +77,8 @@ test("busy workspaces are saved in the order of their sizes, and other Runs get 
     saved.push(names.filter((name) => isSaved(simulation, name)));
   }
   expect(saved).toEqual([[], ["large"], ["large", "medium"], names]);
-  expect(simulation.world.object(runs, "large")?.status?.reason).toBe("PodDeleted");
-  expect(simulation.world.object(runs, "run-1")?.status?.phase).toBe("Succeeded");
+  expect(simulation.cluster.object(runs, "large")?.status?.reason).toBe("PodDeleted");
+  expect(simulation.cluster.object(runs, "run-1")?.status?.phase).toBe("Succeeded");
 });
 
 test("a step whose workspace is too large to save gets the whole drain", async () => {
@@ -96,8 +96,8 @@ test("a task is stopped at the drain timeout while the agent waits for the contr
   await simulation.elapse(1000);
   await simulation.deletePods();
   await simulation.elapse(10_000);
-  expect(simulation.world.object(persistentWorkspaces, "data")?.status?.save).toBeUndefined();
-  expect(simulation.world.object(runs, "data")?.status).toMatchObject({ phase: "Failed", reason: "PodDeleted" });
+  expect(simulation.cluster.object(persistentWorkspaces, "data")?.status?.save).toBeUndefined();
+  expect(simulation.cluster.object(runs, "data")?.status).toMatchObject({ phase: "Failed", reason: "PodDeleted" });
 });
 
 test.each(["save", "restore"])("a %s that the store rejects is reported and retried", async (transfer) => {
@@ -120,13 +120,13 @@ test.each(["save", "restore"])("a %s that the store rejects is reported and retr
 
 test("a Runtime names its saved jobs and workspaces for as long as they need its store", async () => {
   using simulation = await createSavingSimulation({ drain: { timeout: "5s" } });
-  const savedWork = () => simulation.world.object(runtimes, "bash")?.status?.savedWork;
+  const savedWork = () => simulation.cluster.object(runtimes, "bash")?.status?.savedWork;
   await simulation.start([write, gate, read]);
   await startBusy(simulation, "data");
   await simulation.deletePods();
   await simulation.elapse(10_000);
   expect(savedWork()).toEqual({ count: 2, names: ["job ci/build", "workspace data"] });
-  await simulation.world.user.of(persistentWorkspaces).delete({ name: "data", namespace });
+  await simulation.cluster.user.of(persistentWorkspaces).delete({ name: "data", namespace });
   await simulation.act("Resume");
   expect(await simulation.ended()).toMatchObject({ phase: "Succeeded" });
   expect(savedWork()).toBeUndefined();
@@ -136,11 +136,11 @@ test("a Runtime does not name a saved job that has succeeded without needing its
   using simulation = await createSavingSimulation();
   await simulation.start([write, gate]);
   await simulation.deletePods();
-  await simulation.until(() => simulation.world.object(runtimes, "bash")?.status?.savedWork);
+  await simulation.until(() => simulation.cluster.object(runtimes, "bash")?.status?.savedWork);
   await simulation.act("Resume");
   expect(await simulation.ended()).toMatchObject({ phase: "Succeeded" });
   await simulation.elapse(10_000);
-  expect(simulation.world.object(runtimes, "bash")?.status?.savedWork).toBeUndefined();
+  expect(simulation.cluster.object(runtimes, "bash")?.status?.savedWork).toBeUndefined();
 });
 
 test("a Runtime does not name a job that has succeeded on a terminating Pod", async () => {
@@ -150,7 +150,7 @@ test("a Runtime does not name a job that has succeeded on a terminating Pod", as
   expect(await simulation.ended()).toMatchObject({ phase: "Succeeded" });
   await simulation.elapse(10_000);
   expect(simulation.workspace()?.status?.save?.archive).toBeDefined();
-  expect(simulation.world.object(runtimes, "bash")?.status?.savedWork).toBeUndefined();
+  expect(simulation.cluster.object(runtimes, "bash")?.status?.savedWork).toBeUndefined();
 });
 
 test.each([true, false])("a deleted Runtime follows saveWorkspaces: %s, also after a crash", async (saveWorkspaces) => {
@@ -158,8 +158,8 @@ test.each([true, false])("a deleted Runtime follows saveWorkspaces: %s, also aft
   await startBusy(simulation, "data");
   await simulation.change({ saveWorkspaces });
   await simulation.elapse(1000);
-  for (const proc of [...simulation.world.processes]) if (proc.kind === "controllers") proc.end();
-  await simulation.world.user.of(runtimes).delete({ name: "bash", namespace });
+  for (const proc of [...simulation.cluster.processes]) if (proc.kind === "controllers") proc.end();
+  await simulation.cluster.user.of(runtimes).delete({ name: "bash", namespace });
   await simulation.elapse(minute);
   expect([simulation.pods(), isSaved(simulation, "data")]).toEqual([[], saveWorkspaces]);
 });

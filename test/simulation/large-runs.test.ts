@@ -4,18 +4,18 @@ import { labels } from "#api/labels.ts";
 import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace, resourceOf } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { SimArchive } from "./sim-archive.ts";
-import { SimulatedUser } from "./workloads/person.ts";
 import { claimName, createClaim, storeIn } from "./workloads/pools.ts";
-import { namespace, resourceOf } from "./world.ts";
+import { SimulatedUser } from "./workloads/user.ts";
 
 const metadata = { name: "large", namespace };
 const jobs = oversizedJobs('sim output n "${{ matrix.n }}"\nsim artifact part-"${{ matrix.n }}"', "sim exits");
 
 async function largeRun(archive?: SimArchive) {
-  const simulation = await calmWorld({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
-  const { world: cluster } = simulation;
+  const simulation = await createFaultFreeSimulation({ replicas: 1, artifactStore: storeIn(claimName) }, 100, archive);
+  const { cluster } = simulation;
   await createClaim(new SimulatedUser(cluster, "test"));
   const started: (string | undefined)[] = [];
   cluster.addRules({
@@ -48,7 +48,7 @@ async function largeRun(archive?: SimArchive) {
 test("crashes between a page, the status and its effects lose nothing and repeat nothing", async () => {
   using t = await largeRun();
   const writes = { pages: 0, statuses: 0 };
-  t.world.addRules({
+  t.cluster.addRules({
     change({ type, resource }) {
       if (type === "ADDED" && resource === resourceOf(controllerRevisions) && ++writes.pages % 3 === 1) t.crash();
       if (resource === resourceOf(workflowRuns) && ++writes.statuses % 7 === 0) t.crash();
@@ -62,7 +62,7 @@ test("crashes between a page, the status and its effects lose nothing and repeat
   expect(t.stored()?.jobs?.["build.0"]).toBeUndefined();
 
   // Only the pages refer to the artifacts now. The sweep removes the artifact of the failed attempt.
-  for (const run of t.world.objects(runs)) await t.world.user.of(runs).delete(run.metadata);
+  for (const run of t.cluster.objects(runs)) await t.cluster.user.of(runs).delete(run.metadata);
   await t.elapse(140_000);
   expect(await t.entries()).toBe(24);
 
@@ -74,9 +74,9 @@ test("crashes between a page, the status and its effects lose nothing and repeat
     "build.3": { attempt: 2, steps: { length: 128 } },
     publish: { outputs: { last: "23" } },
   });
-  await t.world.user.of(workflowRuns).delete(metadata);
+  await t.cluster.user.of(workflowRuns).delete(metadata);
   await t.elapse(140_000);
-  expect([t.world.objects(controllerRevisions), await t.entries()]).toEqual([[], 0]);
+  expect([t.cluster.objects(controllerRevisions), await t.entries()]).toEqual([[], 0]);
 });
 
 test("a large run is archived completely, and can be retried from the archive", async () => {
@@ -93,20 +93,20 @@ test("a large run is archived completely, and can be retried from the archive", 
 
 test("a run whose page was deleted starts nothing, and does not hold up other runs", async () => {
   using t = await largeRun();
-  t.world.addRules({
+  t.cluster.addRules({
     change({ resource }) {
       const name = resource === resourceOf(workflowRuns) && t.stored()?.jobDetails?.pages[0];
-      if (!name || t.world.object(controllerRevisions, name) === undefined) return;
+      if (!name || t.cluster.object(controllerRevisions, name) === undefined) return;
       t.crash();
-      void t.world.user.of(controllerRevisions).delete({ name, namespace });
+      void t.cluster.user.of(controllerRevisions).delete({ name, namespace });
     },
   });
   await t.until(() => Boolean(t.stored()?.jobDetails?.pages.length));
   const before = t.stored();
   const count = t.started.length;
   const spec = { jobs: { small: { "runs-on": "bash", steps: [{ run: "sim exits 0" }] } } };
-  await t.world.user.of(workflowRuns).create({ metadata: { name: "small", namespace }, spec });
-  await t.until(() => t.world.object(workflowRuns, "small")?.status?.phase === "Succeeded");
+  await t.cluster.user.of(workflowRuns).create({ metadata: { name: "small", namespace }, spec });
+  await t.until(() => t.cluster.object(workflowRuns, "small")?.status?.phase === "Succeeded");
   expect(t.started.slice(count)).toEqual(["small"]);
   expect(t.stored()).toMatchObject({ phase: "Running", jobDetails: before?.jobDetails });
 });

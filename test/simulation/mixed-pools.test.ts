@@ -8,9 +8,9 @@ import { batches, persistentWorkspaces, runs, runtimes } from "#api/resources.ts
 import { conditionOf, persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { timestamp } from "#util/time.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { storeIn } from "./workloads/pools.ts";
-import { namespace } from "./world.ts";
 
 const podStartMs = 10_000;
 const completions = 40;
@@ -18,14 +18,14 @@ const metadata = { name: "work", namespace };
 
 /** Starts a Runtime, and the claims `a` and `b`. */
 async function pool(spec: Partial<RuntimeSpec>) {
-  const simulation = await calmWorld(spec, podStartMs);
-  const { user } = simulation.world;
+  const simulation = await createFaultFreeSimulation(spec, podStartMs);
+  const { user } = simulation.cluster;
   for (const name of ["a", "b"]) {
     const claim = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
     await user.of(persistentVolumeClaims).create({ metadata: { name, namespace }, spec: claim });
   }
   await simulation.elapse(2 * podStartMs);
-  const status = () => simulation.world.object(batches, metadata.name)?.status;
+  const status = () => simulation.cluster.object(batches, metadata.name)?.status;
   return {
     ...simulation,
     status,
@@ -61,7 +61,7 @@ test.each([
     succeeded: 0,
     message: expect.stringContaining("1 without the artifact store"),
   });
-  expect(mixed.world.runOf(run.metadata.uid)?.status?.phase).toBe("Succeeded");
+  expect(mixed.cluster.runOf(run.metadata.uid)?.status?.phase).toBe("Succeeded");
   await mixed.elapse(40_000);
   expect([mixed.status()?.phase, mixed.kept()?.status]).toEqual(["Succeeded", "True"]);
   expect(await mixed.resultsIn("b")).toHaveLength(completions);
@@ -79,14 +79,14 @@ test.each<[string, Partial<RunSpec>]>([
 ])("a Run with %s waits for a Pod with the store", async (_, spec) => {
   using mixed = await pool({});
   await mixed.change({ artifactStore: storeIn("a") });
-  await mixed.world.user.of(runs).create({ metadata, spec: { runtime: "bash", ...spec } });
+  await mixed.cluster.user.of(runs).create({ metadata, spec: { runtime: "bash", ...spec } });
   await mixed.elapse(podStartMs - 1000);
-  expect(mixed.world.object(runs, metadata.name)?.status?.message).toContain("1 without the artifact store");
+  expect(mixed.cluster.object(runs, metadata.name)?.status?.message).toContain("1 without the artifact store");
 });
 
 test("the Pods of an earlier release get only the Runs that they support", async () => {
   using mixed = await pool({ artifactStore: storeIn("a") });
-  const { user } = mixed.world;
+  const { user } = mixed.cluster;
   const old = mixed.pods()[0]?.metadata ?? expect.unreachable();
   await user.of(pods).patch(old, { metadata: { annotations: { [annotations.agentVersion]: "2" } } });
   await mixed.elapse(100);
@@ -94,7 +94,7 @@ test("the Pods of an earlier release get only the Runs that they support", async
   const run = await mixed.submit(10);
   await mixed.elapse(10_000);
   expect(mixed.status()).toMatchObject({ succeeded: 0, message: expect.stringContaining("release that is too old") });
-  expect(mixed.world.runOf(run.metadata.uid)?.status?.phase).toBe("Succeeded");
+  expect(mixed.cluster.runOf(run.metadata.uid)?.status?.phase).toBe("Succeeded");
   await user.of(pods).delete(old);
   await mixed.elapse(50_000);
   expect(await mixed.resultsIn("a")).toHaveLength(completions);
@@ -131,7 +131,7 @@ test.each([
   expect(mixed.status()).toMatchObject({ phase: "Failed", reason: "ResultStoreChanged" });
   expect(mixed.kept()).toMatchObject({ status: "False", message: expect.stringContaining("in claim a") });
   await mixed.change({ artifactStore: storeIn("a") });
-  await mixed.world.user.of(batches).patch(metadata, { spec: { attempts: 2 } });
+  await mixed.cluster.user.of(batches).patch(metadata, { spec: { attempts: 2 } });
   await mixed.elapse(50_000);
   expect([mixed.status()?.phase, mixed.kept()?.status]).toEqual(["Succeeded", "True"]);
   expect(await mixed.resultsIn("a")).toHaveLength(completions);
@@ -146,15 +146,15 @@ test.each([
   const [old] = mixed.pods();
   await mixed.change(change);
   await mixed.elapse(100);
-  await mixed.world.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash" } });
+  await mixed.cluster.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash" } });
   await mixed.elapse(125_000);
-  const { phase, boundPodUID } = mixed.world.object(persistentWorkspaces, metadata.name)?.status ?? {};
+  const { phase, boundPodUID } = mixed.cluster.object(persistentWorkspaces, metadata.name)?.status ?? {};
   expect([phase, boundPodUID === old?.metadata.uid]).toEqual(["Bound", isOld]);
 });
 
 test("the temporary Pod that reads the store is replaced when the store changes", async () => {
   using mixed = await pool({ replicas: 0, artifactStore: storeIn("misspelled") });
-  await mixed.change({}, { annotations: { [annotations.readUntil]: timestamp(mixed.world.clock.now() + 600_000) } });
+  await mixed.change({}, { annotations: { [annotations.readUntil]: timestamp(mixed.cluster.clock.now() + 600_000) } });
   await mixed.elapse(1000);
   await mixed.change({ artifactStore: storeIn("b") });
   await mixed.elapse(5000);

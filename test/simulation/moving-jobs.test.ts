@@ -8,9 +8,9 @@ import { pendingRestore, pendingSave } from "#api/workspaces/save.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { only } from "#stores/streams.ts";
 import { oversizedJobs } from "#test/support/large-workflows.ts";
+import { namespace } from "./cluster.ts";
 import { createSavingSimulation, gate, minute, read, write } from "./saving-cluster.ts";
 import { storeIn } from "./workloads/pools.ts";
-import { namespace } from "./world.ts";
 
 const newImage = { template: { spec: { containers: [{ name: "runtime", image: "bash:6" }] } } };
 
@@ -25,7 +25,7 @@ test.each([
   expect(simulation.condition("Ready")?.status).toBe("True");
   const [, deadline = ""] =
     /held by Run ci-build-write\S* until (\S+)/.exec(simulation.condition("Progressing")?.message ?? "") ?? [];
-  expect(Math.round((Date.parse(deadline) - simulation.world.clock.now()) / minute)).toBe(360);
+  expect(Math.round((Date.parse(deadline) - simulation.cluster.clock.now()) / minute)).toBe(360);
   await simulation.expectToContinue();
   await simulation.until(() => simulation.condition("Progressing")?.status === "False");
 });
@@ -53,7 +53,7 @@ test("a queued job does not hold an old Pod, and starts on a new Pod", async () 
   const names = simulation.pods().map(({ metadata }) => metadata.name);
   expect([simulation.job()?.phase, names.includes(old ?? "")]).toEqual(["Queued", false]);
   await simulation.ended();
-  expect(new Set(simulation.world.objects(runs).map(({ status }) => status?.assignedPod))).toEqual(
+  expect(new Set(simulation.cluster.objects(runs).map(({ status }) => status?.assignedPod))).toEqual(
     new Set([old, ...names]),
   );
 });
@@ -71,7 +71,7 @@ test.each(["small", "large"])(
   "a job of a %s run moves, continues from its failed step, and moves again",
   async (size) => {
     using simulation = await createSavingSimulation();
-    const { world: cluster } = simulation;
+    const { cluster } = simulation;
     const metadata = { name: "ci", namespace };
     const check = { name: "verify", run: "sim lasts 2000\nsim exits ${{ run.attempt == 1 && 1 || 0 }}" };
     const build = { "runs-on": "bash", steps: [write, gate, check, { name: "read", run: read.run }] };
@@ -114,7 +114,7 @@ test("saveWorkspaces adds no API write to a job that does not move", async () =>
     using simulation = await createSavingSimulation({ saveWorkspaces });
     await simulation.elapse(2000);
     const changes: string[] = [];
-    simulation.world.addRules({ change: ({ type, resource }) => void changes.push(`${type} ${resource}`) });
+    simulation.cluster.addRules({ change: ({ type, resource }) => void changes.push(`${type} ${resource}`) });
     await simulation.start([write, read]);
     await simulation.expectToContinue();
     expect(await simulation.store.list()).toEqual([]);
@@ -184,7 +184,7 @@ test.each([
   ["agent", "restore"],
 ])("a job continues after an outage of the store and a crash of the %s during its %s", async (kind, transfer) => {
   using simulation = await during(transfer);
-  const victims = [...simulation.world.processes].filter((proc) => proc.kind === kind);
+  const victims = [...simulation.cluster.processes].filter((proc) => proc.kind === kind);
   expect(victims).toHaveLength(1);
   victims[0]?.end();
   await simulation.expectToContinue();
@@ -286,7 +286,7 @@ test("a job that ends while its files are in the store continues from its failed
 
 test("a job whose restore has failed continues from its failed step when the archive is back", async () => {
   using simulation = await savedAtGate([write, gate, lastStep]);
-  await simulation.world.user.of(persistentVolumeClaims).create({
+  await simulation.cluster.user.of(persistentVolumeClaims).create({
     metadata: { name: "other", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
   });
@@ -323,7 +323,7 @@ test.each([
 
 test("a rollout saves a user's workspace, which is lost and can be restored as a new workspace", async () => {
   using simulation = await createSavingSimulation();
-  const { world: cluster } = simulation;
+  const { cluster } = simulation;
   async function use(name: string, spec: object): Promise<void> {
     const metadata = { name, namespace };
     await cluster.user.of(persistentWorkspaces).create({ metadata, spec: { runtime: "bash", ...spec } });

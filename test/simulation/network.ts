@@ -4,7 +4,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type ApiRequest, type Transport, TransportError } from "#kube/transport.ts";
 import { type Clock, sleep } from "#system/ports.ts";
 import type { Faults } from "./faults.ts";
-import type { SimulatedProcess } from "./life.ts";
+import type { SimulatedProcess } from "./process.ts";
 
 /** How a process's connection is broken. Requests either fail immediately or get no response. */
 interface Cut {

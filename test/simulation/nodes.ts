@@ -3,17 +3,17 @@ import { nodes, type Pod } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { nodeName } from "#local/node/node.ts";
-import type { SimulatedProcess } from "./life.ts";
-import type { SimulatedCluster } from "./world.ts";
+import type { SimulatedCluster } from "./cluster.ts";
+import type { SimulatedProcess } from "./process.ts";
 
 const podsPerNode = 2;
 
 /** The Node objects of a simulation, which the embedded API server does not serve. A cordoned node gets no more Pods. */
 export class Nodes {
-  readonly #api = new TinyApi();
+  readonly #api = new FakeApi();
   readonly #cluster: SimulatedCluster;
   readonly #client: Client;
   readonly #cordoned = new Set<string>();

@@ -4,11 +4,11 @@ import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import { actions, persistentWorkspaces, runs, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { calmWorld } from "./calm-world.ts";
-import { RandomStream } from "./dice.ts";
+import { namespace } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { placementRules } from "./guarantees/placement.ts";
 import { timeoutRules } from "./guarantees/timeouts.ts";
-import { namespace } from "./world.ts";
+import { RandomStream } from "./random-stream.ts";
 
 const script = (seconds: number) => ({ run: `sim lasts ${seconds * 1000}` });
 const job = (...seconds: number[]): JobSpec => ({ "runs-on": "bash", steps: seconds.map(script) });
@@ -20,8 +20,8 @@ const pool = (replicas: number, runs: number) => ({ replicas, capacity: { resour
 const needing = (memory: string, spec: JobSpec): JobSpec => ({ ...spec, resources: { requests: { memory } } });
 
 async function createSimulation(runtime: Partial<RuntimeSpec>, podStartMs = 10) {
-  const simulation = await calmWorld(runtime, podStartMs);
-  const { world: cluster } = simulation;
+  const simulation = await createFaultFreeSimulation(runtime, podStartMs);
+  const { cluster } = simulation;
   /** The job of each step, in the order in which the steps started. */
   const started: (string | undefined)[] = [];
   cluster.addRules(placementRules(cluster), timeoutRules(cluster), {
@@ -130,7 +130,7 @@ test("a job that begins with a gate needs no Pod", async () => {
   expect(simulation.pods()).toEqual([]);
   await simulation.requestAction("Stop", "ci");
   await simulation.elapse(3_700_000);
-  expect(simulation.world.objects(persistentWorkspaces)).toEqual([]);
+  expect(simulation.cluster.objects(persistentWorkspaces)).toEqual([]);
 });
 
 test.each<[string, Partial<RuntimeSpec>, JobSpec]>([
@@ -140,7 +140,7 @@ test.each<[string, Partial<RuntimeSpec>, JobSpec]>([
   ["a slot for an Action", pool(1, 2), { ...job(), steps: [{ uses: "work", timeout: "20s" }] }],
 ])("waiting for %s does not use up the timeout", async (_, runtime, spec) => {
   using simulation = await createSimulation(runtime, 7000);
-  await simulation.world.user
+  await simulation.cluster.user
     .of(actions)
     .create({ metadata: { name: "work", namespace }, spec: { steps: [script(8)] } });
   await simulation.start("ci", { a: times(8, { ...spec, timeout: "20s" }) });
@@ -160,7 +160,7 @@ test("waiting for the job's slot after a gate does not use up the timeout", asyn
 test("a job that has to move goes before new jobs, and its wait does not use up the timeout", async () => {
   const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "store" } } as const;
   using simulation = await createSimulation({ ...pool(2, 1), artifactStore, saveWorkspaces: true }, 200_000);
-  await simulation.world.user.of(persistentVolumeClaims).create({
+  await simulation.cluster.user.of(persistentVolumeClaims).create({
     metadata: { name: "store", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
   });
@@ -169,7 +169,7 @@ test("a job that has to move goes before new jobs, and its wait does not use up 
   const [name = ""] = simulation.busyPods();
   await simulation.start("long", { b: job(60) });
   await simulation.start("new", { c: job(1) });
-  await simulation.world.user.of(pods).delete({ name, namespace });
+  await simulation.cluster.user.of(pods).delete({ name, namespace });
   await simulation.elapse(70_000);
   expect(simulation.started).toEqual(["a", "b", "a", "c"]);
   expect(simulation.status("moved")?.phase).toBe("Succeeded");

@@ -13,11 +13,11 @@ import { type ExecutorMethod, SimulatedExecutor } from "#runtime/testing/simulat
 import { isInstallCommand, simulatedInstaller } from "#runtime/testing/simulated-installer.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
+import type { SimulatedCluster } from "./cluster.ts";
 import { itemWorker } from "./item-worker.ts";
-import type { SimulatedProcess } from "./life.ts";
+import type { SimulatedProcess } from "./process.ts";
 import type { PodFacts, Rule } from "./rules/rule.ts";
 import { readScript } from "./script.ts";
-import type { SimulatedCluster } from "./world.ts";
 
 /** Name of the machine that all Pods run on. */
 export const nodeMachine = "node";

@@ -2,14 +2,14 @@
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace, SimulatedCluster } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { actionRules } from "./rules/actions.ts";
 import { simulate } from "./simulate.ts";
-import { namespace, SimulatedCluster } from "./world.ts";
 
 test("a run that is superseded in the same pass in which it times out needs no Stop action", async () => {
-  using simulation = await calmWorld({ replicas: 1 }, 10);
-  const { world: cluster } = simulation;
+  using simulation = await createFaultFreeSimulation({ replicas: 1 }, 10);
+  const { cluster } = simulation;
   cluster.addRules(actionRules(cluster, cluster.report));
   const workflow = {
     concurrency: { group: "deploy", "cancel-in-progress": true },
@@ -27,8 +27,8 @@ test("a run that is superseded in the same pass in which it times out needs no S
 });
 
 test("a run reports that its Batch has no Pod, until the Runtime is scaled up", async () => {
-  using simulation = await calmWorld({ replicas: 0 }, 10);
-  const { world: cluster } = simulation;
+  using simulation = await createFaultFreeSimulation({ replicas: 0 }, 10);
+  const { cluster } = simulation;
   const jobs = { a: { "runs-on": "bash", batch: { completions: 1, run: "true" } } };
   await cluster.user.of(workflowRuns).create({ metadata: { name: "w", namespace }, spec: { jobs } });
   await simulation.elapse(20_000);

@@ -4,9 +4,9 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { namespace } from "./cluster.ts";
 import { createSavingSimulation, gate, minute, read, write } from "./saving-cluster.ts";
 import { SimArchive } from "./sim-archive.ts";
-import { namespace } from "./world.ts";
 
 type Simulation = Awaited<ReturnType<typeof createSavingSimulation>>;
 
@@ -15,17 +15,17 @@ const lastStep = { name: "read", run: read.run };
 const gated: JobSpec = { "runs-on": "bash", steps: [write, gate, lastStep] };
 const fromFailedStep = { retry: { fromFailedStep: true } };
 
-const jobsWithSteps = ({ world: cluster }: Simulation): JobStatus[] =>
+const jobsWithSteps = ({ cluster }: Simulation): JobStatus[] =>
   cluster
     .objects(workflowRuns)
     .flatMap(({ status }) => Object.values(status?.jobs ?? {}))
     .filter(({ steps }) => steps !== undefined);
 
-const phaseOfRun = ({ world: cluster }: Simulation) => cluster.object(workflowRuns, "ci")?.status?.phase;
+const phaseOfRun = ({ cluster }: Simulation) => cluster.object(workflowRuns, "ci")?.status?.phase;
 
 /** Runs a job until its files are saved at the gate, and stops its run. The job can call the Workflow `gated`. */
 async function stopWhileSaved(simulation: Simulation, build: JobSpec): Promise<string> {
-  const { world: cluster } = simulation;
+  const { cluster } = simulation;
   await cluster.user.of(workflows).create({ metadata: { name: "gated", namespace }, spec: { jobs: { gated } } });
   const run = await cluster.user.of(workflowRuns).create({ metadata, spec: { jobs: { build } } });
   await simulation.elapse(10_000);
@@ -81,7 +81,7 @@ test.each<[string, JobSpec]>([
   ["a job of a called Workflow", { uses: "gated" }],
 ])("%s cannot continue from the archive, which does not keep its saved files", async (_, build) => {
   using simulation = await createSavingSimulation({}, 10, new SimArchive());
-  const { world: cluster } = simulation;
+  const { cluster } = simulation;
   const uid = await stopWhileSaved(simulation, build);
   await simulation.until(() => cluster.objects(workflowRuns).length === 0, 1000);
   await simulation.sweep();

@@ -6,12 +6,12 @@ import { persistentWorkspaces, runtimes, workflowActions, workflowRuns } from "#
 import { findCondition } from "#api/status/conditions.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
 import { sweepSavedWorkspaces } from "#runtime/agent/artifacts/artifact-sweep.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { historyRules } from "./rules/history.ts";
 import { restoreRules } from "./rules/restores.ts";
 import type { SimArchive } from "./sim-archive.ts";
 import { storeIn } from "./workloads/pools.ts";
-import { namespace } from "./world.ts";
 
 export const minute = 60_000;
 export const write = { name: "write", run: "sim file notes draft\nsim env COLOR green\nsim lasts 2000" };
@@ -26,8 +26,8 @@ export async function createSavingSimulation(
   workspaceTtlSeconds?: number,
 ) {
   const saving = { artifactStore: storeIn("artifacts"), saveWorkspaces: true, ...spec };
-  const simulation = await calmWorld(saving, podStartMs, archive, workspaceTtlSeconds);
-  const { world: cluster } = simulation;
+  const simulation = await createFaultFreeSimulation(saving, podStartMs, archive, workspaceTtlSeconds);
+  const { cluster } = simulation;
   const { user } = cluster;
   const started: string[] = [];
   cluster.addRules(historyRules(cluster, cluster.report), restoreRules(cluster, cluster.report), {

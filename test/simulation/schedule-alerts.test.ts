@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { calmWorld } from "./calm-world.ts";
+import { namespace, type SimulatedCluster } from "./cluster.ts";
+import { createFaultFreeSimulation } from "./fault-free.ts";
 import { alertingWorkflows } from "./guarantees/alerts.ts";
-import { namespace, type SimulatedCluster } from "./world.ts";
 
 const minute = 60_000;
 const periodMs = 15 * minute;
@@ -58,8 +58,8 @@ async function startOtherRuns(cluster: SimulatedCluster, round: number): Promise
 }
 
 test("an entry without successes raises a lasting alert, whatever else its Workflow runs", async () => {
-  using simulation = await calmWorld({ replicas: 0 }, 0);
-  const { world: cluster, elapse } = simulation;
+  using simulation = await createFaultFreeSimulation({ replicas: 0 }, 0);
+  const { cluster, elapse } = simulation;
   await elapse(periodMs - (cluster.clock.now() % periodMs) - 1000);
   for (const { name, spec } of cases) await cluster.user.of(workflows).create({ metadata: { name, namespace }, spec });
   const broken = new Set(cases.filter(({ isBroken }) => isBroken).map(({ name }) => name));

@@ -3,7 +3,7 @@ import type { Archive, ArchiveRecord } from "#archive/port.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { reviewReferences } from "#extension-api/archive/references.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
-import type { SimulatedProcess } from "./life.ts";
+import type { SimulatedProcess } from "./process.ts";
 
 /** How long an archived run stays in the cluster. */
 export const clusterRetentionSeconds = 5;

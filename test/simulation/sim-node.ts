@@ -14,12 +14,12 @@ import { defaultArtifactLimits } from "#runtime/artifacts/limits.ts";
 import { defaultLogLimits } from "#runtime/logs/limits.ts";
 import { createFilesystemStore } from "#stores/filesystem/store.ts";
 import type { Store } from "#stores/port.ts";
+import { namespace, type SimulatedCluster } from "./cluster.ts";
 import type { Defect } from "./defects.ts";
 import { changingRepository } from "./git.ts";
-import type { SimulatedProcess } from "./life.ts";
 import { nodeMachine, SimPod } from "./pod.ts";
+import type { SimulatedProcess } from "./process.ts";
 import { simulatedReferences } from "./references.ts";
-import { namespace, type SimulatedCluster } from "./world.ts";
 
 interface Running extends Process {
   readonly proc: SimulatedProcess;

@@ -1,6 +1,7 @@
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { namespaces } from "#kube/builtin.ts";
+import { namespace, SimulatedCluster, type Violation } from "./cluster.ts";
 import { Components } from "./components.ts";
 import type { Defect } from "./defects.ts";
 import { Disturbances } from "./disturbances.ts";
@@ -47,7 +48,6 @@ import { Operations } from "./workloads/operations.ts";
 import { useRunbooks } from "./workloads/runbooks.ts";
 import { useSchedules } from "./workloads/schedules.ts";
 import { Workload } from "./workloads/workload.ts";
-import { namespace, SimulatedCluster, type Violation } from "./world.ts";
 
 export interface SimulationOptions {
   readonly seed: number;

@@ -6,7 +6,7 @@ import type { RequestHeaders } from "#extension-api/server/request-header.ts";
 import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts";
 import { systemClock } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
-import type { LogWorld } from "./log-world.ts";
+import type { LogFixture } from "./log-fixture.ts";
 
 /** The aggregation layer's CA, and the certificate that it issued to the API server. */
 export const frontProxyCa = makeCertificate("front-proxy-ca");
@@ -28,12 +28,12 @@ export interface TestResponse {
 
 /** A fixture's service, as the API server sees it. */
 export class ExtensionServer {
-  readonly ending = new AbortController();
+  readonly shutdown = new AbortController();
   readonly #serving = makeCertificate("localhost");
   #server: ApiServer | undefined;
 
   async start(
-    fixture: Pick<LogWorld, "service">,
+    fixture: Pick<LogFixture, "service">,
     config = requestHeaders,
     moreRoutes?: (api: Api) => void,
   ): Promise<void> {
@@ -43,14 +43,14 @@ export class ExtensionServer {
       pair: this.#serving,
       requestHeaders: config,
       logger: silentLogger,
-      onAnswer: () => {},
+      onResponse: () => {},
       routes: (api) => {
         moreRoutes?.(api);
         addLogRoutes(api, {
           service,
           clock: systemClock,
           logger: silentLogger,
-          ending: this.ending.signal,
+          shutdownSignal: this.shutdown.signal,
           sent: () => {},
         });
       },
@@ -71,7 +71,7 @@ export class ExtensionServer {
   }
 
   /** Sends one request on a separate connection. By default, it looks like the API server's request for a user. */
-  ask(
+  send(
     path: string,
     options: { client?: Certificate | undefined; headers?: Record<string, string>; method?: string } = {},
   ): Promise<TestResponse> {
@@ -96,7 +96,7 @@ export class ExtensionServer {
   }
 
   async stop(): Promise<void> {
-    this.ending.abort();
+    this.shutdown.abort();
     await this.#server?.close();
   }
 }

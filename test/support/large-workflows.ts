@@ -83,7 +83,7 @@ export const runtime: Runtime = {
 };
 
 /** Builds what a pass over the run observes with these children. */
-export function seenOf(
+export function observedStateOf(
   run: WorkflowRun,
   children: readonly Run[] = [],
   workspaces: readonly PersistentWorkspace[] = [],
@@ -100,7 +100,7 @@ export function seenOf(
     inbox: { pending: [], reported: [] },
     honorsDeprecated: true,
     runtimeOf: () => runtime,
-    refused: new Map(),
+    rejections: new Map(),
     firstSeenTimes: new Map(),
   };
 }

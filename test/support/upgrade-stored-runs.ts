@@ -5,7 +5,7 @@ import { isArchived } from "#api/archive/state.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { createSummaryClient } from "#kube/client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Cluster } from "#sdk/index.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
@@ -39,7 +39,7 @@ export async function storeRuns(client: Client): Promise<StoredRuns> {
   await api.create({ metadata: archived, spec: { jobs } });
   await until(client, workflowRuns, archived, isArchived, timeout);
   await api.delete(archived);
-  await expect.poll(() => orNothing(api.get(archived)), { timeout }).toBeUndefined();
+  await expect.poll(() => ignoreNotFound(api.get(archived)), { timeout }).toBeUndefined();
 
   const produce = 'echo "n=${{ matrix.n }}" | tee "$KRUNTIME_OUTPUTS" "$KRUNTIME_ARTIFACTS_DIR/part-${{ matrix.n }}"';
   await api.create({ metadata: large, spec: { jobs: oversizedJobs(produce, "exit") } });

@@ -1,7 +1,7 @@
 /** Compares generated workflows with the interpreter, for `npm run sim -- --workflows N`. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { parse, stringify } from "yaml";
-import { RandomStream } from "#test/simulation/dice.ts";
+import { RandomStream } from "#test/simulation/random-stream.ts";
 import { type Comparison, compare, type Difference, describeDifference } from "./compare.ts";
 import { generateScenario } from "./generator/scenario.ts";
 import { interpret } from "./interpreter/interpret.ts";

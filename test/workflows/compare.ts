@@ -1,4 +1,4 @@
-import { RandomStream } from "#test/simulation/dice.ts";
+import { RandomStream } from "#test/simulation/random-stream.ts";
 import { type AttemptOutcome, type Facts, factsOf } from "./facts.ts";
 import { interpret } from "./interpreter/interpret.ts";
 import type { Scenario } from "./scenario.ts";

@@ -2,11 +2,11 @@ import type { Batch } from "#api/kinds/batch.ts";
 import { batches, workflowRuns } from "#api/resources.ts";
 import { isIsolated } from "#controllers/pods.ts";
 import { persistentVolumeClaims, pods } from "#kube/builtin.ts";
-import { calmWorld } from "#test/simulation/calm-world.ts";
+import { namespace, resourceOf } from "#test/simulation/cluster.ts";
+import { createFaultFreeSimulation } from "#test/simulation/fault-free.ts";
 import { simulatedObjects } from "#test/simulation/references.ts";
 import { restoreRules } from "#test/simulation/rules/restores.ts";
 import { storeIn } from "#test/simulation/workloads/pools.ts";
-import { namespace, resourceOf } from "#test/simulation/world.ts";
 import { ExecutionLog } from "./executions.ts";
 import { type AttemptOutcome, sourceFile } from "./facts.ts";
 import type { ProgramOptions } from "./generator/program.ts";
@@ -41,8 +41,8 @@ export async function playSimulated(scenario: Scenario, printTrace = false): Pro
     drain: { timeout: "1h" },
   };
   // No workspace expires before a Retry from the failed step.
-  using simulation = await calmWorld(runtime, 10, undefined, 86_400);
-  const { world: cluster } = simulation;
+  using simulation = await createFaultFreeSimulation(runtime, 10, undefined, 86_400);
+  const { cluster } = simulation;
   await cluster.user.of(persistentVolumeClaims).create({
     metadata: { name: "artifacts", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },

@@ -26,7 +26,7 @@ export interface ContextValues {
   readonly [name: string]: unknown;
 }
 
-export type Evaluated =
+export type EvaluationResult =
   | { readonly ok: true; readonly value: string }
   /** `message` names the expression and the member that is missing; the reason is always ExpressionFailed. */
   | { readonly ok: false; readonly message: string };
@@ -48,8 +48,8 @@ export function evaluateExpression(
   values: ContextValues,
   text: string,
   functionTable = functions,
-): Evaluated {
-  const failed = (error: unknown): Evaluated => ({ ok: false, message: errorAt(expression, text, error) });
+): EvaluationResult {
+  const failed = (error: unknown): EvaluationResult => ({ ok: false, message: errorAt(expression, text, error) });
   try {
     if (expression.evaluator) return { ok: true, value: expression.evaluator.text(values) };
     const result = new StrictEvaluator(expression, values, functionTable).evaluate();
@@ -87,7 +87,7 @@ function missingValueIn(error: unknown): MissingValue | undefined {
 
 export type EvaluatedValue =
   | { readonly ok: true; readonly value: unknown }
-  /** See {@link Evaluated}. */
+  /** See {@link EvaluationResult}. */
   | { readonly ok: false; readonly message: string };
 
 /** Evaluates one expression to a JSON value. A missing value is an error here too. */
@@ -100,7 +100,11 @@ export function evaluateValue(expression: Expression, values: ContextValues, tex
 }
 
 /** Replaces every expression in a string with its value. Do not use it for scripts, which receive values as variables. */
-export function evaluateTemplate(template: Template, values: ContextValues, functionTable = functions): Evaluated {
+export function evaluateTemplate(
+  template: Template,
+  values: ContextValues,
+  functionTable = functions,
+): EvaluationResult {
   let out = "";
   let from = 0;
   for (const expression of template.expressions) {
@@ -114,7 +118,7 @@ export function evaluateTemplate(template: Template, values: ContextValues, func
 
 export type ConditionResult =
   | { readonly ok: true; readonly holds: boolean }
-  /** See {@link Evaluated}. */
+  /** See {@link EvaluationResult}. */
   | { readonly ok: false; readonly message: string };
 
 /**

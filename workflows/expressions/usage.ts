@@ -13,7 +13,7 @@ import {
 import { isStatusFunction } from "./functions.ts";
 
 /** Returns whether an expression calls `success`, `failure`, `always` or `cancelled`. */
-export const asksStatus = (tree: Expr): boolean => usageOf(tree).functions.some(isStatusFunction);
+export const callsStatusFunction = (tree: Expr): boolean => usageOf(tree).functions.some(isStatusFunction);
 
 /** What an expression reads. All names are in lower case. */
 export interface Usage {

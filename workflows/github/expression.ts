@@ -10,7 +10,7 @@ import { isEqual } from "../expressions/equal.ts";
 import { functions, type Progress, withStatus } from "../expressions/functions.ts";
 import { limits } from "../expressions/limits.ts";
 import { type Span, splitTemplate } from "../expressions/template.ts";
-import { asksStatus } from "../expressions/usage.ts";
+import { callsStatusFunction } from "../expressions/usage.ts";
 import type { Json, Scalar } from "../runner-protocol.ts";
 
 /** An expression is invalid, or its evaluation failed. The message quotes the expression. */
@@ -138,7 +138,7 @@ export function conditionSource(condition: Scalar | undefined): string {
 /** Evaluates an `if`. A condition without a status function is only true if everything so far has succeeded. */
 export function evaluateIf(condition: Scalar | undefined, scope: EvaluationScope): boolean {
   const source = conditionSource(condition);
-  if (!(scope.progress ?? succeeded).success && !asksStatus(parseSource(source))) return false;
+  if (!(scope.progress ?? succeeded).success && !callsStatusFunction(parseSource(source))) return false;
   return truthy(evaluateSource(source, scope));
 }
 

@@ -3,7 +3,7 @@ import type { Template } from "../expressions/compile.ts";
 import type { JobScopes } from "../expressions/scopes.ts";
 import type { JobGraph } from "../graph.ts";
 import type { PlainJob } from "../plain/model.ts";
-import type { Where } from "../plan.ts";
+import type { CompileOptions } from "../plan.ts";
 import type { Sources } from "../references.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { Uses } from "../uses.ts";
@@ -16,7 +16,7 @@ export interface Workflow extends Required<Sources> {
   readonly inputs: readonly string[];
   readonly variables: readonly string[];
   readonly uses: Uses;
-  readonly compileOptions: Where;
+  readonly compileOptions: CompileOptions;
 }
 
 /** The context in which the work of a job is compiled. */

@@ -9,7 +9,7 @@ export type MemberChain = readonly string[];
 export interface ParsedRule {
   readonly chains: readonly MemberChain[];
   /** The reasons why the rule is rejected. Empty if it only uses allowed operations. */
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 }
 
 const token = /\s*('(?:[^'\\]|\\.)*'|\d+|[A-Za-z_]\w*|==|!=|<=|&&|\|\||[!<+?:()[\]{},.])/y;
@@ -22,22 +22,22 @@ const isName = (text: string | undefined) => text !== undefined && /^[A-Za-z_]/.
 /** Splits a rule into tokens and checks each against the allowed operations. */
 export function parseRule(rule: string): ParsedRule {
   const { tokens, rest } = split(rule);
-  const faults: string[] = rest === "" ? [] : [`cannot read "${rest}"`];
+  const errors: string[] = rest === "" ? [] : [`cannot read "${rest}"`];
   const chains: string[][] = [];
   for (const [index, text] of tokens.entries()) {
     const before = tokens[index - 1];
     const after = tokens[index + 1];
     if (text === "[" && (isName(before) || before === "]" || before === ")") && before !== "in") {
-      faults.push("only literal maps are indexed"); // a list may be too short for the index, and accessing its items costs more
+      errors.push("only literal maps are indexed"); // a list may be too short for the index, and accessing its items costs more
     }
     if (!isName(text)) continue;
     if (before === ".") {
-      if (after === "(" && !methods.has(text)) faults.push(`method ${text}`);
+      if (after === "(" && !methods.has(text)) errors.push(`method ${text}`);
       if (after !== "(") chains.at(-1)?.push(fieldName(text));
     } else if (roots.has(text)) chains.push([text]);
-    else if (after === "(" ? !functions.has(text) && text !== "in" : !words.has(text)) faults.push(`name ${text}`);
+    else if (after === "(" ? !functions.has(text) && text !== "in" : !words.has(text)) errors.push(`name ${text}`);
   }
-  return { chains, faults };
+  return { chains, errors };
 }
 
 function split(rule: string): { tokens: string[]; rest: string } {

@@ -1,11 +1,11 @@
 import { signal } from "@preact/signals";
 import {
-  type Ask,
   heartbeatId,
   type LogTopic,
   loginExpiredCode,
   type Selection,
   type ServerMessage,
+  type TopicRequest,
 } from "#console/protocol.ts";
 import { exponentialDelay } from "#util/backoff.ts";
 import { after, now } from "../browser/clock.ts";
@@ -70,7 +70,7 @@ session.subscribe((sessionInfo) => {
   last?.close();
 });
 
-const send = (message: Ask) => socket?.send(JSON.stringify(message));
+const send = (message: TopicRequest) => socket?.send(JSON.stringify(message));
 
 function resume(id: number): void {
   const topic = topics.get(id);

@@ -2,7 +2,7 @@
 import { archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { lackOf } from "#sdk/workflows/tree-model.ts";
+import { blockingCondition } from "#sdk/workflows/tree-model.ts";
 import { valueText } from "./titles.ts";
 
 /** Sorts the newest objects first. Creation times have whole seconds, so the name keeps the order of a burst stable. */
@@ -103,11 +103,11 @@ export const waitingGates = (runs: readonly WorkflowRun[]): ReadonlyMap<string |
     ),
   );
 
-export type Wait = NonNullable<ReturnType<typeof lackOf>>;
+export type Wait = NonNullable<ReturnType<typeof blockingCondition>>;
 
 /** Returns what else the runs are waiting for, such as a Runtime, in the same way. */
 export const otherWaits = (runs: readonly WorkflowRun[]): ReadonlyMap<string | undefined, readonly Wait[]> =>
-  withCallers(runs, (run) => [lackOf(run) ?? []].flat());
+  withCallers(runs, (run) => [blockingCondition(run) ?? []].flat());
 
 /** Returns the UID of the run that called this run. */
 export const parentUid = ({ metadata }: WorkflowRun): string | undefined =>

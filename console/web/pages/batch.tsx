@@ -19,8 +19,8 @@ import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { FailedItems } from "../parts/item-errors.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
+import { StatusReason } from "../parts/status-reason.tsx";
 import { Ago } from "../parts/time.tsx";
-import { StatusReason } from "../parts/why.tsx";
 import { BatchProgress, count, phaseOf } from "./batches.tsx";
 
 /** The live page of one Batch. */

@@ -18,9 +18,9 @@ import { Revisions } from "../parts/function-revisions.tsx";
 import { LogView } from "../parts/log-view.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
+import { StatusReason } from "../parts/status-reason.tsx";
 import { type Column, Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
-import { StatusReason } from "../parts/why.tsx";
 import { phaseOf, readyOf } from "./functions.tsx";
 
 /** The live page of one Function. */

@@ -19,10 +19,10 @@ import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
 import { SessionFiles } from "../parts/session-files.tsx";
 import { SessionTerminal } from "../parts/session-terminal.tsx";
+import { StatusReason } from "../parts/status-reason.tsx";
 import { Ago, Duration } from "../parts/time.tsx";
 import { Usage } from "../parts/usage.tsx";
 import { Outputs } from "../parts/values.tsx";
-import { StatusReason } from "../parts/why.tsx";
 
 /** The live page of one Run. */
 export function RunPage({ namespace, name }: { readonly namespace: string; readonly name: string }) {

@@ -7,9 +7,9 @@ import { DetailTabs } from "../parts/detail-tabs.tsx";
 import { ErrorMessage } from "../parts/error-message.tsx";
 import { ObjectPage } from "../parts/object-page.tsx";
 import { Phase } from "../parts/phase.tsx";
+import { StatusReason } from "../parts/status-reason.tsx";
 import { Table } from "../parts/table.tsx";
 import { Ago } from "../parts/time.tsx";
-import { StatusReason } from "../parts/why.tsx";
 import { runColumns } from "./runs.tsx";
 
 interface WorkspacePageProps {

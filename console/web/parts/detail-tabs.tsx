@@ -5,7 +5,7 @@ import type { Watchable } from "#console/protocol.ts";
 import { apiRequest, pathTo } from "../browser/api.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import { withQuery } from "../model/paths.ts";
-import { Statechart, type StatechartProps } from "./chart.tsx";
+import { Statechart, type StatechartProps } from "./statechart.tsx";
 
 interface Props {
   readonly resource: Watchable;

@@ -1,4 +1,4 @@
-import { shownPhase } from "#api/workflows/job-times.ts";
+import { displayPhase } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { hasFailed, matrixValues } from "#sdk/workflows/failures.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
@@ -49,7 +49,7 @@ export function Edges({ graph }: Pick<Props, "graph">) {
 
 function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Props, "graph">) {
   const { id, status, instances, x, y, width, height } = job;
-  const phase = status === undefined ? "Waiting" : shownPhase(status);
+  const phase = status === undefined ? "Waiting" : displayPhase(status);
   const isSelected = selected === id || instances.some(([instance]) => instance === selected);
   return (
     <div
@@ -67,8 +67,8 @@ function JobBox({ job, selected, href }: { readonly job: PlacedJob } & Omit<Prop
           {instances.map(([instance, instanceStatus]) => (
             <span
               key={instance}
-              class={phaseStyleOf(shownPhase(instanceStatus))}
-              title={`${instance} ${shownPhase(instanceStatus)}\n${matrixValues(instanceStatus.matrix)}`}
+              class={phaseStyleOf(displayPhase(instanceStatus))}
+              title={`${instance} ${displayPhase(instanceStatus)}\n${matrixValues(instanceStatus.matrix)}`}
             />
           ))}
         </div>

@@ -1,5 +1,5 @@
 import { useEffect } from "preact/hooks";
-import { shownPhase } from "#api/workflows/job-times.ts";
+import { displayPhase } from "#api/workflows/job-times.ts";
 import { useRovingFocus } from "../browser/roving-focus.ts";
 import { failuresFirst } from "../model/job-graph.ts";
 import { flatten, type JobNode } from "../model/job-tree.ts";
@@ -51,7 +51,7 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
   return (
     <li>
       <a href={links.to(job)} title={job.label} {...(job === selected && { "aria-current": "page" as const })}>
-        <PhaseIcon phase={shownPhase(job.status)} />
+        <PhaseIcon phase={displayPhase(job.status)} />
         <span class="name">{job.title}</span>
         {job.status !== job.latest && <small>attempt {job.status.attempt}</small>}
         <Duration of={job.status} />
@@ -74,9 +74,9 @@ function JobItem({ job, ...props }: Props & { readonly job: JobNode }) {
                 title={jobStep.title}
                 {...(jobStep === step && { "aria-current": "step" as const })}
               >
-                <PhaseIcon phase={shownPhase(job.status, jobStep)} />
+                <PhaseIcon phase={displayPhase(job.status, jobStep)} />
                 <span class="name">{jobStep.title}</span>
-                {shownPhase(job.status, jobStep) !== "Queued" && <Duration of={jobStep} />}
+                {displayPhase(job.status, jobStep) !== "Queued" && <Duration of={jobStep} />}
               </a>
             </li>
           ))}

@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { useLocation } from "preact-iso";
 import { isFromArchive } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { isInQueue, queuedMsOf, shownPhase } from "#api/workflows/job-times.ts";
+import { displayPhase, isInQueue, queuedMsOf } from "#api/workflows/job-times.ts";
 import { isUnconfirmed } from "#api/workflows/phases.ts";
 import { stepMessage } from "#api/workflows/summary.ts";
 import type { Permissions } from "#console/protocol.ts";
@@ -58,7 +58,7 @@ export function JobPane({ run, job, top, step, summary, itemErrors, isLoading, l
           {job.label}
           {step !== undefined && ` › ${step.title}`}
         </h2>
-        <Phase phase={shownPhase(job.status, step)} />
+        <Phase phase={displayPhase(job.status, step)} />
         {step?.exitCode !== undefined && step.exitCode !== 0 && <span class="dim">exit code {step.exitCode}</span>}
         <Usage of={stepRun} />
         {waitedMs > 0 && <span class="dim">the job waited {span(waitedMs)} for capacity</span>}
@@ -200,7 +200,7 @@ function InnerJobs({ job, links }: Pick<Props, "job" | "links">) {
     >
       {job.children.map((child) => (
         <a key={child.path} href={links.to(child)}>
-          <Phase phase={shownPhase(child.status)} />
+          <Phase phase={displayPhase(child.status)} />
           <span class="name">{matrixValues(child.latest.matrix) || child.title}</span>
           {child.title !== child.id && <small>{child.id}</small>}
           <Duration of={child.status} />

@@ -5,16 +5,16 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { jobCountsOf } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import type { Permissions } from "#console/protocol.ts";
-import { lackOf } from "#sdk/workflows/tree-model.ts";
+import { blockingCondition } from "#sdk/workflows/tree-model.ts";
 import { listPath, objectPath, runPath, withQuery } from "../model/paths.ts";
 import { runOutcome } from "../model/phases.ts";
 import { inputText } from "../model/titles.ts";
 import { parentOf, verbsFor } from "../model/verbs.ts";
 import { Actions } from "./actions.tsx";
 import { Phase } from "./phase.tsx";
+import { StatusReason } from "./status-reason.tsx";
 import { Ago, Duration } from "./time.tsx";
 import { Commit, StartedBy, TriggerFacts } from "./trigger.tsx";
-import { StatusReason } from "./why.tsx";
 
 interface Props {
   readonly run: WorkflowRun;
@@ -31,7 +31,7 @@ interface Props {
 export function RunHead({ run, called, inputs, permissions, isExplained, onAction }: Props) {
   const { metadata, spec, status } = run;
   const { namespace = "", name } = metadata;
-  const blocker = [run, ...called].map(lackOf).find(Boolean);
+  const blocker = [run, ...called].map(blockingCondition).find(Boolean);
   const actor = metadata.annotations?.[annotations.actor];
   const trigger = status?.trigger;
   const isOverride = ([input]: Input) => (trigger ?? spec.github) !== undefined && input.startsWith("github_");

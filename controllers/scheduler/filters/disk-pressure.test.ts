@@ -5,7 +5,7 @@ import { trimPod } from "../caches.ts";
 import { defaultPlugins } from "../plugins.ts";
 import { viewPod } from "../pod-view.ts";
 import { makePod, makeReplicaSet, makeWorkload, makeWorkspace } from "../testing/builders.ts";
-import { FakeClusterState } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/fake-cluster-state.ts";
 
 test.each<[string, Partial<RunSpec>, string[]]>([
   ["accepts a Run whose workspace it holds", { workspace: { name: "own" } }, []],

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { Filter } from "../framework.ts";
 import { makeView, makeWorkload, makeWorkspace, requires } from "../testing/builders.ts";
-import { FakeClusterState } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/fake-cluster-state.ts";
 import type { Workload } from "../workload.ts";
 import { capacity } from "./capacity.ts";
 import { podAvailable } from "./pod-available.ts";

@@ -3,7 +3,7 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { viewPod } from "../pod-view.ts";
 import { makePod, makeReplicaSet, makeWorkload, makeWorkspace } from "../testing/builders.ts";
-import { FakeClusterState } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/fake-cluster-state.ts";
 import { isolation } from "./isolation.ts";
 import { workspacePod } from "./workspace.ts";
 

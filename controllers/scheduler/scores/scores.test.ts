@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Score } from "../framework.ts";
 import { makeView, makeWorkload, prefers } from "../testing/builders.ts";
-import { FakeClusterState } from "../testing/small-world.ts";
+import { FakeClusterState } from "../testing/fake-cluster-state.ts";
 import type { Workload } from "../workload.ts";
 import { leastLoaded } from "./least-loaded.ts";
 import { preferredAffinity } from "./preferred-affinity.ts";

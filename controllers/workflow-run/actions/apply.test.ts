@@ -4,11 +4,11 @@ import { workflowRuns } from "#api/resources.ts";
 import { createInformer } from "#kube/informer.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { ActionWorld, job } from "#test/support/action-world.ts";
+import { ActionFixture, job } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 

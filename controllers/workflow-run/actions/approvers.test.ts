@@ -9,12 +9,12 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { createWorkflowSchedule } from "#controllers/workflow-schedule/controller.ts";
 import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts";
 import { addToActionHistory } from "#machines/workflow-run/action-history.ts";
-import { ActionWorld, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, namespace } from "#test/support/action-fixture.ts";
 import { whyDenied } from "./gates.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -39,7 +39,7 @@ test.each([by("bo"), by("cy", "staff", "release")])(
   "$requester.username may approve, and is recorded",
   async (actor) => {
     await submit();
-    await fixture.ask("ci", "Resume", actor, claims("boss"));
+    await fixture.requestAction("ci", "Resume", actor, claims("boss"));
     const user = actor.requester.username;
     expect(await gateOf()).toMatchObject({ phase: "Succeeded", gate: { approvedBy: user } });
     expect(await fixture.target("ci")).toMatchObject({
@@ -51,8 +51,10 @@ test.each([by("bo"), by("cy", "staff", "release")])(
 
 test("the history keeps the comment of an approval and the reason for a rejection", async () => {
   await submit({ jobs: { deploy: gate(), announce: gate() } });
-  await fixture.ask("ci", "Resume", { resume: { nodeFieldSelector: "job=deploy", message: "The totals match." } });
-  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "job=announce", message: "Too early." } });
+  await fixture.requestAction("ci", "Resume", {
+    resume: { nodeFieldSelector: "job=deploy", message: "The totals match." },
+  });
+  await fixture.requestAction("ci", "Stop", { stop: { nodeFieldSelector: "job=announce", message: "Too early." } });
   expect((await fixture.status("ci")).actionHistory).toMatchObject([
     { action: "Resume", gates: "deploy/approve", message: "The totals match." },
     { action: "Stop", gates: "announce/approve", message: "Too early." },
@@ -61,9 +63,13 @@ test("the history keeps the comment of an approval and the reason for a rejectio
 
 test("other users, the submitter, a claimed name and spec.suspend do not open the gate", async () => {
   await submit();
-  expect(await fixture.ask("ci", "Resume", by("release", "bo"))).toMatchObject(denied("user bo and group release"));
-  expect(await fixture.ask("ci", "Resume", by("ann", "release"))).toMatchObject(denied("ann submitted the run"));
-  expect(await fixture.ask("ci", "Resume", {}, claims("bo"))).toMatchObject(denied("no verified user"));
+  expect(await fixture.requestAction("ci", "Resume", by("release", "bo"))).toMatchObject(
+    denied("user bo and group release"),
+  );
+  expect(await fixture.requestAction("ci", "Resume", by("ann", "release"))).toMatchObject(
+    denied("ann submitted the run"),
+  );
+  expect(await fixture.requestAction("ci", "Resume", {}, claims("bo"))).toMatchObject(denied("no verified user"));
   await fixture.change("ci", { suspend: true });
   await fixture.change("ci", { suspend: false });
   expect(await gateOf()).toMatchObject({ phase: "Suspended", gate: { restricted: true } });
@@ -80,18 +86,22 @@ test("the gate fails at its deadline, although its outputs have defaults and its
 
 test("a selector opens all of its gates or none, and a plain Resume does what the user may do", async () => {
   await submit({ jobs: { deploy: gate({ approvers }), open: gate() } });
-  expect(await fixture.ask("ci", "Resume", { ...by("cy"), resume: selector })).toMatchObject(denied("deploy/approve"));
-  expect((await fixture.ask("ci", "Resume", by("cy"))).message).toMatch(/^resumed open\/approve; gate deploy\/approve/);
-  await fixture.ask("ci", "Suspend");
-  await fixture.ask("ci", "Resume");
+  expect(await fixture.requestAction("ci", "Resume", { ...by("cy"), resume: selector })).toMatchObject(
+    denied("deploy/approve"),
+  );
+  expect((await fixture.requestAction("ci", "Resume", by("cy"))).message).toMatch(
+    /^resumed open\/approve; gate deploy\/approve/,
+  );
+  await fixture.requestAction("ci", "Suspend");
+  await fixture.requestAction("ci", "Resume");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running", jobs: { deploy: { phase: "Suspended" } } });
 });
 
 test("each instance of a matrix has its own approver", async () => {
   await submit({ jobs: { deploy: { ...gate({ approvers }), strategy: { matrix: { zone: [1, 2] } } } } });
-  await fixture.ask("ci", "Resume", { ...by("bo"), resume: { nodeFieldSelector: "name=deploy.0/approve" } });
-  expect(await fixture.ask("ci", "Resume", by("ann"))).toMatchObject(denied("deploy.1/approve"));
-  await fixture.ask("ci", "Resume", by("cy", "release"));
+  await fixture.requestAction("ci", "Resume", { ...by("bo"), resume: { nodeFieldSelector: "name=deploy.0/approve" } });
+  expect(await fixture.requestAction("ci", "Resume", by("ann"))).toMatchObject(denied("deploy.1/approve"));
+  await fixture.requestAction("ci", "Resume", by("cy", "release"));
   expect([await gateOf("deploy.0"), await gateOf("deploy.1")].map((step) => step?.gate?.approvedBy)).toEqual([
     "bo",
     "cy",
@@ -119,9 +129,9 @@ async function calledRun(): Promise<string> {
 }
 
 async function rejectAndRetry(actor: object, version: string): Promise<void> {
-  await fixture.ask(await calledRun(), "Stop", { stop: selector });
+  await fixture.requestAction(await calledRun(), "Stop", { stop: selector });
   await fixture.plane.elapse(1000);
-  expect(await fixture.ask("ci", "Retry", { ...actor, retry: { inputs: { version } } })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry", { ...actor, retry: { inputs: { version } } })).toMatchObject({
     phase: "Succeeded",
   });
 }
@@ -133,19 +143,26 @@ test("a called Workflow excludes the submitter and everyone who has changed an i
   await rejectAndRetry(by("di"), "3");
   const called = await calledRun();
   for (const user of ["ann", "bo", "cy"])
-    expect(await fixture.ask(called, "Resume", by(user, "release"))).toMatchObject(denied("or changed its inputs"));
-  expect(await fixture.ask(called, "Resume", by("di", "release"))).toMatchObject({ phase: "Succeeded" });
+    expect(await fixture.requestAction(called, "Resume", by(user, "release"))).toMatchObject(
+      denied("or changed its inputs"),
+    );
+  expect(await fixture.requestAction(called, "Resume", by("di", "release"))).toMatchObject({ phase: "Succeeded" });
 });
 
 test("an approver cannot reuse an approval for other inputs", async () => {
   const steps = [{ name: "go", run: "echo ${{ inputs.version }}" }];
   await submitCaller({ ship: { "runs-on": "bash", needs: ["call"], steps } });
-  await fixture.ask(await calledRun(), "Resume", by("bo"));
+  await fixture.requestAction(await calledRun(), "Resume", by("bo"));
   await fixture.plane.elapse(1000);
   await fixture.finish("ci", "ship", "go", "Failed");
   await fixture.plane.elapse(1000);
-  await fixture.ask("ci", "Retry", { ...by("bo"), retry: { nodeFieldSelector: "job=ship", inputs: { version: "2" } } });
-  expect(await fixture.ask(await calledRun(), "Resume", by("bo"))).toMatchObject(denied("changed its inputs"));
+  await fixture.requestAction("ci", "Retry", {
+    ...by("bo"),
+    retry: { nodeFieldSelector: "job=ship", inputs: { version: "2" } },
+  });
+  expect(await fixture.requestAction(await calledRun(), "Resume", by("bo"))).toMatchObject(
+    denied("changed its inputs"),
+  );
 });
 
 test("the gate of a scheduled run can be approved", async () => {
@@ -155,7 +172,9 @@ test("the gate of a scheduled run can be approved", async () => {
   await fixture.plane.settle();
   await fixture.plane.elapse(61_000);
   const [run] = (await fixture.plane.client.of(workflowRuns).list({})).items;
-  expect(await fixture.ask(run?.metadata.name ?? "", "Resume", by("ann"))).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction(run?.metadata.name ?? "", "Resume", by("ann"))).toMatchObject({
+    phase: "Succeeded",
+  });
 });
 
 test("changing an input without a verified identity does not avoid the exclusion", async () => {
@@ -169,16 +188,17 @@ test("detaching a called run from its parent does not avoid the exclusion", asyn
   await rejectAndRetry(by("bo"), "2");
   const name = await calledRun();
   await fixture.plane.client.of(workflowRuns).patch({ name, namespace }, { metadata: { ownerReferences: null } });
-  expect(await fixture.ask(name, "Resume", by("bo"))).toMatchObject(denied("is not known"));
+  expect(await fixture.requestAction(name, "Resume", by("bo"))).toMatchObject(denied("is not known"));
 });
 
 test("who rejected, retried and stopped outlives the attempt and many pauses", async () => {
   await submit();
-  await fixture.ask("ci", "Stop", { ...by("cy"), stop: selector }, claims("boss"));
+  await fixture.requestAction("ci", "Stop", { ...by("cy"), stop: selector }, claims("boss"));
   expect(await gateOf()).toMatchObject({ gate: { rejectedBy: "cy" } });
-  await fixture.ask("ci", "Retry", by("di"));
-  for (let count = 0; count < maxActionHistory; count++) await fixture.ask("ci", count % 2 ? "Resume" : "Suspend");
-  await fixture.ask("ci", "Stop", by("ed"), claims("boss"));
+  await fixture.requestAction("ci", "Retry", by("di"));
+  for (let count = 0; count < maxActionHistory; count++)
+    await fixture.requestAction("ci", count % 2 ? "Resume" : "Suspend");
+  await fixture.requestAction("ci", "Stop", by("ed"), claims("boss"));
   const { message, actionHistory = [] } = await fixture.status("ci");
   expect(message).toBe("stopped by ed");
   expect(actionHistory).toHaveLength(maxActionHistory);

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { previewRetry } from "./preview-retry.ts";
 import { readRetryTarget } from "./read-retry-target.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
   const templates = {
     inner: { work: job(["one"]) },
     top: { bad: job(["one"]), call: { needs: "bad", uses: "inner" } },
@@ -40,7 +40,7 @@ test.each<[string, () => Promise<unknown>, string | undefined]>([
   async (_, change, named) => {
     await change();
     const target = await readRetryTarget("ci", {}, { client: fixture.plane.client, namespace });
-    for (const { message = "" } of [previewRetry(target, {}, 0), await fixture.ask("ci", "Retry")]) {
+    for (const { message = "" } of [previewRetry(target, {}, 0), await fixture.requestAction("ci", "Retry")]) {
       expect(message).toContain("will run again");
       expect(/; ([^;]+) has changed since the run started/.exec(message)?.[1]).toBe(named);
     }

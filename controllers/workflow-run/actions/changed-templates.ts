@@ -5,7 +5,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { actions, workflows } from "#api/resources.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
@@ -19,7 +19,7 @@ export async function readRevision(
   { metadata, status }: WorkflowRun,
 ): Promise<ControllerRevision | undefined> {
   const ref = status?.snapshotRef;
-  return ref && orNothing(client.of(controllerRevisions).get({ ...ref, namespace: metadata.namespace }));
+  return ref && ignoreNotFound(client.of(controllerRevisions).get({ ...ref, namespace: metadata.namespace }));
 }
 
 /** Returns the Workflows and Actions that differ from a top-level run's snapshot, such as `Workflow sales`. */

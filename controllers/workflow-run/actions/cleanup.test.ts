@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -22,7 +22,7 @@ test.each(["always()", "cancelled()"])(
   "Stop lets a job with `if: %s` run, and the run ends after that job",
   async (condition) => {
     await fixture.run("ci", withExit(condition));
-    await fixture.ask("ci", "Stop");
+    await fixture.requestAction("ci", "Stop");
     expect(await phases()).toEqual(["a Stopping", "b Skipped", "x Waiting"]);
     await fixture.finish("ci", "a", "one", "Cancelled");
     expect(await phases()).toEqual(["a Cancelled", "b Skipped", "x Running"]);
@@ -35,16 +35,16 @@ test.each(["always()", "cancelled()"])(
 
 test("Terminate skips the cleanup job, and ends it if it is running", async () => {
   await fixture.run("ci", withExit("always()"));
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await phases()).toEqual(["a Cancelled", "b Skipped", "x Skipped"]);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
   fixture.stop();
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
   await fixture.run("ci", withExit("always()"));
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Cancelled");
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   expect((await fixture.child("ci", "x", "clean"))?.spec.termination).toMatchObject({ mode: "Immediate" });
   await fixture.finish("ci", "x", "clean", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", shutdown: "Terminate" });
@@ -52,8 +52,8 @@ test("Terminate skips the cleanup job, and ends it if it is running", async () =
 
 test("a cleanup job runs all of its steps, even in a suspended run", async () => {
   await fixture.run("ci", { a: job(["one"]), x: job(["first", "second"], { needs: ["a"], if: "always()" }) });
-  await fixture.ask("ci", "Suspend");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Suspend");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Cancelled");
   await fixture.finish("ci", "x", "first");
   await fixture.finish("ci", "x", "second");
@@ -63,10 +63,10 @@ test("a cleanup job runs all of its steps, even in a suspended run", async () =>
 
 test("a run that is stopped before any job runs still cleans up, or ends at once without cleanup", async () => {
   await fixture.run("ci", { a: job(["one"]), x: job(["clean"], { needs: ["a"], if: "always()" }) }, { suspend: true });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   expect(await phases()).toEqual(["a Skipped", "x Running"]);
   await fixture.run("other", { a: job(["one"]) }, { suspend: true });
-  expect(await fixture.ask("other", "Stop")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("other", "Stop")).toMatchObject({ phase: "Succeeded" });
   expect(await fixture.status("other")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
@@ -74,7 +74,7 @@ test("after a failed cleanup, Retry reruns it and keeps the successful jobs", as
   await fixture.run("ci", { a: job(["one"]), x: job(["clean"], { needs: ["a"], if: "always()" }) });
   await fixture.finish("ci", "a", "one");
   await fixture.finish("ci", "x", "clean", "Failed");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect(await phases()).toEqual(["a Succeeded", "x Running"]);
   await fixture.finish("ci", "x", "clean");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 2 });
@@ -82,7 +82,7 @@ test("after a failed cleanup, Retry reruns it and keeps the successful jobs", as
 
 test("the run's timeout continues during cleanup, and ends the cleanup five minutes later", async () => {
   await fixture.run("ci", withExit("always()"), { timeout: "1m" });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await phases()).toEqual(["a Cancelled", "b Skipped", "x Running"]);
   await fixture.plane.elapse(59_000);
@@ -99,7 +99,7 @@ test("the run's timeout continues during cleanup, and ends the cleanup five minu
 
 test("a cleanup job reports that it is waiting for its workspace", async () => {
   await fixture.run("ci", { x: job(["clean"], { if: "always()", "runs-on": "absent" }) }, { suspend: true });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   const workspaces = await fixture.plane.client.of(persistentWorkspaces).list({ namespace });
   const [workspace] = workspaces.items;
   if (workspace === undefined) throw new Error("the job has no workspace");
@@ -122,12 +122,12 @@ test("what a step wrote before it was stopped reaches the cleanup, but no later 
   const clean = { ...step("clean"), env: { VM: "${{ needs.a.outputs.vm }}" } };
   const remove = { "runs-on": "bash", needs: ["a"], if: "always()", steps: [clean] };
   await fixture.run("ci", { a: job(["one"], vm), x: remove });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Cancelled", { outputs: { vm: "vm-7" } });
   expect((await fixture.status("ci")).jobs?.a).toMatchObject({ phase: "Cancelled", outputs: { vm: "vm-7" } });
   expect((await fixture.child("ci", "x", "clean"))?.spec.env).toContainEqual({ name: "VM", value: "vm-7" });
   await fixture.finish("ci", "x", "clean");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect(await phases()).toEqual(["a Running", "x Waiting"]);
   expect(JSON.stringify((await fixture.status("ci")).jobs)).not.toContain("vm-7");
 });

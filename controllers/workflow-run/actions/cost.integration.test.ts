@@ -1,11 +1,11 @@
 /** Checks the API server cost of an action, regardless of how many other objects exist. */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 

@@ -2,11 +2,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { annotations } from "#api/labels.ts";
 import { runs } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -34,7 +34,10 @@ test("a gate suspends its job but not the run, and waits until it is resumed", a
   });
   await fixture.plane.elapse(24 * 3_600_000);
   expect((await fixture.status("ci")).jobs?.deploy?.phase).toBe("Suspended");
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed deploy/approve" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({
+    phase: "Succeeded",
+    message: "resumed deploy/approve",
+  });
   expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded", outputs: { ok: "yes" } });
   await fixture.finish("ci", "deploy", "go");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
@@ -45,12 +48,14 @@ test("an answer that names a request does not apply after the gate has asked aga
   await fixture.run("ci", { deploy: deploy(okByDefault) });
   const first = await currentRequest();
   const rejection = { stop: { nodeFieldSelector: first } };
-  expect(await fixture.ask("ci", "Stop", rejection)).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Stop", rejection)).toMatchObject({ phase: "Succeeded" });
   await fixture.plane.elapse(1);
-  await fixture.ask("ci", "Retry");
-  expect(await fixture.ask("ci", "Resume", select(first))).toMatchObject({ reason: "NothingToResume" });
-  expect(await fixture.ask("ci", "Stop", rejection)).toMatchObject({ reason: "NothingToStop" });
-  expect(await fixture.ask("ci", "Resume", select(await currentRequest()))).toMatchObject({ phase: "Succeeded" });
+  await fixture.requestAction("ci", "Retry");
+  expect(await fixture.requestAction("ci", "Resume", select(first))).toMatchObject({ reason: "NothingToResume" });
+  expect(await fixture.requestAction("ci", "Stop", rejection)).toMatchObject({ reason: "NothingToStop" });
+  expect(await fixture.requestAction("ci", "Resume", select(await currentRequest()))).toMatchObject({
+    phase: "Succeeded",
+  });
 });
 
 test("a Resume of the run opens only the requests that it lists", async () => {
@@ -59,23 +64,23 @@ test("a Resume of the run opens only the requests that it lists", async () => {
   });
   await fixture.run("ci", { deploy: deploy(okByDefault) });
   const outdated = await review();
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.plane.elapse(1);
-  await fixture.ask("ci", "Retry");
-  expect(await fixture.ask("ci", "Resume", outdated)).toMatchObject({ reason: "ApprovalDenied" });
+  await fixture.requestAction("ci", "Retry");
+  expect(await fixture.requestAction("ci", "Resume", outdated)).toMatchObject({ reason: "ApprovalDenied" });
   for (const parameters of [outdated, { resume: { requests: [] } }]) {
-    await fixture.ask("ci", "Suspend");
-    const { message } = await fixture.ask("ci", "Resume", parameters);
+    await fixture.requestAction("ci", "Suspend");
+    const { message } = await fixture.requestAction("ci", "Resume", parameters);
     expect(message).toContain("was resumed; gate deploy/approve was not approved");
     expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
   }
-  await fixture.ask("ci", "Resume", await review());
+  await fixture.requestAction("ci", "Resume", await review());
   expect(await stepOf("deploy")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a supplied output reaches the steps after the gate", async () => {
   await fixture.run("ci", { deploy: deploy(ok) });
-  const result = await fixture.ask("ci", "Resume", select("name=deploy/approve", { ok: "no" }));
+  const result = await fixture.requestAction("ci", "Resume", select("name=deploy/approve", { ok: "no" }));
   expect(result).toMatchObject({ phase: "Succeeded" });
   expect(await stepOf("deploy")).toMatchObject({ outputs: { ok: "no" } });
   const child = await fixture.child("ci", "deploy", "go");
@@ -83,7 +88,7 @@ test("a supplied output reaches the steps after the gate", async () => {
   expect(JSON.stringify(run.spec)).toContain("no");
 });
 
-test.each<[string, Parameters<ActionWorld["ask"]>[2], RegExp]>([
+test.each<[string, Parameters<ActionFixture["requestAction"]>[2], RegExp]>([
   [
     "an output without a value and without a default",
     {},
@@ -98,7 +103,7 @@ test.each<[string, Parameters<ActionWorld["ask"]>[2], RegExp]>([
 ])("%s fails the action and changes nothing", async (_, more, message) => {
   await fixture.run("ci", { deploy: deploy(ok), other: deploy(okByDefault) });
   const before = JSON.stringify(await fixture.target("ci"));
-  const result = await fixture.ask("ci", "Resume", more);
+  const result = await fixture.requestAction("ci", "Resume", more);
   expect(result).toMatchObject({ phase: "Failed", reason: "InvalidOutputParameters" });
   expect(result.message).toMatch(message);
   expect(JSON.stringify(await fixture.target("ci"))).toBe(before);
@@ -106,16 +111,16 @@ test.each<[string, Parameters<ActionWorld["ask"]>[2], RegExp]>([
 
 test("a bare Resume of a suspended run with a gate that lacks a value leaves it suspended", async () => {
   await fixture.run("ci", { deploy: deploy(ok), other: deploy(okByDefault) });
-  await fixture.ask("ci", "Suspend");
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ reason: "InvalidOutputParameters" });
+  await fixture.requestAction("ci", "Suspend");
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ reason: "InvalidOutputParameters" });
   expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended", suspended: true });
   expect(await stepOf("other")).toMatchObject({ phase: "Suspended" });
 });
 
 test("a selector opens only the matching gates, and does not lift a suspension", async () => {
   await fixture.run("ci", { a: deploy(okByDefault), b: deploy(okByDefault), c: deploy(okByDefault) });
-  await fixture.ask("ci", "Suspend");
-  expect(await fixture.ask("ci", "Resume", select("type=Gate,job!=b"))).toMatchObject({
+  await fixture.requestAction("ci", "Suspend");
+  expect(await fixture.requestAction("ci", "Resume", select("type=Gate,job!=b"))).toMatchObject({
     phase: "Succeeded",
     message: "resumed a/approve, c/approve",
   });
@@ -123,7 +128,7 @@ test("a selector opens only the matching gates, and does not lift a suspension",
   expect(status).toMatchObject({ phase: "Suspended", suspended: true });
   expect(status.jobs?.a?.steps?.map(({ phase }) => phase)).toEqual(["Succeeded", "Waiting"]);
   expect(status.jobs?.b?.phase).toBe("Suspended");
-  expect(await fixture.ask("ci", "Resume", select("name=a/approve"))).toMatchObject({
+  expect(await fixture.requestAction("ci", "Resume", select("name=a/approve"))).toMatchObject({
     reason: "NothingToResume",
     message: "no waiting gate matches name=a/approve; waiting gates: b/approve",
   });
@@ -131,29 +136,36 @@ test("a selector opens only the matching gates, and does not lift a suspension",
 
 test("a Resume before the gate is waiting fails, and the gate still waits later", async () => {
   await fixture.run("ci", { deploy: { ...deploy(okByDefault), needs: ["a"] }, a: job(["one"]) });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
   await fixture.finish("ci", "a", "one");
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a rejected gate and a stopped run name the user, and the failed job counts as failed", async () => {
   await fixture.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
   const by = (user: string) => ({ annotations: { [annotations.creator]: user } });
-  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } }, by("ann"));
+  await fixture.requestAction(
+    "ci",
+    "Stop",
+    { stop: { nodeFieldSelector: "step=approve", message: "not today" } },
+    by("ann"),
+  );
   expect(await stepOf("deploy")).toMatchObject({ message: "not today", gate: { rejectedBy: "ann (unverified)" } });
   expect(await fixture.status("ci")).toMatchObject({
     progress: "1/2",
     jobResults: "0/2, 1 failed",
     jobs: { deploy: { message: expect.stringContaining("rejected by ann (unverified): not today") } },
   });
-  await fixture.ask("ci", "Stop", {}, by("bo"));
+  await fixture.requestAction("ci", "Stop", {}, by("bo"));
   expect((await fixture.status("ci")).message).toBe("stopped by bo (unverified)");
 });
 
 test("a Stop with a selector fails the gate with its message, and the usual failure rules apply", async () => {
   await fixture.run("ci", { deploy: deploy(okByDefault), a: job(["one"]) });
-  const result = await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "step=approve", message: "not today" } });
+  const result = await fixture.requestAction("ci", "Stop", {
+    stop: { nodeFieldSelector: "step=approve", message: "not today" },
+  });
   expect(result).toMatchObject({ phase: "Succeeded", message: "stopped deploy/approve" });
   expect(await stepOf("deploy")).toMatchObject({ phase: "Failed", reason: "GateStopped", message: "not today" });
   expect(await stepOf("deploy", 1)).toMatchObject({ phase: "Skipped" });
@@ -166,7 +178,7 @@ test("a Stop with a selector fails the gate with its message, and the usual fail
 
 test("a gate with a duration opens on time with its defaults, even while the run is suspended", async () => {
   await fixture.run("ci", { deploy: deploy({ ...okByDefault, duration: "30s" }) });
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.plane.elapse(29_000);
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
   await fixture.plane.elapse(1000);
@@ -177,13 +189,13 @@ test("a gate with a duration opens on time with its defaults, even while the run
 test("a gate does not start waiting while the run is suspended", async () => {
   await fixture.run("ci", { deploy: deploy(okByDefault) }, { suspend: true });
   expect((await fixture.status("ci")).jobs?.deploy?.phase).toBe("Waiting");
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   expect(await stepOf("deploy")).toMatchObject({ phase: "Suspended" });
 });
 
 test.each(["Stop", "Terminate"])("%s immediately ends a run that is only waiting at a gate", async (action) => {
   await fixture.run("ci", { deploy: deploy(ok) });
-  expect(await fixture.ask("ci", action)).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", action)).toMatchObject({ phase: "Succeeded" });
   const ended = await fixture.status("ci");
   expect(ended).toMatchObject({ phase: "Failed", reason: action === "Stop" ? "Stopped" : "Terminated" });
   expect(ended.jobs?.deploy).toMatchObject({
@@ -204,7 +216,7 @@ test("the deadlines of the run and the job fire while a gate is waiting", async 
 test("each matrix instance has a separate gate", async () => {
   const strategy = { matrix: { env: ["test", "prod"] } };
   await fixture.run("ci", { deploy: deploy(okByDefault, { strategy }) });
-  expect(await fixture.ask("ci", "Resume", select("job=deploy,name!=deploy.1/approve"))).toMatchObject({
+  expect(await fixture.requestAction("ci", "Resume", select("job=deploy,name!=deploy.1/approve"))).toMatchObject({
     message: "resumed deploy.0/approve",
   });
   expect(await stepOf("deploy.1")).toMatchObject({ phase: "Suspended" });

@@ -7,11 +7,11 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { maxAppliedActions } from "#api/kinds/workflow-run.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -38,7 +38,7 @@ test("a run that is not cached yet is found, and its action waits for it", async
   fixture.plane.api.faults.onWatchEvent = ({ resource }) =>
     resource.startsWith("workflowruns.") ? { delayMs: 3000 } : undefined;
   await fixture.run("ci", chain);
-  expect(await fixture.ask("ci", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
+  expect(await fixture.requestAction("ci", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
   await fixture.plane.elapse(20_000);
   expect(await statusOf("end")).toMatchObject({ phase: "Succeeded" });
   expect(await fixture.status("ci")).toMatchObject({ shutdown: "Stop" });
@@ -47,7 +47,7 @@ test("a run that is not cached yet is found, and its action waits for it", async
 test("an action whose target cannot be read right now waits, and is processed later", async () => {
   fixture.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("workflowruns.") ? { kind: "internal" } : undefined;
-  expect(await fixture.ask("absent", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
+  expect(await fixture.requestAction("absent", "Stop", {}, { name: "end" })).toMatchObject({ phase: "Pending" });
   await fixture.plane.elapse(30_000);
   expect(await statusOf("end")).toMatchObject({ phase: "Pending" });
   fixture.plane.api.faults.onRequest = undefined;
@@ -91,7 +91,7 @@ test("a run that is being deleted accepts no more actions", async () => {
   await fixture.plane.client.of(workflowRuns).patch({ name: "ci", namespace }, finalizers);
   await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
   await fixture.plane.settle();
-  expect(await fixture.ask("ci", "Stop")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Stop")).toMatchObject({
     phase: "Failed",
     reason: "WorkflowNotFound",
     message: "the WorkflowRun ci is being deleted",
@@ -121,7 +121,7 @@ test("an action deleted between its effect and its result is forgotten, and the 
   fixture.plane.api.faults.onRequest = undefined;
   await fixture.plane.until(async () => (await fixture.status("ci")).appliedActions === undefined, 120_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended" });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
 });
 
 test.each(["conflict", "timeoutAfterCommit", "internal"] as const)(
@@ -207,7 +207,7 @@ test("an action with a result is never reapplied, even if its record was left be
       : undefined;
   };
   shouldReject = true;
-  expect(await fixture.ask("ci", "Suspend", {}, { name: "hold" })).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Suspend", {}, { name: "hold" })).toMatchObject({ phase: "Succeeded" });
   await fixture.plane.elapse(5000);
   expect((await fixture.status("ci")).appliedActions).toHaveLength(1);
   await fixture.create("ci", "Resume", {}, { name: "on" });
@@ -246,7 +246,7 @@ test("in a batch of actions, only those after the action that ended the run are 
 
 test("an action without labels is processed like any other", async () => {
   await fixture.run("ci", chain);
-  await fixture.ask("ci", "Stop", {}, { name: "bare" });
+  await fixture.requestAction("ci", "Stop", {}, { name: "bare" });
   expect((await fixture.action("bare")).metadata.labels).toBeUndefined();
   expect(await statusOf("bare")).toMatchObject({ phase: "Succeeded" });
 });

@@ -4,7 +4,7 @@ import { keyOf } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { createResultWriter, isTarget, resultsWithoutTarget, stamp } from "#controllers/workflow-action/index.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Inbox } from "../run/context.ts";
 import { inOrder } from "./apply.ts";
 
@@ -50,7 +50,7 @@ export function createActionInbox(deps: ControllerDeps, informers: Informers): A
   async function actor(run: WorkflowRun, acted: WorkflowAction): Promise<void> {
     const patch = stamp(run, acted);
     if (patch === undefined) return;
-    const written = await orNothing(runs.patch(run.metadata, patch));
+    const written = await ignoreNotFound(runs.patch(run.metadata, patch));
     if (written !== undefined) informers.workflowRuns.noteWrite(written);
   }
 

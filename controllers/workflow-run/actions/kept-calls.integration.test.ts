@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { previewRetry } from "./preview-retry.ts";
 import { readRetryTarget } from "./read-retry-target.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -50,17 +50,17 @@ test.each([
   await failedRun();
   const target = await readRetryTarget("ci", retry, { client: fixture.plane.client, namespace });
   expect(previewRetry(target, retry, 0).message).toContain(`(${listed})`);
-  expect((await fixture.ask("ci", "Retry", { retry })).message).toContain(`(${listed})`);
+  expect((await fixture.requestAction("ci", "Retry", { retry })).message).toContain(`(${listed})`);
   expect(await phaseOfGood()).toBe(phase);
 });
 
 test("a call that is stopped before its turn can still continue later", async () => {
   await failedRun({ concurrency: "host" });
   await fixture.run("other", { b: job(["hold"], { concurrency: "host" }) });
-  await fixture.ask("ci", "Retry");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Retry");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("other", "b", "hold");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.finish(await inner(), "bad", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", attempt: 3 });
 });
@@ -68,6 +68,6 @@ test("a call that is stopped before its turn can still continue later", async ()
 test("a call whose child run was deleted starts again", async () => {
   await failedRun();
   await fixture.plane.client.of(workflowRuns).delete({ name: await inner(), namespace });
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect(await phaseOfGood()).toBe("Running");
 });

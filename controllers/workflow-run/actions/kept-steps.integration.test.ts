@@ -3,11 +3,11 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -16,7 +16,7 @@ const api = () => fixture.plane.client.of(persistentWorkspaces);
 const workspaces = async () => (await api().list({ namespace, labelSelector: `${labels.job}=a` })).items;
 const jobStatus = async () => (await fixture.status("ci")).jobs?.a;
 const retry = (more: WorkflowActionSpec["retry"] = {}) =>
-  fixture.ask("ci", "Retry", { retry: { fromFailedStep: true, ...more } });
+  fixture.requestAction("ci", "Retry", { retry: { fromFailedStep: true, ...more } });
 
 async function setWorkspace(phase: "Bound" | "Lost"): Promise<void> {
   const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
@@ -71,7 +71,7 @@ test("a job whose workspace is deleted after the Retry does not continue in an e
 
 test("a job that is stopped before it continues can still continue later", async () => {
   await retryBehindOtherRun();
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("other", "b", "hold");
   await retry();
   expect(await jobStatus()).toMatchObject({ attempt: 3, steps: [{ phase: "Succeeded" }, { phase: "Running" }] });
@@ -136,7 +136,7 @@ test("a step that a Stop has excluded does not count as done", async () => {
   await fixture.run("ci", { a: withStep("publish", "!cancelled()") });
   await setWorkspace("Bound");
   await fixture.finish("ci", "a", "reboot");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "check");
   await expectRejection('the condition of step "publish"');
 });

@@ -4,7 +4,7 @@ import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { savedArchive } from "#api/workspaces/save.ts";
 import type { KeptSteps } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
-import { isBad } from "#machines/work/derive.ts";
+import { isUnsuccessful } from "#machines/work/derive.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
 import { keptFiles, workspaceFacts } from "#workflows/child-workspace.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "#workflows/plan.ts";
@@ -66,7 +66,7 @@ const hasRun = ({ phase, steps = [] }: StepStatus): boolean =>
   (phase !== "Skipped" && phase !== "Waiting") || steps.some(hasRun);
 
 const isDone = (step: StepStatus): boolean =>
-  step.phase === "Skipped" ? step.reason === "ConditionNotMet" : !isBad(step);
+  step.phase === "Skipped" ? step.reason === "ConditionNotMet" : !isUnsuccessful(step);
 
 interface Split {
   /** The steps before the failed step. If that step uses an Action, it follows as a waiting step with the Action's finished steps. */

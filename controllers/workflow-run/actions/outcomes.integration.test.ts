@@ -3,11 +3,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import { ActionWorld, job } from "#test/support/action-world.ts";
+import { ActionFixture, job } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -207,7 +207,7 @@ const rows = table.map(([shape, action, result, then, end, parameters]) => ({
 test.each(rows)("matches the table: $what", async ({ shape, action, result, then, end, parameters = {} }) => {
   const { jobs = {}, spec = {} } = shapes[shape] ?? {};
   await fixture.run("ci", jobs, spec);
-  expect((await fixture.ask("ci", action, parameters)).reason).toBe(result);
+  expect((await fixture.requestAction("ci", action, parameters)).reason).toBe(result);
   expect(await summarize()).toBe(then);
   await endAll();
   expect(await summarize()).toBe(end);
@@ -224,7 +224,7 @@ const endings: Record<string, () => Promise<void>> = {
   },
   "was stopped": async () => {
     await fixture.run("ci", { a: job(["one"]) });
-    await fixture.ask("ci", "Stop");
+    await fixture.requestAction("ci", "Stop");
     await fixture.finish("ci", "a", "one", "Cancelled");
   },
   "was out of time": async () => {
@@ -245,7 +245,10 @@ test.each(Object.entries(endings))("no action but Retry touches a run that %s", 
   await end();
   const before = JSON.stringify(await fixture.target("ci"));
   for (const [action, parameters] of requests) {
-    expect(await fixture.ask("ci", action, parameters)).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
+    expect(await fixture.requestAction("ci", action, parameters)).toMatchObject({
+      phase: "Failed",
+      reason: "WorkflowCompleted",
+    });
     expect(JSON.stringify(await fixture.target("ci")), action).toBe(before);
   }
 });
@@ -253,7 +256,7 @@ test.each(Object.entries(endings))("no action but Retry touches a run that %s", 
 test("stop, timeout and job failure have distinct reasons, and no Event reports them as a success", async () => {
   const reasonOf = async (name: string) => (await fixture.status(name)).reason;
   await fixture.run("stopped", { a: gate });
-  await fixture.ask("stopped", "Stop");
+  await fixture.requestAction("stopped", "Stop");
   await fixture.run("late", { a: gate }, { timeout: "10s" });
   await fixture.plane.elapse(10_000);
   await fixture.run("failed", { a: job(["one"]) });

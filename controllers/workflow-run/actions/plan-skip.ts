@@ -3,7 +3,7 @@
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { describeCreator } from "#api/workflows/action-creator.ts";
-import { isBad } from "#machines/work/derive.ts";
+import { isUnsuccessful } from "#machines/work/derive.ts";
 import { usesOutputs } from "#workflows/input-use.ts";
 import { matchesNode, type NodeFieldSelector } from "#workflows/node-field-selector.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
@@ -37,7 +37,7 @@ export function planSkip(
   const members = membersOf(plan, jobs);
   // An instance that fail-fast cancelled has not had its chance, so it runs again instead.
   const selected = members
-    .filter(({ status }) => isBad(status) && status.reason !== "InstanceFailed")
+    .filter(({ status }) => isUnsuccessful(status) && status.reason !== "InstanceFailed")
     .filter(({ job, id, status }) => selector.length > 0 && matchesNode(selector, jobNode(job, id, status, selector)));
   const names = new Set(selected.map(({ job }) => job.id));
 

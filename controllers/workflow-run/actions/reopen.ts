@@ -7,7 +7,7 @@ import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#mach
 import { step } from "#machines/lib/settle.ts";
 import { instanceKey } from "#workflows/matrix.ts";
 import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys, type Placed, type Rerun, type RetrySet } from "#workflows/retry-set.ts";
+import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "#workflows/retry-set.ts";
 import { memberOf } from "#workflows/values.ts";
 import { newInstance, remainingFormerInstances } from "../job/instances.ts";
 
@@ -76,7 +76,7 @@ function reopenMatrix(
   const { former: _, ...rest } = reopenGroup({ ...old, attempt: highest }, runAttempt);
   const group: JobStatus = { ...rest, ...formerInstances(old.former, left) };
   if (rerun === "all") return { [id]: group };
-  const reopenInstance = ({ values, from, runs }: Placed): JobStatus => {
+  const reopenInstance = ({ values, from, runs }: RerunInstance): JobStatus => {
     const instance = from === undefined ? undefined : memberOf(jobs, from);
     if (instance === undefined) return newInstance(group, values);
     return runs

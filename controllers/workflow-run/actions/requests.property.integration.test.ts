@@ -7,11 +7,11 @@ import { unknownUser } from "#api/kubernetes/identity.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { addToActionHistory } from "#machines/workflow-run/action-history.ts";
-import { type ActionWorld, job, namespace } from "#test/support/action-world.ts";
-import { forAllInWorld, intercept, stallWatches } from "#test/support/world-property.ts";
+import { type ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
+import { forAllWithFixture, intercept, stallWatches } from "#test/support/fixture-property.ts";
 
 /** Submits the run `ci` as the user ann. The job `gN` waits at gate N. */
-async function submit(fixture: ActionWorld, gates: readonly NonNullable<StepSpec["suspend"]>[]): Promise<void> {
+async function submit(fixture: ActionFixture, gates: readonly NonNullable<StepSpec["suspend"]>[]): Promise<void> {
   const { plane } = await fixture.start();
   const jobs = Object.fromEntries(
     gates.map((suspend, n) => [`g${n}`, job([], { steps: [{ name: "approve", suspend }] })]),
@@ -23,7 +23,7 @@ async function submit(fixture: ActionWorld, gates: readonly NonNullable<StepSpec
 }
 
 const selector = { nodeFieldSelector: "step=approve" };
-const gatePhases = async (fixture: ActionWorld) =>
+const gatePhases = async (fixture: ActionFixture) =>
   Object.values((await fixture.status("ci")).jobs ?? {}).map(({ steps }) => steps?.[0]?.phase);
 
 /** The users ann and cy are in the group `release`. */
@@ -41,12 +41,12 @@ const approvals = fc.tuple(
 );
 
 test("a Resume opens the gates that accept its user and names a gate that does not, but a selector opens all gates or none", () =>
-  forAllInWorld(approvals, 14, async ([gates, username, selects], fixture) => {
+  forAllWithFixture(approvals, 14, async ([gates, username, selects], fixture) => {
     await submit(
       fixture,
       gates.map(({ gate }) => gate),
     );
-    const { reason, message = "" } = await fixture.ask("ci", "Resume", {
+    const { reason, message = "" } = await fixture.requestAction("ci", "Resume", {
       ...(username && { requester: { username, groups: username === "bo" ? [] : ["release"] } }),
       ...(selects && { resume: selector }),
     });
@@ -73,7 +73,7 @@ const requests = [
 test.each(requests)(
   "while the Workflow is unreadable, only an action on gates waits ($verb, waits: $waits)",
   ({ verb, options, waits }) =>
-    forAllInWorld(fc.nat(3000), 1, async (outageMs, fixture) => {
+    forAllWithFixture(fc.nat(3000), 1, async (outageMs, fixture) => {
       const { plane } = fixture;
       await submit(fixture, [{}]);
       plane.stopControllers();
@@ -96,7 +96,7 @@ test.each(requests)(
 const actionStates = fc.shuffledSubarray(["kept", "kept", "being deleted", "deleted", "replaced"], { minLength: 4 });
 
 test("a deleted WorkflowAction is not applied and does not block later actions, even if it is still in the cache", () =>
-  forAllInWorld(actionStates, 3, async (actions, fixture) => {
+  forAllWithFixture(actionStates, 3, async (actions, fixture) => {
     const { plane } = fixture;
     const client = plane.client.of(workflowActions);
     await submit(
@@ -127,10 +127,10 @@ test("a deleted WorkflowAction is not applied and does not block later actions, 
   }));
 
 test("a finished run keeps the condition that shows its last Resume", () =>
-  forAllInWorld(fc.tuple(fc.nat(2), fc.constantFrom("Succeeded", "Failed")), 4, async ([pauses, end], fixture) => {
+  forAllWithFixture(fc.tuple(fc.nat(2), fc.constantFrom("Succeeded", "Failed")), 4, async ([pauses, end], fixture) => {
     await fixture.start();
     await fixture.run("ci", { a: job(["one"]) });
-    for (let n = 0; n < pauses; n++) for (const verb of ["Suspend", "Resume"]) await fixture.ask("ci", verb);
+    for (let n = 0; n < pauses; n++) for (const verb of ["Suspend", "Resume"]) await fixture.requestAction("ci", verb);
     await fixture.finish("ci", "a", "one", end);
     const { phase, conditions } = await fixture.status("ci");
     expect([phase, conditions?.find(({ type }) => type === "Suspended")?.reason]).toEqual([

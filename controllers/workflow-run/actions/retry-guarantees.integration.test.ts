@@ -4,11 +4,11 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -33,7 +33,7 @@ const fail = (id: string) => fixture.finish("ci", id, "s", "Failed");
 
 /** Returns the jobs that the result of a Retry names. */
 async function retried(retry?: WorkflowActionSpec["retry"]): Promise<string | undefined> {
-  const { message = "" } = await fixture.ask("ci", "Retry", retry && { retry });
+  const { message = "" } = await fixture.requestAction("ci", "Retry", retry && { retry });
   return /again \((.*?)\)/.exec(message)?.[1] ?? message;
 }
 
@@ -65,9 +65,9 @@ test.each(["inputs.version == '2'", "failure()"])(
 
 test.each([{}, { if: "success()" }])("a job with %o that a Stop skipped is still required", async (more) => {
   await start({ build: work(), deploy: work({ needs: ["build"], ...more }), docs: work() });
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await succeed("build", "docs");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   expect(await retried({ nodeFieldSelector: "job=docs", restartSuccessful: true })).toBe("docs");
   await succeed("docs");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", message: expect.stringContaining("job deploy") });
@@ -79,7 +79,7 @@ test.each([1, 2])("a matrix with max-parallel %i fails until the instances that 
   await start({ test: work({ strategy }), deploy: work({ needs: ["test"] }) });
   await fail("test.0");
   if (max === 2) await fixture.finish("ci", "test.1", "s", "Cancelled");
-  const { message } = await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=test.0" } });
+  const { message } = await fixture.requestAction("ci", "Retry", { retry: { nodeFieldSelector: "name=test.0" } });
   expect(message).toMatch(/will fail again.*also retry test\.1$/);
   await succeed("test.0");
   expect(await fixture.status("ci")).toMatchObject({
@@ -103,7 +103,7 @@ test("other inputs reopen the gates before every affected job, and no other gate
     deploy: work({ needs: ["approve", "build"] }),
     other: gate(),
   });
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   await succeed("build");
   await fail("deploy");
   expect(await retried({ inputs: { version: "1" } })).toBe("deploy");
@@ -114,7 +114,7 @@ test("other inputs reopen the gates before every affected job, and no other gate
 test("other inputs reopen a gate in a called Workflow", async () => {
   await define("inner", { jobs: { approve: gate() } });
   await start({ approve: { uses: "inner" }, deploy: work({ needs: ["approve"], ...usesVersion }) });
-  await fixture.ask((await fixture.status("ci")).jobs?.approve?.workflowRunName ?? "", "Resume");
+  await fixture.requestAction((await fixture.status("ci")).jobs?.approve?.workflowRunName ?? "", "Resume");
   await fail("deploy");
   expect(await retried({ inputs: { version: "2" } })).toBe("approve and deploy");
 });
@@ -124,7 +124,7 @@ test.each([
   [{ regions: '["a","b"]', version: "2" }, "approve and deploy"],
 ])("with the inputs %o, a matrix of gates leads to a Retry of %s", async (inputs, jobs) => {
   await start({ approve: gate(regions), deploy: work({ needs: ["approve"], ...usesVersion }) });
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   await fail("deploy");
   expect(await retried({ inputs })).toBe(jobs);
 });

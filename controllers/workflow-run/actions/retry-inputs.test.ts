@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -20,7 +20,7 @@ async function run(spec: WorkflowSpec, inputs: Record<string, unknown>): Promise
 }
 
 const retry = (inputs: Record<string, unknown>, more: object = {}) =>
-  fixture.ask("ci", "Retry", { retry: { inputs, ...more } });
+  fixture.requestAction("ci", "Retry", { retry: { inputs, ...more } });
 const jobs = async () => (await fixture.status("ci")).jobs ?? {};
 const phases = async () => Object.entries(await jobs()).map(([id, { phase }]) => `${id} ${phase}`);
 const source = async (id: string) => (await fixture.child("ci", id, "one"))?.spec.source?.inline;
@@ -171,7 +171,7 @@ test("run outputs that had no value with the old input are recomputed, although 
   await run(spec, { list: "no JSON" });
   await fixture.finish("ci", "a", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "ExpressionFailed" });
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({ reason: "NothingToRetry" });
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({ reason: "NothingToRetry" });
   const kept = JSON.stringify(await jobs());
   expect(await retry({ list: '["x"]' })).toMatchObject({
     message: "WorkflowRun ci was restarted: no jobs will run again",

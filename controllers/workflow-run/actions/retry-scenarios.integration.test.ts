@@ -5,11 +5,11 @@ import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import type { FaultRequest } from "#apiserver/index.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -29,10 +29,10 @@ test("after a stop during one branch, the other branch is kept and the job that 
   await fixture.run("ci", diamond);
   await fixture.finish("ci", "a", "one");
   await fixture.finish("ci", "b", "one");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "c", "one", "Cancelled");
   const before = await jobs();
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 2 jobs will run again (c and d)",
   });
   const after = await jobs();
@@ -47,11 +47,11 @@ test("after repeated stops and retries the graph is intact, and the run succeeds
   await fixture.run("ci", diamond);
   await fixture.finish("ci", "a", "one");
   for (let round = 1; round < 4; round++) {
-    await fixture.ask("ci", "Stop");
+    await fixture.requestAction("ci", "Stop");
     await fixture.finish("ci", "b", "one", "Cancelled");
     await fixture.finish("ci", "c", "one", "Cancelled");
     expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped", attempt: round });
-    await fixture.ask("ci", "Retry");
+    await fixture.requestAction("ci", "Retry");
     expect(Object.keys(await jobs())).toEqual(["a", "b", "c", "d"]);
   }
   for (const id of ["b", "c", "d"]) await fixture.finish("ci", id, "one");
@@ -76,7 +76,7 @@ test("when a job after a matrix fails, twenty copies reset the same jobs and all
     await fixture.finish(name, "a", "one");
     for (const id of ["b", "m.0", "m.1"]) await fixture.finish(name, id, "one");
     await fixture.finish(name, "d", "one", "Failed");
-    await fixture.ask(name, "Retry");
+    await fixture.requestAction(name, "Retry");
     sets.add((await phases(name)).sort().join());
     await fixture.finish(name, "d", "one");
     expect(await fixture.status(name)).toMatchObject({ phase: "Succeeded" });
@@ -94,10 +94,10 @@ test("a second Retry of a matrix with job retries leaves no stuck group, and res
   await fixture.finish("ci", "m.0", "one");
   await failTwice();
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed" });
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await failTwice();
   expect(await phases()).toEqual(["m Failed 3", "m.0 Succeeded 1", "m.1 Failed 4"]);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.finish("ci", "m.1", "one");
   expect(await phases()).toEqual(["m Succeeded 5", "m.0 Succeeded 1", "m.1 Succeeded 5"]);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", progress: "2/2" });
@@ -113,7 +113,7 @@ test("if only the cleanup job failed, it reruns and the jobs before it are untou
   await fixture.finish("ci", "a", "one");
   await fixture.finish("ci", "x", "one", "Failed");
   const kept = JSON.stringify((await jobs()).a);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect(JSON.stringify((await jobs()).a)).toBe(kept);
   await fixture.finish("ci", "x", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
@@ -123,15 +123,15 @@ test("a cleanup job reruns on every attempt even if it succeeded, and a selector
   await fixture.run("ci", exit);
   await fixture.finish("ci", "a", "one", "Failed");
   await fixture.finish("ci", "x", "one");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.finish("ci", "a", "one");
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 2"]);
   await fixture.finish("ci", "x", "one", "Failed");
-  await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=x/one" } });
+  await fixture.requestAction("ci", "Retry", { retry: { nodeFieldSelector: "name=x/one" } });
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 3"]);
   await fixture.finish("ci", "x", "one");
   const restartOptions = { nodeFieldSelector: "job=x", restartSuccessful: true };
-  await fixture.ask("ci", "Retry", { retry: restartOptions });
+  await fixture.requestAction("ci", "Retry", { retry: restartOptions });
   expect(await phases()).toEqual(["a Succeeded 2", "x Running 4"]);
 });
 
@@ -141,7 +141,7 @@ test("a timed-out run gets its full timeout again, and the TTL counts from its n
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
   await fixture.plane.elapse(50_000);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.plane.elapse(4000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
   await fixture.finish("ci", "a", "one", "Failed");
@@ -156,7 +156,7 @@ test("a retried run is not deleted when the TTL of its first end expires", async
   await fixture.run("ci", { a: job(["one"]) }, { ttlSecondsAfterFinished: 60 });
   await fixture.finish("ci", "a", "one", "Failed");
   await fixture.plane.elapse(59_000);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.plane.elapse(600_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
 });
@@ -167,13 +167,13 @@ test("nothing from the previous end carries over to the new attempt", async () =
     { a: job(["one"], { timeout: "20s" }), b: job(["one"], { needs: ["a"] }) },
     { suspend: true },
   );
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   await fixture.plane.elapse(15_000);
-  await fixture.ask("ci", "Suspend");
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Suspend");
+  await fixture.requestAction("ci", "Terminate");
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", suspended: true });
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.plane.elapse(15_000);
   const status = await fixture.status("ci");
   for (const field of ["shutdown", "suspended", "reason", "message", "completionTime", "outputs"])
@@ -189,7 +189,7 @@ test("nothing from the previous end carries over to the new attempt", async () =
 
 test("the write that opens the attempts also clears the end and records the action", async () => {
   await fixture.run("ci", diamond);
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   await fixture.finish("ci", "a", "one", "Cancelled");
   const history: WorkflowRunStatus[] = [];
   const limit = new AbortController();
@@ -198,7 +198,7 @@ test("the write that opens the attempts also clears the end and records the acti
     for await (const event of events)
       if (event.type === "MODIFIED" && event.object.status !== undefined) history.push(event.object.status);
   })().catch(() => {});
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   limit.abort();
   await watching;
   const first = history.find(({ attempt }) => attempt === 2);
@@ -216,7 +216,7 @@ test("a retried job reruns all of its steps, and their earlier results become hi
   await fixture.finish("ci", "a", "one", "Succeeded", { outputs: { x: "old" } });
   await fixture.finish("ci", "a", "two", "Failed");
   const old = (await jobs()).a?.steps?.map(({ runName }) => runName) ?? [];
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect((await jobs()).a?.steps).toMatchObject([{ phase: "Running" }, { phase: "Waiting" }]);
   expect((await jobs()).a?.steps?.[0]).not.toHaveProperty("outputs");
   for (const name of old)
@@ -229,11 +229,11 @@ test("a retried job reruns all of its steps, and their earlier results become hi
 test("a stopped run whose jobs all succeeded has nothing to rerun", async () => {
   await fixture.run("ci", exit);
   await fixture.finish("ci", "a", "one");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "x", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
   // A cleanup job alone is not a reason for a Retry.
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: expect.stringContaining("to rerun some of them, set restartSuccessful and nodeFieldSelector"),
   });
@@ -245,11 +245,11 @@ test("a job that was kept by one Retry is kept by the next", async () => {
   await fixture.finish("ci", "b", "one");
   await fixture.finish("ci", "c", "one", "Failed");
   const first = JSON.stringify((await jobs()).a);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.finish("ci", "c", "one");
   await fixture.finish("ci", "d", "one", "Failed");
   const second = JSON.stringify((await jobs()).c);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.finish("ci", "d", "one");
   expect(JSON.stringify((await jobs()).a)).toBe(first);
   expect(JSON.stringify((await jobs()).c)).toBe(second);
@@ -263,11 +263,11 @@ test("a selected failed instance runs, although fail-fast would cancel it for th
   });
   await fixture.finish("ci", "m.0", "one", "Failed");
   expect(await phases()).toEqual(["m Failed 0", "z Skipped 0", "m.0 Failed 1", "m.1 Skipped 1", "m.2 Skipped 1"]);
-  await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=m.1" } });
+  await fixture.requestAction("ci", "Retry", { retry: { nodeFieldSelector: "name=m.1" } });
   expect((await jobs())["m.1"]).toMatchObject({ phase: "Running" });
   await fixture.finish("ci", "m.1", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "JobFailed" });
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   // A failure in this attempt cancels the other instances as usual.
   await fixture.finish("ci", "m.0", "one", "Failed");
   expect(await phases()).toMatchObject(expect.arrayContaining(["m.1 Succeeded 2", "m.2 Skipped 3"]));
@@ -285,7 +285,7 @@ test("an immediate Retry does not wait for the housekeeping after the end", asyn
   };
   const n = Array.from({ length: 40 }, (_, index) => index);
   await fixture.run("ci", { m: job(["one"], fan(n, { "fail-fast": false })) });
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   for (const index of n) await fixture.finish("ci", `m.${index}`, "one", "Cancelled");
   await fixture.plane.until(async () => (await fixture.status("ci")).phase === "Failed");
   const startedAt = clock.now();
@@ -332,7 +332,7 @@ test("a run left by an earlier version continues", async () => {
   const spec = { jobs: { a: job(["one"]), m: job(["one"], { needs: ["a"], ...fan([1, 2]) }) } };
   const { phase: _phase, reason: _reason, message: _message, completionTime: _time, ...startedAt } = failed;
   fixture.stop();
-  fixture = new ActionWorld();
+  fixture = new ActionFixture();
   await fixture.plane.create(
     workflowRuns,
     { metadata: { name: "ci", namespace }, spec },
@@ -340,7 +340,7 @@ test("a run left by an earlier version continues", async () => {
     failed,
   );
   await fixture.start();
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 1 job will run again (m.1)",
   });
   expect(await phases()).toEqual(["a Succeeded 1", "m Running 3", "m.0 Succeeded 1", "m.1 Running 3"]);
@@ -353,13 +353,13 @@ test("an action with the UID of a deleted run does not match a new run with the 
   const workflowRef = { name: "ci", uid: first.metadata.uid };
   await fixture.plane.client.of(workflowRuns).delete({ name: "ci", namespace });
   await fixture.plane.settle();
-  expect(await fixture.ask("ci", "Retry", { workflowRef })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry", { workflowRef })).toMatchObject({
     phase: "Failed",
     reason: "WorkflowNotFound",
     message: "there is no WorkflowRun ci in this namespace",
   });
   await fixture.run("ci", { a: job(["one"]) });
-  const result = await fixture.ask("ci", "Retry", { workflowRef });
+  const result = await fixture.requestAction("ci", "Retry", { workflowRef });
   expect(result).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
   expect(result.message).toContain(workflowRef.uid);
   expect(await phases()).toEqual(["a Running 1"]);
@@ -375,11 +375,11 @@ test("a run cannot be retried without the snapshot of its templates", async () =
   await fixture.plane.settle();
   await fixture.finish("ci", "a", "one", "Failed");
   await fixture.plane.client.of(workflows).delete(metadata);
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
   await fixture.finish("ci", "a", "one", "Failed");
   const [copy] = (await fixture.plane.client.of(controllerRevisions).list({ namespace })).items;
   await fixture.plane.client.of(controllerRevisions).delete(copy?.metadata ?? { name: "", namespace });
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: "the saved copy of the Workflow for WorkflowRun ci no longer exists; create a new WorkflowRun",
   });
@@ -399,11 +399,11 @@ test("a job that calls a Workflow continues its WorkflowRun, which cannot be ret
   await fixture.finish(first, "bad", "one", "Failed");
   await fixture.plane.settle();
   expect(await phases()).toEqual(["kept Succeeded 1", "call Failed 1", "z Skipped 0"]);
-  expect(await fixture.ask(first, "Retry")).toMatchObject({
+  expect(await fixture.requestAction(first, "Retry")).toMatchObject({
     reason: "NothingToRetry",
     message: `WorkflowRun ${first} was started by a job of WorkflowRun ci; retry the parent instead`,
   });
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 2 jobs will run again (call/bad and z)",
   });
   expect(await inner("call")).toBe(first);

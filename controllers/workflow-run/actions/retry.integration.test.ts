@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -32,7 +32,7 @@ async function failed(): Promise<void> {
 test("failed and unstarted jobs get another attempt, and kept jobs are unchanged", async () => {
   await failed();
   const before = await fixture.status("ci");
-  const result = await fixture.ask("ci", "Retry");
+  const result = await fixture.requestAction("ci", "Retry");
   expect(result).toMatchObject({
     phase: "Succeeded",
     message: "WorkflowRun ci was restarted: 2 jobs will run again (c and d)",
@@ -57,7 +57,7 @@ test("failed and unstarted jobs get another attempt, and kept jobs are unchanged
 test("each attempt has separate Runs and a separate workspace, and the earlier ones are kept", async () => {
   await failed();
   const old = await fixture.child("ci", "c", "one");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   const next = await fixture.child("ci", "c", "one");
   expect(next?.metadata.name).not.toBe(old?.metadata.name);
   expect(next?.spec.workspace?.name).not.toBe(old?.spec.workspace?.name);
@@ -72,11 +72,11 @@ test("a stopped run continues, and the deadline counts from the new attempt", as
   await fixture.run("ci", diamond, { timeout: "60s" });
   await fixture.finish("ci", "a", "one");
   await fixture.plane.elapse(50_000);
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "b", "one", "Cancelled");
   await fixture.finish("ci", "c", "one", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({
     message: "WorkflowRun ci was restarted: 3 jobs will run again (b, c and d)",
   });
   await fixture.plane.elapse(50_000);
@@ -91,7 +91,7 @@ test("spec.shutdown and spec.suspend of the previous attempt do not affect the n
   await fixture.run("ci", diamond, { suspend: true });
   await fixture.change("ci", { shutdown: "Terminate" });
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated", suspended: true });
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   await fixture.plane.elapse(1000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running", attempt: 2 });
 });
@@ -99,14 +99,14 @@ test("spec.shutdown and spec.suspend of the previous attempt do not affect the n
 test("a selector narrows the rerun, and restartSuccessful adds the matching jobs and their dependents", async () => {
   await failed();
   const selected = { retry: { nodeFieldSelector: "job=b" } };
-  expect(await fixture.ask("ci", "Retry", selected)).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry", selected)).toMatchObject({
     phase: "Failed",
     reason: "NothingToRetry",
     message:
       "the selector job=b matches no job of WorkflowRun ci that failed, was cancelled or never ran; set restartSuccessful to include jobs that succeeded",
   });
   const restart = { retry: { nodeFieldSelector: "job=b", restartSuccessful: true } };
-  expect(await fixture.ask("ci", "Retry", restart)).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry", restart)).toMatchObject({
     message:
       "WorkflowRun ci was restarted: 2 jobs will run again (b and d); the run will fail again, and dependent jobs can be skipped, unless you also retry c",
   });
@@ -118,31 +118,33 @@ test("a run that succeeded needs restartSuccessful and a selector", async () => 
   await fixture.finish("ci", "a", "one");
   await fixture.finish("ci", "b", "one");
   for (const retry of [{}, { nodeFieldSelector: "job=a" }]) {
-    expect(await fixture.ask("ci", "Retry", { retry })).toMatchObject({ reason: "NothingToRetry" });
+    expect(await fixture.requestAction("ci", "Retry", { retry })).toMatchObject({ reason: "NothingToRetry" });
   }
-  await expect(fixture.ask("ci", "Retry", { retry: { restartSuccessful: true } })).rejects.toThrow(
+  await expect(fixture.requestAction("ci", "Retry", { retry: { restartSuccessful: true } })).rejects.toThrow(
     "restartSuccessful requires nodeFieldSelector",
   );
   const absent = { restartSuccessful: true, nodeFieldSelector: "job=c" };
-  expect(await fixture.ask("ci", "Retry", { retry: absent })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry", { retry: absent })).toMatchObject({
     reason: "NothingToRetry",
     message: "the selector job=c matches no job of WorkflowRun ci",
   });
-  expect(await fixture.ask("ci", "Retry", { retry: { ...absent, nodeFieldSelector: "job=a/inner" } })).toMatchObject({
+  expect(
+    await fixture.requestAction("ci", "Retry", { retry: { ...absent, nodeFieldSelector: "job=a/inner" } }),
+  ).toMatchObject({
     message: expect.stringContaining("select the calling job"),
   });
-  await fixture.ask("ci", "Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=a" } });
+  await fixture.requestAction("ci", "Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=a" } });
   expect(await phases()).toEqual(["a Running 2", "b Waiting 2"]);
 });
 
 test("a Retry is rejected for an unfinished run, a run that never started, or an invalid selector", async () => {
   await fixture.run("ci", diamond);
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({ phase: "Failed", reason: "WorkflowNotCompleted" });
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({ phase: "Failed", reason: "WorkflowNotCompleted" });
   await fixture.run("bad", { a: job(["one"], { needs: ["a"] }) });
-  expect(await fixture.ask("bad", "Retry")).toMatchObject({ reason: "NothingToRetry" });
-  await fixture.ask("ci", "Terminate");
+  expect(await fixture.requestAction("bad", "Retry")).toMatchObject({ reason: "NothingToRetry" });
+  await fixture.requestAction("ci", "Terminate");
   await fixture.finish("ci", "a", "one", "Cancelled");
-  expect(await fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "x=1" } })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Retry", { retry: { nodeFieldSelector: "x=1" } })).toMatchObject({
     reason: "InvalidNodeFieldSelector",
   });
 });
@@ -172,12 +174,14 @@ test("a Retry is rejected if the Run with a kept job's artifact was deleted", as
   const status = await fixture.status("ci");
   // Without a store the consumer cannot start, which is an ordinary failure.
   expect(status).toMatchObject({ phase: "Failed" });
-  expect(await fixture.ask("ci", "Retry"), "as long as the Run is there").toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Retry"), "as long as the Run is there").toMatchObject({
+    phase: "Succeeded",
+  });
   await fixture.plane.until(async () => (await fixture.status("ci")).appliedActions === undefined);
   await fixture.plane.client.of(runs).delete({ name: child?.metadata.name ?? "", namespace });
   await fixture.plane.settle();
   const before = JSON.stringify(await fixture.target("ci"));
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({ phase: "Failed", reason: "ArtifactMissing" });
   expect(JSON.stringify(await fixture.target("ci"))).toBe(before);
 });
 
@@ -188,7 +192,7 @@ test("the successful instances of a matrix are kept", async () => {
   await fixture.finish("ci", "m.1", "one", "Failed");
   await fixture.finish("ci", "m.2", "one");
   const kept = JSON.stringify((await fixture.status("ci")).jobs?.["m.0"]);
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect(JSON.stringify((await fixture.status("ci")).jobs?.["m.0"])).toBe(kept);
   expect((await fixture.status("ci")).jobs?.["m.1"]).toMatchObject({ phase: "Running", attempt: 2, matrix: { n: 2 } });
   await fixture.finish("ci", "m.1", "one");
@@ -198,10 +202,10 @@ test("the successful instances of a matrix are kept", async () => {
 
 test("Retry, Stop, Retry converges, and no attempt number is used twice", async () => {
   await failed();
-  await fixture.ask("ci", "Retry");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Retry");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "c", "one", "Cancelled");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect((await fixture.status("ci")).jobs?.c).toMatchObject({ attempt: 3, attempts: [{ number: 1 }, { number: 2 }] });
   await fixture.finish("ci", "c", "one");
   await fixture.finish("ci", "d", "one");

@@ -8,7 +8,7 @@ import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { ActionWorld, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, namespace, step } from "#test/support/action-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { planOf } from "#workflows/matrix.ts";
@@ -67,7 +67,7 @@ const operationsOfAttempt: fc.Arbitrary<readonly Operation[]> = fc.array(
 
 /** A run and its observed history. */
 class Scenario {
-  readonly fixture = new ActionWorld();
+  readonly fixture = new ActionFixture();
   readonly history: WorkflowRunStatus[] = [];
   readonly #limit = new AbortController();
 
@@ -96,7 +96,7 @@ class Scenario {
 
   async operation(operation: Operation): Promise<void> {
     if ("act" in operation) {
-      await this.fixture.ask(name, operation.act);
+      await this.fixture.requestAction(name, operation.act);
       return;
     }
     const open = (await this.children()).filter(({ status }) => !isTerminal(status?.phase));
@@ -127,7 +127,7 @@ class Scenario {
     for (let round = 0; !hasEnded((await this.status()).phase); round++) {
       if (round > 60) throw new Error(`it does not end: ${JSON.stringify(await this.status())}`);
       if ((await this.status()).suspended && (await this.status()).phase === "Suspended")
-        await this.fixture.ask(name, "Resume");
+        await this.fixture.requestAction(name, "Resume");
       await this.operation({ childIndex: 0, as });
     }
   }
@@ -188,7 +188,7 @@ async function retry(scenario: Scenario, spec: Jobs): Promise<boolean> {
   expect(retrySet(plan, structuredClone(jobs), choice)).toEqual(chosen);
   if (!chosen.ok) throw new Error(chosen.message);
   const historyLength = scenario.history.length;
-  const result = await scenario.fixture.ask(name, "Retry");
+  const result = await scenario.fixture.requestAction(name, "Retry");
   if (before.phase === "Succeeded" || chosen.set.size === 0) {
     expect(result).toMatchObject({ phase: "Failed", reason: "NothingToRetry" });
     expect(JSON.stringify((await scenario.status()).jobs)).toBe(JSON.stringify(jobs));

@@ -2,11 +2,11 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { batches, runs, runtimes } from "#api/resources.ts";
-import { job, namespace, step } from "#test/support/action-world.ts";
-import { artifactOf, forAllInWorld } from "#test/support/world-property.ts";
+import { job, namespace, step } from "#test/support/action-fixture.ts";
+import { artifactOf, forAllWithFixture } from "#test/support/fixture-property.ts";
 
 test("a Retry is rejected only if it needs an artifact that was deleted and is not produced again", () =>
-  forAllInWorld(fc.tuple(fc.boolean(), fc.boolean()), 10, async ([isDeleted, producesAgain], fixture) => {
+  forAllWithFixture(fc.tuple(fc.boolean(), fc.boolean()), 10, async ([isDeleted, producesAgain], fixture) => {
     await fixture.start();
     const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "artifacts" } };
     await fixture.plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { artifactStore } });
@@ -18,7 +18,7 @@ test("a Retry is rejected only if it needs an artifact that was deleted and is n
     if (isDeleted) await fixture.plane.client.of(runs).delete(metadata);
     await fixture.plane.settle();
     const retry = producesAgain ? { nodeFieldSelector: "name=build", restartSuccessful: true } : {};
-    expect((await fixture.ask("ci", "Retry", { retry })).phase).toBe(
+    expect((await fixture.requestAction("ci", "Retry", { retry })).phase).toBe(
       isDeleted && !producesAgain ? "Failed" : "Succeeded",
     );
   }));
@@ -26,7 +26,7 @@ test("a Retry is rejected only if it needs an artifact that was deleted and is n
 const batchEnds = fc.record({ failed: fc.nat(2), cancel: fc.boolean(), failedItems: fc.boolean() });
 
 test("a job reports the failed items of its Batch, and a Retry of those items continues a Batch that nobody cancelled", () =>
-  forAllInWorld(batchEnds, 16, async ({ failed, cancel, failedItems }, fixture) => {
+  forAllWithFixture(batchEnds, 16, async ({ failed, cancel, failedItems }, fixture) => {
     const client = (await fixture.start()).plane.client.of(batches);
     await fixture.run("ci", { a: { "runs-on": "bash", batch: { completions: 3, run: "true" } } });
     const jobStatus = async () => (await fixture.status("ci")).jobs?.a;
@@ -37,7 +37,7 @@ test("a job reports the failed items of its Batch, and a Retry of those items co
     await fixture.plane.settle();
     expect(await jobStatus()).toMatchObject({ phase: "Failed", outputs: { failed: `${failed}`, succeeded: "1" } });
     expect((await jobStatus())?.message?.includes("krt batch results")).toBe(failed > 0);
-    await fixture.ask("ci", "Retry", { retry: { failedItems } });
+    await fixture.requestAction("ci", "Retry", { retry: { failedItems } });
     await fixture.plane.elapse(100);
     expect((await jobStatus())?.batchName === batch.name).toBe(failedItems && !cancel);
   }));
@@ -47,7 +47,7 @@ const instanceEnds = fc
   .filter((ends) => ends.includes("Failed"));
 
 test("a Retry of failed items decides for each instance of a matrix, and names the instances in its result", () =>
-  forAllInWorld(fc.tuple(instanceEnds, fc.boolean()), 8, async ([ends, restartsNeed], fixture) => {
+  forAllWithFixture(fc.tuple(instanceEnds, fc.boolean()), 8, async ([ends, restartsNeed], fixture) => {
     const client = (await fixture.start()).plane.client.of(batches);
     const strategy = { matrix: { n: [...ends.keys()] }, "fail-fast": false };
     await fixture.run("ci", {
@@ -71,7 +71,7 @@ test("a Retry of failed items decides for each instance of a matrix, and names t
       failedItems: true,
       ...(restartsNeed && { nodeFieldSelector: "name=build", restartSuccessful: true }),
     };
-    const { message = "" } = await fixture.ask("ci", "Retry", { retry });
+    const { message = "" } = await fixture.requestAction("ci", "Retry", { retry });
     await fixture.plane.elapse(200);
     if (restartsNeed) await fixture.finish("ci", "build", "one");
     const items = ends.map((end) =>
@@ -93,12 +93,12 @@ test("a Retry of failed items decides for each instance of a matrix, and names t
 const specRequests = fc.record({ suspend: fc.boolean(), shutdown: fc.constantFrom("Stop", "Terminate") });
 
 test("spec.suspend and spec.shutdown apply to one attempt, and a Retry does not apply them again", () =>
-  forAllInWorld(specRequests, 4, async (spec, fixture) => {
+  forAllWithFixture(specRequests, 4, async (spec, fixture) => {
     await fixture.start();
     await fixture.run("ci", { a: job(["one"]) });
     await fixture.change("ci", spec);
     await fixture.finish("ci", "a", "one", "Cancelled");
-    await fixture.ask("ci", "Retry");
+    await fixture.requestAction("ci", "Retry");
     await fixture.plane.elapse(200);
     expect(await fixture.status("ci")).toMatchObject({
       phase: "Running",

@@ -2,18 +2,18 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
 const requester = { username: "ann" };
 const jobs = async (run = "ci") => (await fixture.status(run)).jobs ?? {};
 const skip = (name: string, outputParameters = {}) =>
-  fixture.ask("ci", "Skip", {
+  fixture.requestAction("ci", "Skip", {
     requester,
     skip: { nodeFieldSelector: `name=${name}`, outputParameters, message: "done" },
   });
@@ -30,7 +30,7 @@ test("supplied outputs reopen a later gate, which their author cannot approve", 
   });
   await fixture.plane.settle();
   await fixture.finish("ci", "a", "one", "Failed");
-  await fixture.ask("ci", "Resume", { requester });
+  await fixture.requestAction("ci", "Resume", { requester });
   await fixture.finish("ci", "b", "one");
   expect(await skip("a")).toMatchObject({
     reason: "InvalidOutputParameters",
@@ -51,7 +51,7 @@ test("supplied outputs reopen a later gate, which their author cannot approve", 
     },
     actionHistory: [{ action: "Resume" }, { action: "Skip", user: "ann", jobs: "a", suppliedOutputs: true }],
   });
-  expect(await fixture.ask("ci", "Resume", { requester })).toMatchObject({ reason: "ApprovalDenied" });
+  expect(await fixture.requestAction("ci", "Resume", { requester })).toMatchObject({ reason: "ApprovalDenied" });
 });
 
 test("the instances that fail-fast cancelled run instead of being skipped, and a Retry keeps the Skip", async () => {
@@ -61,7 +61,7 @@ test("the instances that fail-fast cancelled run instead of being skipped, and a
   await fixture.finish("ci", "a.2", "one", "Cancelled");
   expect((await skip("a")).message).toContain("without a.1: 1 job will run again (a.2)");
   await fixture.finish("ci", "a.2", "one", "Failed");
-  expect((await fixture.ask("ci", "Retry")).message).toContain("1 job will run again (a.2)");
+  expect((await fixture.requestAction("ci", "Retry")).message).toContain("1 job will run again (a.2)");
   await fixture.finish("ci", "a.2", "one");
   expect(await fixture.status("ci")).toMatchObject({
     phase: "Succeeded",
@@ -77,20 +77,20 @@ test.each([
   await define("middle", { uses: "inner" });
   await fixture.run("ci", { a: { uses: "middle" } });
   const inner = (await jobs((await jobs()).a?.workflowRunName)).a?.workflowRunName ?? "";
-  await fixture.ask(inner, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  await fixture.requestAction(inner, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
   expect(await skip("a")).toMatchObject({
     reason: "CannotSkipJob",
     message: expect.stringContaining("gate a/a/a/ask"),
   });
-  await fixture.ask("ci", "Retry");
-  await fixture.ask(inner, "Resume");
+  await fixture.requestAction("ci", "Retry");
+  await fixture.requestAction(inner, "Resume");
   await fixture.finish(inner, "a", "one", "Failed");
   expect(await skip("a")).toMatchObject({ reason });
 });
 
 test("a job that reports a rejected gate cannot be skipped", async () => {
   await fixture.run("ci", { a: gated(), check: job(["one"], { needs: "a", if: "always()" }) });
-  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  await fixture.requestAction("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
   await fixture.finish("ci", "check", "one", "Failed");
   expect(await skip("check")).toMatchObject({ reason: "CannotSkipJob" });
 });
@@ -100,7 +100,7 @@ test("a call that depends on a skipped job does not keep its approval", async ()
   await fixture.run("ci", { a: job(["one"]), b: { uses: "inner", needs: "a", if: "!cancelled()" } });
   await fixture.finish("ci", "a", "one", "Failed");
   const first = (await jobs()).b?.workflowRunName ?? "";
-  await fixture.ask(first, "Resume");
+  await fixture.requestAction(first, "Resume");
   await fixture.finish(first, "a", "one", "Failed");
   await skip("a");
   expect((await jobs((await jobs()).b?.workflowRunName)).a).toMatchObject({ phase: "Suspended", attempt: 1 });
@@ -110,21 +110,21 @@ test("each Skip that supplies a value asks an earlier gate again, and a rejectio
   const build = job(["one"], { needs: "approve", outputs: { image: "v1" } });
   const deploy = job(["one"], { needs: ["a", "b"], env: { IMAGES: "${{ toJSON(needs) }}" } });
   await fixture.run("ci", { approve: job([], { steps: [{ name: "ask", suspend: {} }] }), a: build, b: build, deploy });
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   await fixture.finish("ci", "a", "one", "Failed");
   await fixture.finish("ci", "b", "one", "Failed");
   await skip("a", { image: "v2" });
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   await fixture.finish("ci", "b", "one", "Failed");
   expect((await skip("b", { image: "v2" })).message).toContain("2 jobs will run again (approve and deploy)");
-  await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+  await fixture.requestAction("ci", "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", jobs: { deploy: { phase: "Skipped" } } });
 });
 
 const approve = job([], { steps: [{ name: "ask", suspend: { approvers: { users: ["ann"] } } }] });
 const afterOptionalGate = job(["one"], { needs: ["build", "approve"], if: "!failure() && !cancelled()" });
 
-const retryBuild = () => fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: "name=build" } });
+const retryBuild = () => fixture.requestAction("ci", "Retry", { retry: { nodeFieldSelector: "name=build" } });
 
 test.each([
   ["Skip", "with approvers", () => skip("build"), approve],
@@ -133,7 +133,7 @@ test.each([
 ])("a %s reopens a stopped gate %s that a later job would pass", async (_, __, act, gate) => {
   await fixture.run("ci", { build: job(["one"]), approve: gate, other: gate, deploy: afterOptionalGate });
   await fixture.finish("ci", "build", "one", "Failed");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await act();
   expect(await jobs()).toMatchObject({
     approve: { phase: "Suspended" },
@@ -152,7 +152,7 @@ test.each([
   const build = job(["one"], { outputs: { image: "v1" } });
   await fixture.run("ci", { build, approve, deploy: { ...afterOptionalGate, if: condition } });
   await fixture.finish("ci", "build", "one", "Failed");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   expect(await skip("build", { image: "v2" })).toMatchObject({ reason: "ActionApplied" });
   expect((await jobs()).approve?.phase).toBe(phase);
 });
@@ -166,7 +166,7 @@ test("the stopped dependencies of such a gate run again, and keep their successf
   });
   await fixture.finish("ci", "build", "one", "Failed");
   await fixture.finish("ci", "scan.0", "one");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "scan.1", "one", "Cancelled");
   expect((await skip("build")).message).toContain("3 jobs will run again (scan.1, approve and deploy)");
   await fixture.finish("ci", "scan.1", "one");

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -15,7 +15,11 @@ test.each([
   ["Terminate", "Terminated", "terminated"],
 ])("%s asks running work to terminate, and the run ends when that work has ended", async (action, reason, word) => {
   await fixture.run("ci", chain);
-  const result = await fixture.ask("ci", action, action === "Stop" ? { stop: { message: "wrong branch" } } : {});
+  const result = await fixture.requestAction(
+    "ci",
+    action,
+    action === "Stop" ? { stop: { message: "wrong branch" } } : {},
+  );
   expect(result).toMatchObject({
     phase: "Succeeded",
     reason: "ActionApplied",
@@ -41,7 +45,7 @@ test.each([
 
 test("a step that succeeds before it is terminated counts, but the run is still stopped", async () => {
   await fixture.run("ci", { a: job(["one"]) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Succeeded");
   const ended = await fixture.status("ci");
   expect(ended).toMatchObject({ phase: "Failed", reason: "Stopped" });
@@ -50,37 +54,37 @@ test("a step that succeeds before it is terminated counts, but the run is still 
 
 test("Terminate overrides Stop, but Stop after Terminate changes nothing", async () => {
   await fixture.run("ci", chain);
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   const before = await fixture.target("ci");
-  expect(await fixture.ask("ci", "Stop")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Stop")).toMatchObject({
     phase: "Succeeded",
     message: "WorkflowRun ci was already terminated",
   });
   expect((await fixture.target("ci")).status).toEqual(before.status);
   await fixture.run("other", chain);
-  await fixture.ask("other", "Stop");
-  expect(await fixture.ask("other", "Terminate")).toMatchObject({ phase: "Succeeded" });
+  await fixture.requestAction("other", "Stop");
+  expect(await fixture.requestAction("other", "Terminate")).toMatchObject({ phase: "Succeeded" });
   expect(await fixture.status("other")).toMatchObject({ shutdown: "Terminate", reason: "Terminated" });
 });
 
 test("a repeated action succeeds and writes nothing to the run", async () => {
   await fixture.run("ci", chain);
-  await fixture.ask("ci", "Stop", {}, { name: "first" });
+  await fixture.requestAction("ci", "Stop", {}, { name: "first" });
   const { resourceVersion } = (await fixture.target("ci")).metadata;
-  expect(await fixture.ask("ci", "Stop", {}, { name: "second" })).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Stop", {}, { name: "second" })).toMatchObject({ phase: "Succeeded" });
   expect((await fixture.target("ci")).metadata.resourceVersion).toBe(resourceVersion);
 });
 
 test("a missing WorkflowRun, or one with another UID, is reported as not found", async () => {
-  const missing = await fixture.ask("ci", "Stop");
+  const missing = await fixture.requestAction("ci", "Stop");
   expect(missing).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
   expect(missing.message).toBe("there is no WorkflowRun ci in this namespace");
   const { metadata } = await fixture.run("ci", chain);
-  const other = await fixture.ask("ci", "Stop", { workflowRef: { name: "ci", uid: "other" } });
+  const other = await fixture.requestAction("ci", "Stop", { workflowRef: { name: "ci", uid: "other" } });
   expect(other).toMatchObject({ phase: "Failed", reason: "WorkflowNotFound" });
   expect(other.message).toMatch(/has UID .*, not other/);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
-  expect(await fixture.ask("ci", "Stop", { workflowRef: { name: "ci", uid: metadata.uid } })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Stop", { workflowRef: { name: "ci", uid: metadata.uid } })).toMatchObject({
     phase: "Succeeded",
   });
 });
@@ -93,7 +97,7 @@ test.each(["Stop", "Terminate"])(
     await fixture.run("bad", { a: job(["one"], { needs: ["a"] }) });
     for (const name of ["good", "bad"]) {
       const before = JSON.stringify(await fixture.target(name));
-      const result = await fixture.ask(name, action);
+      const result = await fixture.requestAction(name, action);
       expect(result).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
       expect(result.message).toContain(`WorkflowRun ${name} has ended as ${name === "good" ? "Succeeded" : "Failed"}`);
       expect(JSON.stringify(await fixture.target(name))).toBe(before);
@@ -103,23 +107,23 @@ test.each(["Stop", "Terminate"])(
 
 test("an unknown action is rejected in any state of the run", async () => {
   await fixture.run("ci", chain);
-  expect(await fixture.ask("ci", "Rewind")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Rewind")).toMatchObject({
     phase: "Failed",
     reason: "UnsupportedAction",
     message: "this controller does not support the action Rewind",
   });
-  const { message } = await fixture.ask("ci", "RESUME");
+  const { message } = await fixture.requestAction("ci", "RESUME");
   expect(message).toBe("this controller does not support the action RESUME; did you mean Resume?");
 });
 
 test("a selector that is invalid or matches no gate changes nothing", async () => {
   await fixture.run("ci", chain);
   const before = JSON.stringify(await fixture.target("ci"));
-  expect(await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "nmae=a" } })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Stop", { stop: { nodeFieldSelector: "nmae=a" } })).toMatchObject({
     phase: "Failed",
     reason: "InvalidNodeFieldSelector",
   });
-  expect(await fixture.ask("ci", "Stop", { stop: { nodeFieldSelector: "name=a/one" } })).toMatchObject({
+  expect(await fixture.requestAction("ci", "Stop", { stop: { nodeFieldSelector: "name=a/one" } })).toMatchObject({
     phase: "Failed",
     reason: "NothingToStop",
   });
@@ -135,19 +139,19 @@ test("a run whose templates cannot be read at the moment can be stopped", async 
   });
   await fixture.plane.settle();
   expect(await fixture.status("ci")).toMatchObject({ phase: "Pending" });
-  expect(await fixture.ask("ci", "Stop")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Stop")).toMatchObject({ phase: "Succeeded" });
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped" });
 });
 
 test("the run records the last actor, and an action without an actor clears it", async () => {
   await fixture.run("ci", chain);
   const creator = "alice@example.com/with a very long name that no label of Kubernetes can hold as it is";
-  await fixture.ask("ci", "Stop", {}, { annotations: { "workflows.kruntimes.io/creator": creator } });
+  await fixture.requestAction("ci", "Stop", {}, { annotations: { "workflows.kruntimes.io/creator": creator } });
   const { labels, annotations } = (await fixture.target("ci")).metadata;
   expect(labels).toMatchObject({ "workflows.kruntimes.io/action": "Stop" });
   expect(labels?.["workflows.kruntimes.io/actor"]).toMatch(/^alice_?.example.com/);
   expect(annotations?.["workflows.kruntimes.io/actor"]).toBe(creator);
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   const { metadata } = await fixture.target("ci");
   expect(metadata.labels).toEqual({ "workflows.kruntimes.io/action": "Terminate" });
   expect(metadata.annotations ?? {}).toEqual({});
@@ -155,8 +159,8 @@ test("the run records the last actor, and an action without an actor clears it",
 
 test("both objects have Events, and every action is counted by its outcome", async () => {
   await fixture.run("ci", chain);
-  await fixture.ask("ci", "Stop");
-  await fixture.ask("ci", "Rewind");
+  await fixture.requestAction("ci", "Stop");
+  await fixture.requestAction("ci", "Rewind");
   expect(fixture.recordedEvents.map(({ kind, type, reason }) => `${kind} ${type} ${reason}`)).toEqual([
     "WorkflowRun Normal WorkflowActionApplied",
     "WorkflowAction Normal WorkflowActionSucceeded",

@@ -11,14 +11,14 @@ import { createInformer } from "#kube/informer.ts";
 import type { Random } from "#system/ports.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { timestamp } from "#util/time.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 let watching: AbortController;
 beforeEach(async () => {
   watching = new AbortController();
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => {
   watching.abort();
@@ -139,7 +139,7 @@ test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
       await end(1, random, flip);
     }
     const hadEnded = hasEnded((await fixture.status("ci")).phase);
-    const result = await fixture.ask("ci", random.next() < 0.5 ? "Stop" : "Terminate");
+    const result = await fixture.requestAction("ci", random.next() < 0.5 ? "Stop" : "Terminate");
     if (hadEnded) {
       expect(result).toMatchObject({ phase: "Failed", reason: "WorkflowCompleted" });
       return;
@@ -159,7 +159,7 @@ test.each(Array.from({ length: 10 }, (_, index) => index + 1))(
 
 test("a stopped run ends even if all watches are silent, because the caches eventually relist", async () => {
   await fixture.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   fixture.plane.api.faults.onWatchEvent = () => ({ drop: true });
   await end(1, seededRandom(1));
   await fixture.plane.until(async () => hasEnded((await fixture.status("ci")).phase), 900_000);

@@ -1,9 +1,9 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { ActionWorld, job } from "#test/support/action-world.ts";
+import { ActionFixture, job } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -15,7 +15,7 @@ const phases = async () =>
 
 test("while suspended, running steps continue and nothing new starts until a Resume", async () => {
   await fixture.run("ci", chain);
-  expect(await fixture.ask("ci", "Suspend")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Suspend")).toMatchObject({
     phase: "Succeeded",
     message: "WorkflowRun ci is suspended",
   });
@@ -25,7 +25,7 @@ test("while suspended, running steps continue and nothing new starts until a Res
   expect((await fixture.child("ci", "a", "one"))?.spec.termination).toBeUndefined();
   await fixture.finish("ci", "a", "one");
   expect(await phases()).toEqual(["a Running Succeeded Waiting", "b Waiting"]);
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({
     phase: "Succeeded",
     message: "WorkflowRun ci was resumed",
   });
@@ -38,60 +38,65 @@ test("while suspended, running steps continue and nothing new starts until a Res
 
 test("no job starts while the run is suspended, even if its dependencies are met", async () => {
   await fixture.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.finish("ci", "a", "one");
   expect(await phases()).toEqual(["a Succeeded Succeeded", "b Waiting"]);
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   expect(await phases()).toEqual(["a Succeeded Succeeded", "b Running Running"]);
 });
 
 test("a repeated Suspend succeeds and writes nothing", async () => {
   await fixture.run("ci", chain);
-  await fixture.ask("ci", "Suspend");
-  await fixture.ask("ci", "Rewind", {}, { name: "settles-labels" });
+  await fixture.requestAction("ci", "Suspend");
+  await fixture.requestAction("ci", "Rewind", {}, { name: "settles-labels" });
   const { resourceVersion } = (await fixture.target("ci")).metadata;
-  expect(await fixture.ask("ci", "Suspend")).toMatchObject({ message: "WorkflowRun ci was already suspended" });
+  expect(await fixture.requestAction("ci", "Suspend")).toMatchObject({
+    message: "WorkflowRun ci was already suspended",
+  });
   expect((await fixture.target("ci")).metadata.resourceVersion).toBe(resourceVersion);
 });
 
 test("a bare Resume with nothing to resume fails, and so does one with a selector that matches no gate", async () => {
   await fixture.run("ci", chain);
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
   const selected = { resume: { nodeFieldSelector: "name=a/one" } };
-  expect(await fixture.ask("ci", "Resume", selected)).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+  expect(await fixture.requestAction("ci", "Resume", selected)).toMatchObject({
+    phase: "Failed",
+    reason: "NothingToResume",
+  });
   const broken = { resume: { nodeFieldSelector: "name~a" } };
-  expect(await fixture.ask("ci", "Resume", broken)).toMatchObject({ reason: "InvalidNodeFieldSelector" });
+  expect(await fixture.requestAction("ci", "Resume", broken)).toMatchObject({ reason: "InvalidNodeFieldSelector" });
 });
 
 test("a run whose work ends while suspended stays suspended, and completes after Resume", async () => {
   await fixture.run("ci", { a: job(["one"]) });
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.finish("ci", "a", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended", progress: "1/1" });
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("deadlines keep counting while it is suspended and fire on time", async () => {
   await fixture.run("ci", chain, { timeout: "30s" });
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.plane.elapse(29_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended" });
   await fixture.plane.elapse(1000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Stopping", reason: "TimedOut", suspended: true });
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "TimedOut" });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ reason: "WorkflowCompleted" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ reason: "WorkflowCompleted" });
 });
 
 test("shutdown overrides suspension, and leaves the suspension flag unchanged", async () => {
   await fixture.run("ci", chain);
-  await fixture.ask("ci", "Suspend");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Suspend");
+  await fixture.requestAction("ci", "Stop");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Stopping", suspended: true, reason: "Stopped" });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
-  expect(await fixture.ask("ci", "Suspend")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
+  expect(await fixture.requestAction("ci", "Suspend")).toMatchObject({ phase: "Succeeded" });
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Stopped", suspended: true });
 });
@@ -100,7 +105,7 @@ test("spec.suspend starts a run suspended, and has no effect after a Resume", as
   await fixture.run("ci", chain, { suspend: true });
   expect(await fixture.status("ci")).toMatchObject({ phase: "Suspended", suspended: true, observedSpecSuspend: true });
   expect(await phases()).toEqual(["a Waiting", "b Waiting"]);
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
   await fixture.plane.elapse(60_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running" });
@@ -136,7 +141,7 @@ test("changes to spec.suspend are honored as deprecated, with a warning and a me
 test("only a change to spec.suspend counts, so a later action is not undone", async () => {
   await fixture.run("ci", chain);
   await fixture.change("ci", { suspend: true });
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   await fixture.finish("ci", "a", "one");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Running", observedSpecSuspend: true });
   await fixture.change("ci", { suspend: false });
@@ -159,14 +164,14 @@ test.each([
     1,
   );
   await fixture.run("other", chain);
-  await fixture.ask("other", "Terminate");
+  await fixture.requestAction("other", "Terminate");
   await fixture.change("other", { shutdown });
   expect(await fixture.status("other")).toMatchObject({ shutdown: "Terminate", reason: "Terminated" });
 });
 
 test("a setting disables the deprecated fields, but starting suspended still works", async () => {
   fixture.stop();
-  fixture = await new ActionWorld().start({ deprecatedFields: "ignore" });
+  fixture = await new ActionFixture().start({ deprecatedFields: "ignore" });
   await fixture.run("ci", chain);
   await fixture.change("ci", { suspend: true });
   await fixture.change("ci", { shutdown: "Terminate" });

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
-import { ActionWorld, job } from "#test/support/action-world.ts";
+import { ActionFixture, job } from "#test/support/action-fixture.ts";
 import { workflowErrors } from "#workflows/compile-workflow.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -23,7 +23,7 @@ async function failIn(failed: "copy" | "upload", thaw: Partial<JobSpec>): Promis
 }
 
 const rerun = (id: string) =>
-  fixture.ask("ci", "Retry", { retry: { nodeFieldSelector: `job=${id}`, restartSuccessful: true } });
+  fixture.requestAction("ci", "Retry", { retry: { nodeFieldSelector: `job=${id}`, restartSuccessful: true } });
 
 test.each<[string, "copy" | "upload", Partial<JobSpec>, RegExp]>([
   ["repeats an undone job", "copy", { undoes: "freeze" }, /4 jobs will run again \(freeze, [^;]*$/],
@@ -32,21 +32,21 @@ test.each<[string, "copy" | "upload", Partial<JobSpec>, RegExp]>([
   ["does not warn about a job that undoes nothing", "copy", { undoes: [] }, /3 jobs will run again [^;]*$/],
 ])("a Retry %s", async (_, failed, thaw, message) => {
   await failIn(failed, thaw);
-  expect((await fixture.ask("ci", "Retry")).message).toMatch(message);
+  expect((await fixture.requestAction("ci", "Retry")).message).toMatch(message);
 });
 
 test("a job stays undone after an attempt in which its cleanup job did not start", async () => {
   await failIn("upload", { undoes: "freeze", concurrency: "host" });
   await fixture.run("other", { hold: job(["one"], { concurrency: "host" }) });
   await rerun("thaw");
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   expect((await fixture.status("ci")).jobs?.thaw?.phase).toBe("Skipped");
   expect((await rerun("copy")).message).toContain("4 jobs will run again");
 });
 
 test("after a Skip, later jobs wait for the job that a rollback has undone", async () => {
   await failIn("copy", { undoes: "freeze", if: "failure()" });
-  await fixture.ask("ci", "Skip", { skip: { nodeFieldSelector: "job=copy" } });
+  await fixture.requestAction("ci", "Skip", { skip: { nodeFieldSelector: "job=copy" } });
   expect((await fixture.status("ci")).jobs).toMatchObject({
     freeze: { attempt: 2 },
     copy: { reason: "SkippedByUser" },

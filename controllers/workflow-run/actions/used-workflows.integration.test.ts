@@ -3,11 +3,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -41,50 +41,50 @@ const steps = async (name: string, id = "a") =>
 
 test("nothing starts in the descendants of a suspended run, and all continue when it is resumed", async () => {
   const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
-  await fixture.ask("outer", "Suspend");
+  await fixture.requestAction("outer", "Suspend");
   await fixture.finish(inner, "a", "one");
   await fixture.finish(inner, "b", "three");
   await fixture.plane.elapse(60_000);
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
   expect((await fixture.status(inner)).jobs?.c?.phase).toBe("Waiting");
-  expect(await fixture.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
   expect((await fixture.status(inner)).jobs?.c?.phase).toBe("Running");
 });
 
 test("a gate does not start waiting while an ancestor run is suspended", async () => {
   const { inner } = await nested({ a: job(["one"]), deploy: { ...gate, needs: ["a"] } });
-  await fixture.ask("outer", "Suspend");
+  await fixture.requestAction("outer", "Suspend");
   await fixture.finish(inner, "a", "one");
   expect((await fixture.status(inner)).jobs?.deploy?.phase).toBe("Waiting");
-  await fixture.ask("outer", "Resume");
+  await fixture.requestAction("outer", "Resume");
   expect((await fixture.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
 });
 
 test("a separately suspended run is not resumed by a Resume of its ancestor", async () => {
   const { middle, inner } = await nested({ a: job(["one", "two"]) });
-  await fixture.ask(middle, "Suspend");
-  await fixture.ask("outer", "Suspend");
+  await fixture.requestAction(middle, "Suspend");
+  await fixture.requestAction("outer", "Suspend");
   await fixture.finish(inner, "a", "one");
-  await fixture.ask("outer", "Resume");
+  await fixture.requestAction("outer", "Resume");
   expect(await fixture.status(middle)).toMatchObject({ phase: "Suspended", suspended: true });
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
-  await fixture.ask(middle, "Resume");
+  await fixture.requestAction(middle, "Resume");
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
 });
 
 test("a Resume under a suspended ancestor reports what the run is waiting for", async () => {
   const { middle, inner } = await nested({ a: job(["one", "two"]) });
-  await fixture.ask(inner, "Suspend");
-  await fixture.ask("outer", "Suspend");
-  expect(await fixture.ask(inner, "Resume")).toMatchObject({
+  await fixture.requestAction(inner, "Suspend");
+  await fixture.requestAction("outer", "Suspend");
+  expect(await fixture.requestAction(inner, "Resume")).toMatchObject({
     phase: "Succeeded",
     message: `WorkflowRun ${inner} will continue when WorkflowRun outer is also resumed`,
   });
   await fixture.finish(inner, "a", "one");
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
   for (const name of [inner, middle]) {
-    const result = await fixture.ask(name, "Resume");
+    const result = await fixture.requestAction(name, "Resume");
     expect(result).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
     expect(result.message).toContain(
       "it is waiting because WorkflowRun outer is suspended, so resume that WorkflowRun instead",
@@ -94,16 +94,19 @@ test("a Resume under a suspended ancestor reports what the run is waiting for", 
 
 test("a bare Resume opens only its own run's gates, and names the descendants that have gates", async () => {
   const { middle, inner } = await nested({ deploy: gate });
-  const result = await fixture.ask("outer", "Resume");
+  const result = await fixture.requestAction("outer", "Resume");
   expect(result).toMatchObject({ phase: "Failed", reason: "NothingToResume" });
   expect(result.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
   expect(result.message).not.toContain(`${middle},`);
-  const selected = await fixture.ask("outer", "Resume", { resume: { nodeFieldSelector: "step=approve" } });
+  const selected = await fixture.requestAction("outer", "Resume", { resume: { nodeFieldSelector: "step=approve" } });
   expect(selected.message).toContain(`its nested WorkflowRun ${inner} is waiting, so resume that WorkflowRun instead`);
-  await fixture.ask("outer", "Suspend");
-  expect(await fixture.ask("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
+  await fixture.requestAction("outer", "Suspend");
+  expect(await fixture.requestAction("outer", "Resume")).toMatchObject({ phase: "Succeeded" });
   expect((await fixture.status(inner)).jobs?.deploy?.phase).toBe("Suspended");
-  expect(await fixture.ask(inner, "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed deploy/approve" });
+  expect(await fixture.requestAction(inner, "Resume")).toMatchObject({
+    phase: "Succeeded",
+    message: "resumed deploy/approve",
+  });
   await fixture.plane.settle();
   expect((await fixture.status("outer")).jobs?.call?.phase).toBe("Succeeded");
 });
@@ -112,7 +115,7 @@ test("only a few of many waiting descendants are named", async () => {
   await template("gated", { deploy: gate });
   await fixture.run("wide", { call: { uses: "gated", strategy: { matrix: { n: [1, 2, 3, 4, 5, 6, 7] } } } });
   await fixture.plane.elapse(5000);
-  const { message = "" } = await fixture.ask("wide", "Resume");
+  const { message = "" } = await fixture.requestAction("wide", "Resume");
   expect(message).toMatch(
     /; its nested WorkflowRuns (wide-call-\S+ ){5}and 2 more are waiting, so resume those instead$/,
   );
@@ -120,32 +123,35 @@ test("only a few of many waiting descendants are named", async () => {
 
 test("a run that is ending is not reported as waiting for an ancestor", async () => {
   const { inner } = await nested({ a: job(["one"]) });
-  await fixture.ask("outer", "Suspend");
-  await fixture.ask(inner, "Suspend");
-  await fixture.ask(inner, "Stop");
-  expect(await fixture.ask(inner, "Resume")).toMatchObject({
+  await fixture.requestAction("outer", "Suspend");
+  await fixture.requestAction(inner, "Suspend");
+  await fixture.requestAction(inner, "Stop");
+  expect(await fixture.requestAction(inner, "Resume")).toMatchObject({
     phase: "Succeeded",
     message: `WorkflowRun ${inner} is no longer suspended, but is still stopping`,
   });
-  const { message } = await fixture.ask(inner, "Resume");
+  const { message } = await fixture.requestAction(inner, "Resume");
   expect(message).toBe(`WorkflowRun ${inner} is not suspended and has no waiting gate; it is Stopping`);
 });
 
 test("a gate can be opened while an ancestor is suspended, but the steps after it wait", async () => {
   const gatedJob: JobSpec = { ...gate, steps: [...(gate.steps ?? []), { name: "go", run: "true" }] };
   const { inner } = await nested({ a: gatedJob });
-  await fixture.ask("outer", "Suspend");
-  expect(await fixture.ask(inner, "Resume")).toMatchObject({ phase: "Succeeded", message: "resumed a/approve" });
+  await fixture.requestAction("outer", "Suspend");
+  expect(await fixture.requestAction(inner, "Resume")).toMatchObject({
+    phase: "Succeeded",
+    message: "resumed a/approve",
+  });
   expect(await steps(inner)).toEqual(["Succeeded", "Waiting"]);
-  await fixture.ask("outer", "Resume");
+  await fixture.requestAction("outer", "Resume");
   expect(await steps(inner)).toEqual(["Succeeded", "Running"]);
 });
 
 test("a cleanup job that uses a Workflow runs even if the run was suspended when it was stopped", async () => {
   await template("clean", { x: job(["sweep"]) });
   await fixture.run("outer", { a: job(["one"]), call: { uses: "clean", needs: ["a"], if: "always()" } });
-  await fixture.ask("outer", "Suspend");
-  await fixture.ask("outer", "Stop");
+  await fixture.requestAction("outer", "Suspend");
+  await fixture.requestAction("outer", "Stop");
   await fixture.finish("outer", "a", "one", "Cancelled");
   const clean = await calledBy("outer");
   await fixture.finish(clean, "x", "sweep");
@@ -156,8 +162,8 @@ test("a cleanup job that uses a Workflow runs even if the run was suspended when
 
 test("a stopped run cleans up and ends even if an ancestor is suspended", async () => {
   const { inner } = await nested({ a: job(["one"]), x: job(["sweep"], { needs: ["a"], if: "always()" }) });
-  await fixture.ask("outer", "Suspend");
-  await fixture.ask(inner, "Stop");
+  await fixture.requestAction("outer", "Suspend");
+  await fixture.requestAction(inner, "Stop");
   await fixture.finish(inner, "a", "one", "Cancelled");
   await fixture.finish(inner, "x", "sweep");
   expect(await fixture.status(inner)).toMatchObject({ phase: "Failed", reason: "Stopped" });
@@ -165,8 +171,8 @@ test("a stopped run cleans up and ends even if an ancestor is suspended", async 
 
 test.each(["Stop", "Terminate"])("%s of a suspended run ends all of its descendants", async (action) => {
   const { middle, inner } = await nested({ a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
-  await fixture.ask("outer", "Suspend");
-  await fixture.ask("outer", action);
+  await fixture.requestAction("outer", "Suspend");
+  await fixture.requestAction("outer", action);
   expect((await fixture.child(inner, "a", "one"))?.spec.termination).toMatchObject({ mode: "Immediate" });
   await fixture.finish("outer", "own", "one", "Cancelled");
   expect(await fixture.status("outer")).toMatchObject({ phase: "Stopping" });
@@ -179,12 +185,12 @@ test.each(["Stop", "Terminate"])("%s of a suspended run ends all of its descenda
 
 test.each(["Stop", "Terminate"])("work that a suspended ancestor held back does not start on a %s", async (action) => {
   const { inner } = await nested({ a: job(["one", "two"]), b: job(["three"]), c: job(["four"], { needs: ["b"] }) });
-  await fixture.ask("outer", "Suspend");
+  await fixture.requestAction("outer", "Suspend");
   await fixture.finish(inner, "a", "one");
   await fixture.finish(inner, "b", "three");
   const created = () => fixture.plane.api.counters.count("create", "runs.kruntimes.io");
   const before = created();
-  await fixture.ask("outer", action);
+  await fixture.requestAction("outer", action);
   await fixture.plane.elapse(5000);
   expect([created(), await steps(inner), (await fixture.status(inner)).phase]).toEqual([
     before,

@@ -4,12 +4,12 @@
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { timestamp } from "#util/time.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -22,7 +22,7 @@ test.each(["Stop", "Terminate"])(
   async (action) => {
     await fixture.run("ci", { a: job(["one"]), b: job(["two"], { needs: ["a"] }) });
     expect((await fixture.child("ci", "a", "one"))?.status?.phase ?? "Pending").toBe("Pending");
-    await fixture.ask("ci", action);
+    await fixture.requestAction("ci", action);
     const child = await fixture.child("ci", "a", "one");
     expect(child?.spec.termination).toMatchObject({ mode: "Immediate" });
     // The scheduler removes it from the queue, which the scheduler's tests cover.
@@ -37,12 +37,12 @@ test("jobs queued by parallelism do not start after Suspend, and are skipped at 
   const jobs = { a: job(["one"]), b: job(["one"]), c: job(["one"]) };
   await fixture.run("ci", jobs, { parallelism: 1 });
   expect(await phases()).toEqual(["a Running", "b Queued", "c Queued"]);
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.finish("ci", "a", "one");
   expect(await phases()).toEqual(["a Succeeded", "b Queued", "c Queued"]);
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   expect(await phases()).toEqual(["a Succeeded", "b Running", "c Queued"]);
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   expect(await phases()).toEqual(["a Succeeded", "b Stopping", "c Skipped"]);
   await fixture.finish("ci", "b", "one", "Cancelled");
   expect(await fixture.status("ci")).toMatchObject({ phase: "Failed", reason: "Terminated" });
@@ -71,7 +71,7 @@ test("cleanup jobs that need each other run to completion when the run is stoppe
     x1: job(["first"], { needs: ["a"], ...always }),
     x2: job(["second"], { needs: ["x1"], ...always }),
   });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Cancelled");
   await fixture.finish("ci", "x1", "first");
   await fixture.finish("ci", "x2", "second");
@@ -95,7 +95,7 @@ test("a cleanup job sees how the other jobs ended", async () => {
       steps: [{ name: "never", run: "true" }],
     },
   });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "one", "Cancelled");
   expect(await phases()).toEqual(["a Cancelled", "x Running", "y Skipped"]);
 });
@@ -126,7 +126,7 @@ test("a matrix of width one with retries ends when an instance finally fails, le
 
 test("an attempt that becomes due while suspended starts on Resume, and costs nothing until then", async () => {
   await fixture.run("ci", { a: job(["one"], { retry: { attempts: 2, backoff: "1s" } }) });
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.finish("ci", "a", "one", "Failed");
   let requests = 0;
   fixture.plane.api.faults.onRequest = () => {
@@ -136,7 +136,7 @@ test("an attempt that becomes due while suspended starts on Resume, and costs no
   await fixture.plane.elapse(60_000);
   expect(await phases()).toEqual(["a Queued"]);
   expect(requests).toBeLessThan(20);
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   expect(await phases()).toEqual(["a Running"]);
 });
 
@@ -159,7 +159,7 @@ test("spec.suspend applies once, so a Resume before the start holds however long
   });
   await fixture.plane.settle();
   expect(await fixture.status("ci")).toMatchObject({ phase: "Pending", suspended: true });
-  expect(await fixture.ask("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Resume")).toMatchObject({ phase: "Succeeded" });
   await fixture.plane.elapse(5000);
   fixture.plane.api.faults.onRequest = undefined;
   await fixture.plane.until(async () => (await fixture.status("ci")).phase === "Running", 120_000);
@@ -175,7 +175,7 @@ test("a run that is suspended before it starts, starts suspended", async () => {
     spec: { workflowRef: { name: "w" } },
   });
   await fixture.plane.settle();
-  expect(await fixture.ask("ci", "Suspend")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Suspend")).toMatchObject({ phase: "Succeeded" });
   fixture.plane.api.faults.onRequest = undefined;
   await fixture.plane.until(async () => (await fixture.status("ci")).phase === "Suspended", 120_000);
   expect(await phases()).toEqual(["a Waiting"]);
@@ -185,7 +185,7 @@ test("a controller without permission to terminate Runs reports that, and the ru
   await fixture.run("ci", { a: job(["one"]) });
   fixture.plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "patch" && resource.startsWith("runs.") ? { kind: "forbidden" } : undefined;
-  expect(await fixture.ask("ci", "Stop")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.requestAction("ci", "Stop")).toMatchObject({ phase: "Succeeded" });
   await fixture.plane.elapse(600_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Stopping", reason: "Stopped" });
   expect(fixture.recordedEvents).toContainEqual({
@@ -207,11 +207,11 @@ const ends: Record<string, () => Promise<unknown>> = {
   "after success": () => fixture.finish("ci", "a", "one"),
   "after a failure": () => fixture.finish("ci", "a", "one", "Failed"),
   "after Stop": async () => {
-    await fixture.ask("ci", "Stop");
+    await fixture.requestAction("ci", "Stop");
     await fixture.finish("ci", "a", "one", "Cancelled");
   },
   "after Terminate": async () => {
-    await fixture.ask("ci", "Terminate");
+    await fixture.requestAction("ci", "Terminate");
     await fixture.finish("ci", "a", "one", "Cancelled");
   },
   "after its time": async () => {

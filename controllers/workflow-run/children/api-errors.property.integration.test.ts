@@ -6,14 +6,14 @@ import { createClient } from "#kube/client.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { jobContextOf, planWith } from "#test/model/situations/job-objects.ts";
-import { job, namespace } from "#test/support/action-world.ts";
-import { apiErrors, failing, forAllInWorld } from "#test/support/world-property.ts";
+import { job, namespace } from "#test/support/action-fixture.ts";
+import { apiErrors, failing, forAllWithFixture } from "#test/support/fixture-property.ts";
 import { createEffects } from "./effects.ts";
 
 test.each(["cancelRun", "deleteRun", "setTtl"] as const)(
   "%s is retried after an error, unless the child was deleted or replaced",
   (type) =>
-    forAllInWorld(fc.uniqueArray(apiErrors, { minLength: 4 }), 2, async (errors, fixture) => {
+    forAllWithFixture(fc.uniqueArray(apiErrors, { minLength: 4 }), 2, async (errors, fixture) => {
       const { client, clock } = (await fixture.start()).plane;
       const run = await fixture.run("ci", { a: job(["one"]) });
       const runName = (await fixture.child("ci", "a", "one"))?.metadata.name ?? "";
@@ -27,7 +27,7 @@ test.each(["cancelRun", "deleteRun", "setTtl"] as const)(
           workspaceTtlSeconds: 1,
           waitingActions: () => [],
           freeze: () => expect.unreachable(),
-          onRefused: () => expect.unreachable(),
+          onRejected: () => expect.unreachable(),
           requeue: () => expect.unreachable(),
         });
         const [{ status }] = await Promise.allSettled([

@@ -10,8 +10,8 @@ import { isDedicated } from "#api/workspaces/pod.ts";
 import { deleteObject } from "#controllers/decision-log/deletions.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Informer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
@@ -40,7 +40,7 @@ export interface EffectsOptions {
   /** Stores the snapshot of a run's templates. */
   readonly freeze: (run: WorkflowRun, name: string) => Promise<void>;
   /** Called when the API server permanently rejects a child of the run. */
-  readonly onRefused: (run: WorkflowRun, childName: string, message: string) => void;
+  readonly onRejected: (run: WorkflowRun, childName: string, message: string) => void;
   /** Returns the UIDs of the actions that are waiting for a reconcile of the run, according to the cache. */
   readonly waitingActions: (run: WorkflowRun) => readonly string[];
   /** Requests another reconcile for a change that no watch reports. */
@@ -109,7 +109,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
     // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
     const { namespace } = observed.run.metadata;
-    const taken = await orNothing(workspaceClient.get({ namespace, name: workspace.metadata.name }));
+    const taken = await ignoreNotFound(workspaceClient.get({ namespace, name: workspace.metadata.name }));
     if (taken !== undefined && !isChildOf(taken, observed.run)) {
       throw new Error(`a PersistentWorkspace named ${workspace.metadata.name} has a different owner`);
     }
@@ -147,7 +147,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
   }
 
   async function readChildRun(name: string, { run: owner }: ObservedState): Promise<Run | undefined> {
-    const run = await orNothing(runClient.get({ namespace: owner.metadata.namespace, name }));
+    const run = await ignoreNotFound(runClient.get({ namespace: owner.metadata.namespace, name }));
     return run !== undefined && isChildOf(run, owner) ? run : undefined;
   }
 
@@ -195,7 +195,7 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     child: { readonly metadata: { readonly name: string } },
     message: string,
   ): void {
-    options.onRefused(run, child.metadata.name, message);
+    options.onRejected(run, child.metadata.name, message);
     options.requeue(run);
   }
 

@@ -1,8 +1,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Informers } from "#controllers/informers.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Informer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import type { Found, ObservedState } from "../run/context.ts";
@@ -24,7 +24,7 @@ export async function findChildren<T extends KubeObject>(
     names
       .filter((name) => !found.has(name))
       .map(async (name) => {
-        const object = informer.get(`${namespace}/${name}`) ?? (await orNothing(live.get({ namespace, name })));
+        const object = informer.get(`${namespace}/${name}`) ?? (await ignoreNotFound(live.get({ namespace, name })));
         if (object === undefined) found.set(name, { kind: "absent" });
         else found.set(name, isChildOf(object, owner) ? { kind: "owned", object } : { kind: "foreign" });
       }),

@@ -20,7 +20,7 @@ export function observeTaken({ now }: JobContext, kind: string, child: Requested
 }
 
 export function observeRejection(context: JobContext, child: Requested<unknown> | undefined) {
-  const rejection = child?.found.kind === "absent" ? context.refused.get(child.name) : undefined;
+  const rejection = child?.found.kind === "absent" ? context.rejections.get(child.name) : undefined;
   return rejection === undefined ? undefined : { message: budgetOf(context).clip(rejection), now: context.now };
 }
 

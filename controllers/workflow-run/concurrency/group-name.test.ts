@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
-import { WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+import { WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 import { groupName, maxGroup } from "./group-name.ts";
 
@@ -14,7 +14,7 @@ test("a job waits for a GitHub job that joined its group before groups belonged 
   const { specs } = importGithub(text, undefined, { settings: { context: { event_name: "push" } } });
   const workflowRef = { name: "ci" };
   // Without a repository, the first run stores the same name as an earlier release.
-  const fixture = new WorkflowStage({ spec: { workflowRef }, workflows: specs }, () => "");
+  const fixture = new WorkflowFixture({ spec: { workflowRef }, workflows: specs }, () => "");
   onTestFinished(() => fixture.stop());
   await fixture.start();
   await fixture.exists();

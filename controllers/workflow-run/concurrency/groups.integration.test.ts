@@ -2,15 +2,15 @@ import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import { lackOf } from "#sdk/workflows/tree-model.ts";
-import { job, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+import { blockingCondition } from "#sdk/workflows/tree-model.ts";
+import { job, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 
 const namespace = "default";
 /** A job that takes the given time and needs no Pod. */
 const waits = (duration: string, more: JobSpec = {}) => job([{ suspend: { duration } }], more);
 
 async function setUp(ci: WorkflowSpec, more: Record<string, WorkflowSpec> = {}) {
-  const fixture = new WorkflowStage({ spec: {}, workflows: { ci, ...more } }, () => "");
+  const fixture = new WorkflowFixture({ spec: {}, workflows: { ci, ...more } }, () => "");
   onTestFinished(() => fixture.stop());
   await fixture.start();
   const { plane } = fixture;
@@ -55,7 +55,7 @@ const levels = [
 test.each(levels)("one %s per group is in progress, and the latest waits", async (_, reason, spec) => {
   const { createInOrder, ends, listRuns } = await setUp(spec("g"));
   await createInOrder("a", "b", "c");
-  expect((await listRuns()).map((run) => lackOf(run)?.message)).toEqual([
+  expect((await listRuns()).map((run) => blockingCondition(run)?.message)).toEqual([
     undefined,
     undefined,
     expect.stringContaining("WorkflowRun a is in progress"),

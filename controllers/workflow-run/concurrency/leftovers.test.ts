@@ -6,7 +6,7 @@ import { createBatchController } from "#controllers/batch/controller.ts";
 import { createWorkflowRunController } from "#controllers/workflow-run/index.ts";
 import { pods } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { job, namespace } from "#test/support/action-world.ts";
+import { job, namespace } from "#test/support/action-fixture.ts";
 
 const named = (name: string) => ({ name, namespace });
 const script = job(["one"]);

@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { job } from "#test/support/action-world.ts";
-import { forAllInWorld } from "#test/support/world-property.ts";
+import { job } from "#test/support/action-fixture.ts";
+import { forAllWithFixture } from "#test/support/fixture-property.ts";
 
 const policies = { queue: { queue: "max" }, cancel: { "cancel-in-progress": true }, replace: {} };
 
 test.each(["queue", "cancel", "replace"] as const)(
   "the policy %s selects which jobs run, and affects no other job",
   (policy) =>
-    forAllInWorld(fc.integer({ min: 2, max: 4 }), 2, async (length, fixture) => {
+    forAllWithFixture(fc.integer({ min: 2, max: 4 }), 2, async (length, fixture) => {
       await fixture.start();
       const names = Array.from({ length }, (_, n) => `run-${n}`);
       for (const name of names) {

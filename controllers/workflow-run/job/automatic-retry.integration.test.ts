@@ -3,13 +3,13 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { formatErrors } from "#workflows/field-error.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -33,7 +33,7 @@ async function startBelow(depth: number, innermost: JobSpec, selection?: Selecti
 
 const gate: JobSpec = { "runs-on": "bash", steps: [{ name: "gate", suspend: { duration: "1m" } }] };
 const exclusive: JobSpec = { ...gate, concurrency: { group: "prod", "cancel-in-progress": true } };
-const reject = (run: string) => fixture.ask(run, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
+const reject = (run: string) => fixture.requestAction(run, "Stop", { stop: { nodeFieldSelector: "type=Gate" } });
 const cancelStep = (run: string) => fixture.finish(run, "a", "s", "Cancelled");
 
 test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
@@ -41,8 +41,8 @@ test.each<[string, number, JobSpec, (run: string) => Promise<unknown>]>([
   ["a rejected gate", 2, gate, reject],
   ["a cancelled step", 0, job(["s"]), cancelStep],
   ["a cancelled step", 1, job(["s"]), cancelStep],
-  ["a stopped run", 2, gate, (run) => fixture.ask(run, "Stop")],
-  ["a terminated run", 1, gate, (run) => fixture.ask(run, "Terminate")],
+  ["a stopped run", 2, gate, (run) => fixture.requestAction(run, "Stop")],
+  ["a terminated run", 1, gate, (run) => fixture.requestAction(run, "Terminate")],
   ["a deleted run", 2, gate, (name) => fixture.plane.client.of(workflowRuns).delete({ name, namespace })],
   ["a replaced job", 2, exclusive, () => fixture.run("newer", { a: exclusive })],
 ])("%s behind %i calls is not retried", async (_, depth, innermost, decide) => {
@@ -60,8 +60,8 @@ test("an ordinary failure is retried at every level", async () => {
 });
 
 test.each([
-  ["Stopped", () => fixture.ask("ci", "Stop")],
-  ["Terminated", () => fixture.ask("ci", "Terminate")],
+  ["Stopped", () => fixture.requestAction("ci", "Stop")],
+  ["Terminated", () => fixture.requestAction("ci", "Terminate")],
   ["Superseded", () => fixture.run("newer", { a: exclusive })],
 ])("a job that is %s between two attempts is cancelled at once", async (reason, end) => {
   await startBelow(0, { ...exclusive, steps: [step("s")] });

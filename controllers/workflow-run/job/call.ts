@@ -2,7 +2,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import type { FailureCause } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { firstFailure, isBad, wasInterrupted } from "#machines/work/derive.ts";
+import { firstFailure, isUnsuccessful, wasInterrupted } from "#machines/work/derive.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";
 import { resolveReference } from "#workflows/artifacts.ts";
@@ -49,7 +49,7 @@ export const workflowRunChild: ChildKind<WorkflowRun> = {
 
 function failuresIn({ status }: WorkflowRun, relatives: readonly WorkflowRun[]): FailureCause[] {
   const failed = Object.values(status?.jobs ?? {}).filter(
-    (job) => job.phase === "Failed" && isBad(job) && job.instances === undefined,
+    (job) => job.phase === "Failed" && isUnsuccessful(job) && job.instances === undefined,
   );
   if (failed.length === 0) return [{ reason: status?.reason }];
   return failed.flatMap((job) => {

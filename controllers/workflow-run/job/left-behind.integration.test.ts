@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { job, step, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+import { job, step, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 import { createWorkflowRunController } from "../controller.ts";
 import { bytesOf } from "../status/budget.ts";
 
@@ -11,7 +11,7 @@ test.each(["Terminated", "TimedOut"])(
   async (reason) => {
     const jobs = { a: job([step("s")], { outputs: { v: "made" } }), b: job([step("s")], { needs: "a" }) };
     const workflows = { w: { jobs, outputs: { v: { value: "${{ jobs.a.outputs.v }}" } } } };
-    const fixture = new WorkflowStage(
+    const fixture = new WorkflowFixture(
       { spec: { workflowRef: { name: "w" }, timeout: "1m" }, workflows },
       ({ status }) => status?.phase,
     );
@@ -19,11 +19,11 @@ test.each(["Terminated", "TimedOut"])(
     await fixture.start();
     await fixture.exists();
     await fixture.hasChild("a", "s");
-    await fixture.ask("Suspend");
+    await fixture.requestAction("Suspend");
     await fixture.until(async () => (await fixture.state()) === "Suspended");
     for (const phase of ["Scheduled", "Running", "Succeeded"] as const) await fixture.setRun("a", "s", { phase });
     await fixture.until(async () => (await fixture.job("a")).phase === "Succeeded");
-    if (reason === "Terminated") await fixture.ask("Terminate");
+    if (reason === "Terminated") await fixture.requestAction("Terminate");
     await fixture.until(async () => (await fixture.state()) === "Failed");
     expect((await fixture.subject()).status).toMatchObject({ reason, outputs: { v: "made" } });
   },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { seenOf } from "#test/support/large-workflows.ts";
+import { observedStateOf } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
 import { advance } from "../run/advance.ts";
 import { maxStatusBytes } from "../status/budget.ts";
@@ -15,13 +15,13 @@ function jobAfter(result: Partial<WorkspaceSave>, outputBytes: number): JobStatu
     metadata: { name: "ci", namespace: "default", uid: "uid" },
     spec: { jobs: { a: { "runs-on": "bash", steps: [{ name: "gate", suspend: {} }, { run: "true" }] } } },
   };
-  const status = { ...advance(seenOf(run), 0).status, outputs: { filler: "x".repeat(outputBytes) } };
+  const status = { ...advance(observedStateOf(run), 0).status, outputs: { filler: "x".repeat(outputBytes) } };
   const workspace = {
     metadata: { name: workspaceNameOf(run, "a", {}), uid: "workspace" },
     spec: { runtime: "bash" },
     status: { phase: "Bound", save: { reason: "NodeDrain", time: timestamp(0), ...result } },
   } as const;
-  return advance(seenOf({ ...run, status }, [], [workspace]), 0).status.jobs?.a;
+  return advance(observedStateOf({ ...run, status }, [], [workspace]), 0).status.jobs?.a;
 }
 
 test.each([

@@ -90,7 +90,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   },
   WORKSPACE_MISSING(context, job) {
     const workspace = unusedWorkspace(context, job);
-    return workspace?.found.kind === "absent" && !context.refused.has(workspace.name) ? {} : undefined;
+    return workspace?.found.kind === "absent" && !context.rejections.has(workspace.name) ? {} : undefined;
   },
   NAME_TAKEN: (context, job) => observeTaken(context, "PersistentWorkspace", unusedWorkspace(context, job)),
   WORKSPACE_REFUSED(context, job) {

@@ -12,7 +12,7 @@ import { type ContainerStatus, pods, replicaSets } from "#kube/builtin.ts";
 import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { ResourceType } from "#kube/resource.ts";
-import { TinyApi } from "#kube/testing/tiny-api.ts";
+import { FakeApi } from "#kube/testing/fake-api.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { createWorkflowRunController } from "../index.ts";
 
@@ -33,7 +33,7 @@ async function start(rejection = "") {
   ]);
   onTestFinished(() => plane.stop());
   const { client } = plane;
-  const other = createClient(memoryTransport(new TinyApi(), plane.clock));
+  const other = createClient(memoryTransport(new FakeApi(), plane.clock));
   const of = <T extends KubeObject>(type: ResourceType<T>) =>
     (clusterKinds.includes(type.kind) ? other : client).of(type);
   await plane.start((deps, informers) => {

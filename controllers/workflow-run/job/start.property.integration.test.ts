@@ -6,14 +6,14 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { containing, invalid } from "#test/model/situations/job-objects.ts";
-import { type ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
-import { forAllInWorld } from "#test/support/world-property.ts";
+import { type ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
+import { forAllWithFixture } from "#test/support/fixture-property.ts";
 import { createWorkflowRunController } from "../index.ts";
 
 const isolations = fc.record({ defaultForJobs: fc.boolean(), asks: fc.boolean(), isTolerated: fc.boolean() });
 
 test("a job gets a dedicated Pod if the job or its Runtime asks for one, and fails if that Pod cannot start", () =>
-  forAllInWorld(isolations, 10, async ({ defaultForJobs, asks, isTolerated }, fixture) => {
+  forAllWithFixture(isolations, 10, async ({ defaultForJobs, asks, isTolerated }, fixture) => {
     const { plane } = await fixture.start();
     await plane.client
       .of(runtimes)
@@ -39,7 +39,7 @@ test("a job gets a dedicated Pod if the job or its Runtime asks for one, and fai
 const envs = fc.constantFrom({}, { env: { LEVEL: "valid" } }, { env: { LEVEL: invalid } });
 
 test("an invalid variable at any level fails the job before it starts any work", () =>
-  forAllInWorld(
+  forAllWithFixture(
     fc.tuple(envs, envs, fc.constantFrom("steps", "steps", "batch")),
     20,
     async ([jobEnv, stepEnv, kind], fixture) => {
@@ -54,7 +54,7 @@ test("an invalid variable at any level fails the job before it starts any work",
     },
   ));
 
-const workspacesIn = async ({ plane }: ActionWorld) =>
+const workspacesIn = async ({ plane }: ActionFixture) =>
   (await plane.client.of(persistentWorkspaces).list({ namespace })).items;
 
 const defaults = fc.record({ before: fc.boolean(), after: fc.boolean(), end: fc.constantFrom("Succeeded", "Failed") });
@@ -62,7 +62,7 @@ const defaults = fc.record({ before: fc.boolean(), after: fc.boolean(), end: fc.
 test.each<Pick<JobSpec, "isolation">>([{}, { isolation: "Pod" }, { isolation: "None" }])(
   "a job with %j is isolated as requested when its first step starts, and releases a dedicated Pod when it ends",
   (more) =>
-    forAllInWorld(defaults, more.isolation ? 3 : 8, async ({ before, after, end }, fixture) => {
+    forAllWithFixture(defaults, more.isolation ? 3 : 8, async ({ before, after, end }, fixture) => {
       const { plane } = await fixture.start();
       const setDefault = (defaultForJobs: boolean) =>
         plane.client
@@ -92,7 +92,7 @@ const containers = fc.record({
 test.each([true, false])(
   "a dedicated Pod has the job's container and services if their ports are free (cluster with containers: %s)",
   (hasContainers) =>
-    forAllInWorld(containers, hasContainers ? 20 : 3, async ({ image, ports }, fixture) => {
+    forAllWithFixture(containers, hasContainers ? 20 : 3, async ({ image, ports }, fixture) => {
       const { plane } = fixture;
       await plane.start((deps, informers) => [
         createWorkflowRunController(deps, informers, { workspaceTtlSeconds: 60, hasContainers }),
@@ -127,7 +127,7 @@ const stepLists = fc.record({
 });
 
 test("a job starts its next step at once after any number of skipped steps, and reports why that step waits", () =>
-  forAllInWorld(stepLists, 3, async ({ skipped, reason }, fixture) => {
+  forAllWithFixture(stepLists, 3, async ({ skipped, reason }, fixture) => {
     const { plane } = await fixture.start();
     const steps = skipped.flatMap((length, n) => [
       ...Array.from({ length }, (_, index) => ({ ...step(`skip-${n}-${index}`), if: "false" })),

@@ -9,7 +9,7 @@ import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { hasNamesLeft } from "#machines/step/status.ts";
 import { childWorkspaceName, keptFiles } from "#workflows/child-workspace.ts";
-import { type Evaluated, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { type EvaluationResult, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { chainOf, type JobContainer } from "#workflows/plan.ts";
 import { runtimeName } from "#workflows/runtime-name.ts";
 import { memberOf } from "#workflows/values.ts";
@@ -17,7 +17,7 @@ import { type Found, ifOwned } from "../run/context.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 
 /** Returns the name of the job's Runtime. */
-export function runtimeNameOf(context: JobContext): Evaluated {
+export function runtimeNameOf(context: JobContext): EvaluationResult {
   const work = chainOf(context.job);
   if (work === undefined) return { ok: false, message: "it has no steps" };
   const { dialect } = context.values;
@@ -111,7 +111,7 @@ export function whyFilesLost(context: JobContext, job: JobFields = context.jobSt
   if (job.savedFiles === undefined || found.kind === "owned")
     return survivesPod(ifOwned(found)) ? undefined : whyUnavailable(found);
   if (found.kind === "foreign") return `${notRestored}: a workspace with a different owner has taken their name`;
-  const rejection = context.refused.get(workspaceNameOf(context.run, context.job.id, job));
+  const rejection = context.rejections.get(workspaceNameOf(context.run, context.job.id, job));
   return rejection && `${notRestored}: ${rejection}`;
 }
 

@@ -55,7 +55,7 @@ class Fixture {
   readonly workspaces = new Map<string, Found<PersistentWorkspace>>();
   readonly children = new Map<string, Found<WorkflowRun>>();
   readonly runtimes = new Map<string, Runtime>();
-  readonly refused = new Map<string, string>();
+  readonly rejections = new Map<string, string>();
   readonly firstSeenTimes = new Map<string, number>();
   readonly created: string[] = [];
   readonly cancelled: string[] = [];
@@ -87,7 +87,7 @@ class Fixture {
       honorsDeprecated: true,
       waitingBelow: () => [],
       inbox: { pending: [], reported: [] },
-      refused: this.refused,
+      rejections: this.rejections,
       firstSeenTimes: this.firstSeenTimes,
     };
   }
@@ -623,7 +623,7 @@ test("a child that the API server rejects fails its step with the server's respo
   const fixture = new Fixture({ a: job([step("one")]) });
   fixture.crashBeforeEffects = true;
   fixture.pass();
-  fixture.refused.set(fixture.run.status?.jobs?.a?.steps?.[0]?.runName ?? "", "exceeded quota");
+  fixture.rejections.set(fixture.run.status?.jobs?.a?.steps?.[0]?.runName ?? "", "exceeded quota");
   fixture.pass();
   expect(fixture.run.status?.jobs?.a?.steps?.[0]).toMatchObject({ reason: "ChildRefused", message: "exceeded quota" });
 });

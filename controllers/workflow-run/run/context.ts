@@ -95,7 +95,7 @@ export interface ObservedState {
   /** Whether the cluster can run container images, which a local cluster cannot. */
   readonly hasContainers?: boolean | undefined;
   /** The API server's responses for rejected children, by name. */
-  readonly refused: ReadonlyMap<string, string>;
+  readonly rejections: ReadonlyMap<string, string>;
   /** When this process first saw a child Run, by UID, milliseconds since the epoch. */
   readonly firstSeenTimes: ReadonlyMap<string, number>;
 }

@@ -3,8 +3,8 @@ import { expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
-import { job, namespace } from "#test/support/action-world.ts";
-import { forAllInWorld } from "#test/support/world-property.ts";
+import { job, namespace } from "#test/support/action-fixture.ts";
+import { forAllWithFixture } from "#test/support/fixture-property.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { type Family, familyOf } from "./family.ts";
 
@@ -12,7 +12,7 @@ import { type Family, familyOf } from "./family.ts";
 const ownerships = fc.array(fc.nat(6), { minLength: 5, maxLength: 6 });
 
 test("ancestors and descendants agree up to the nesting limit, even if owner references form a cycle", () =>
-  forAllInWorld(ownerships, 6, async (owners, { plane }) => {
+  forAllWithFixture(ownerships, 6, async (owners, { plane }) => {
     const created: WorkflowRun[] = [];
     for (const n of owners.keys())
       created.push(

@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { gitSourceArtifact } from "#api/sources/git.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 
 const named = (name: string) => ({ metadata: { name, namespace } });
 const git = { repoURL: "https://git.example.com/team/app", "runs-on": "bash" };
@@ -19,9 +19,9 @@ const artifact: ArtifactRef = {
   digest: `sha256:${"0".repeat(64)}`,
 };
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = new ActionWorld();
+  fixture = new ActionFixture();
   await fixture.plane.create(runtimes, {
     ...named("bash"),
     spec: {
@@ -81,8 +81,8 @@ test("an approval from before the run had a commit does not count for the commit
     approve: { "runs-on": "bash", source: "none", steps: [{ id: "gate", suspend: {} }] },
     publish: job(["one"], { needs: "approve" }),
   });
-  await fixture.ask("ci", "Resume", { resume: { nodeFieldSelector: "name=approve/gate" } });
-  expect(await fixture.ask("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
+  await fixture.requestAction("ci", "Resume", { resume: { nodeFieldSelector: "name=approve/gate" } });
+  expect(await fixture.requestAction("ci", "Retry")).toMatchObject({ phase: "Succeeded" });
   await finishFetch("ci", newCommit);
   expect(await jobsOf("ci")).toMatchObject({ approve: { phase: "Suspended" }, publish: { phase: "Waiting" } });
 });
@@ -92,7 +92,7 @@ test("a Retry does not keep the steps that have read the empty commit", async ()
   await startWithFailedFetch({ report: job(["one", "two"], { if: "always()", source: "none", env }) });
   await fixture.finish("ci", "report", "one");
   await fixture.finish("ci", "report", "two", "Failed");
-  const { message } = await fixture.ask("ci", "Retry", { retry: { fromFailedStep: true } });
+  const { message } = await fixture.requestAction("ci", "Retry", { retry: { fromFailedStep: true } });
   expect(message).toContain('needs job "source", which runs again');
 });
 
@@ -119,6 +119,6 @@ test("if two fetches end at once with different commits, one call fails, and a R
   await passBackoff();
   expect(await jobsOf(server)).toMatchObject({ source: { phase: "Succeeded" }, build: { reason: "SourceFailed" } });
   await fixture.finish(client, "build", "one");
-  await fixture.ask("ci", "Retry");
+  await fixture.requestAction("ci", "Retry");
   expect(await requestedRef(server)).toBe(oldCommit);
 });

@@ -1,11 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { actions, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
   const spec = { jobs: { a: job(["s"]) }, outputs: { version: { value: "1" } } };
   await fixture.plane.create(workflows, { metadata: { name: "inner", namespace }, spec });
 });
@@ -42,13 +42,13 @@ test("a run whose snapshot is unreadable for a while succeeds with its outputs",
   const { plane } = fixture;
   await plane.create(workflowRuns, { metadata: { name: "ci", namespace }, spec: { workflowRef: { name: "inner" } } });
   await plane.elapse(2000);
-  await fixture.ask("ci", "Suspend");
+  await fixture.requestAction("ci", "Suspend");
   await fixture.finish("ci", "a", "s");
   plane.stopControllers();
   plane.api.faults.onRequest = ({ verb, resource }) =>
     verb === "get" && resource.startsWith("controllerrevisions") ? { kind: "internal" } : undefined;
   await fixture.start();
-  await fixture.ask("ci", "Resume");
+  await fixture.requestAction("ci", "Resume");
   plane.api.faults.onRequest = undefined;
   await plane.elapse(60_000);
   expect(await fixture.status("ci")).toMatchObject({ phase: "Succeeded", outputs: { version: "1" } });

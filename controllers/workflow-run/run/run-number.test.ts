@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+import { WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
 import { importGithub } from "#workflows/testing/github.ts";
@@ -18,7 +18,7 @@ const { specs } = importGithub("on: push\njobs: {a: {runs-on: bash, steps: [{run
 
 async function start(spec: Partial<WorkflowRunSpec> = {}) {
   const native = { jobs: { call: { uses: "ci" } } };
-  const fixture = new WorkflowStage({ spec: { workflowRef, ...spec }, workflows: { ...specs, native } }, () => "");
+  const fixture = new WorkflowFixture({ spec: { workflowRef, ...spec }, workflows: { ...specs, native } }, () => "");
   onTestFinished(() => fixture.stop());
   await fixture.start();
   const { plane } = fixture;
@@ -42,7 +42,7 @@ async function start(spec: Partial<WorkflowRunSpec> = {}) {
     async failAndRetry(inputs = {}) {
       await fixture.fail("a", "set-up-job");
       await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
-      await fixture.ask("Retry", { retry: { inputs } });
+      await fixture.requestAction("Retry", { retry: { inputs } });
       await fixture.until(async () => (await fixture.subject()).status?.attempt === 2);
     },
   };
@@ -111,7 +111,7 @@ test.each([
   const status = { phase: "Failed", reason: "ExitNonZero", attempt: 1, outputs } as const;
   await plane.client.of(runs).update({ ...(await fixture.child("a", "set-up-job")), status }, "status");
   await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
-  await fixture.ask("Retry", { retry: { inputs } });
+  await fixture.requestAction("Retry", { retry: { inputs } });
   await fixture.until(async () => (await fixture.subject()).status?.attempt === 2);
   expect(await github()).toMatchObject({ sha, run_attempt: "2" });
 });

@@ -1,10 +1,10 @@
 import { expect, onTestFinished, test } from "vitest";
 import { workflows } from "#api/resources.ts";
-import { job, step, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+import { job, step, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 
 test("a run uses the Workflow that was applied before it, even if the cache has the previous version", async () => {
   const ci = { jobs: { before: job([step("test")]) } };
-  const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, () => "");
+  const fixture = new WorkflowFixture({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, () => "");
   onTestFinished(() => fixture.stop());
   await fixture.start();
   const { plane } = fixture;

@@ -8,13 +8,13 @@ import { isTrial } from "#api/workflows/trials.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { recordEvent } from "#controllers/status-events.ts";
 import { type ControllerRevision, controllerRevisions } from "#kube/builtin.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Informer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { inSlices } from "#system/in-slices.ts";
 import {
-  type Collected,
+  type CollectedTemplates,
   type CollectResult,
   collectTemplates,
   templatesIn,
@@ -58,7 +58,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     const root = await rootOf(run);
     if (root === undefined) return { kind: "missing", workflow: wanted };
     const name = snapshotName(root.metadata.name, root.metadata.uid);
-    const revision = await orNothing(revisions.get({ name, namespace: root.metadata.namespace }));
+    const revision = await ignoreNotFound(revisions.get({ name, namespace: root.metadata.namespace }));
     if (revision !== undefined) return frozen(run, root, revision);
     // A child run never uses a live Workflow.
     if (root !== run) return { kind: "missing", workflow: wanted };
@@ -104,8 +104,8 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     const { namespace } = run.metadata;
     // A cache can still have the previous version of a template that was applied just before the run was created.
     const finder = submittedFinder(run, {
-      workflow: (name) => orNothing(client.of(workflows).get({ name, namespace })),
-      action: (name) => orNothing(client.of(actions).get({ name, namespace })),
+      workflow: (name) => ignoreNotFound(client.of(workflows).get({ name, namespace })),
+      action: (name) => ignoreNotFound(client.of(actions).get({ name, namespace })),
     });
     const { jobs, workflowRef } = run.spec;
     const workflow = workflowRef && (await finder.workflow(workflowRef.name));
@@ -135,7 +135,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     namespace: string | undefined,
     name: string,
   ): Promise<T | undefined> {
-    return informer.get(`${namespace}/${name}`) ?? orNothing(client.of(resource).get({ name, namespace }));
+    return informer.get(`${namespace}/${name}`) ?? ignoreNotFound(client.of(resource).get({ name, namespace }));
   }
 
   return {
@@ -197,7 +197,7 @@ function withInputs(source: PlanSource, run: WorkflowRun): PlanSource {
   return inputs.ok ? { ...source, inputs: inputs.values } : { ...source, compiled: inputs, inputs: {} };
 }
 
-const noTemplates = { workflows: [], actions: [] } satisfies Collected;
+const noTemplates = { workflows: [], actions: [] } satisfies CollectedTemplates;
 
 function usesNoTemplates(jobs: Readonly<Record<string, JobSpec>>): boolean {
   const { workflows: flows, actions: steps } = usedBy(jobs);

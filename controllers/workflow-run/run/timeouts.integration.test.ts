@@ -2,11 +2,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { actions, runtimes, workflows } from "#api/resources.ts";
-import { ActionWorld, job, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -36,10 +36,10 @@ test.each(Object.entries(timedOut))(
     await fixture.plane.create(actions, { metadata: { name: "locked", namespace }, spec: { steps: locked } });
     await fixture.run("ci", { a: { "runs-on": "bash", ...spec } });
     await fixture.plane.elapse(2 * minute);
-    await fixture.ask("ci", "Suspend");
+    await fixture.requestAction("ci", "Suspend");
     await cancel("work");
     await fixture.plane.elapse(10 * minute);
-    await fixture.ask("ci", "Resume");
+    await fixture.requestAction("ci", "Resume");
     await fixture.plane.elapse(4 * minute - 1000);
     expect(await phases()).toEqual(["Cancelled", "Skipped", "Running"]);
     await fixture.plane.elapse(2000);
@@ -77,7 +77,7 @@ test.each([false, true])("the timeout bounds the cleanup of a called Workflow (s
   await fixture.run("ci", { call: { uses: "inner" } }, { timeout: "1m" });
   await fixture.plane.elapse(2000);
   const child = (await jobStatus("call"))?.workflowRunName ?? "";
-  if (isStopped) await fixture.ask("ci", "Stop");
+  if (isStopped) await fixture.requestAction("ci", "Stop");
   await fixture.plane.elapse(5 * minute);
   expect(await jobStatus("notify", child)).toMatchObject({ phase: "Running" });
   await fixture.plane.elapse(minute);
@@ -139,7 +139,7 @@ test("a program that uses its grace period takes no time from the cleanup steps"
     .of(runtimes)
     .patch({ name: "bash", namespace }, { spec: { terminationGracePeriod: "10m" } });
   await fixture.run("ci", { a: { "runs-on": "bash", steps: [step("work"), always("unlock")] } });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.plane.elapse(10 * minute);
   await fixture.finish("ci", "a", "work", "Cancelled");
   await fixture.plane.elapse(4 * minute);

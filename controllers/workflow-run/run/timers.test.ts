@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
-import { seenOf } from "#test/support/large-workflows.ts";
+import { observedStateOf } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
 import { finish } from "#util/work.ts";
 import { advancing } from "./advance.ts";
@@ -12,7 +12,7 @@ const now = Date.parse("2026-01-01T00:10:00Z");
 /** Returns the timer that a pass over a suspended run sets. */
 function timerOf(spec: Partial<JobSpec>, jobs: Record<string, JobStatus>): number | undefined {
   const time = reconcileTime(now);
-  const observed = seenOf({
+  const observed = observedStateOf({
     metadata: { uid: "uid", name: "ci", namespace: "default" },
     spec: { jobs: { a: { "runs-on": "bash", steps: [{ name: "one", run: "true" }], ...spec } } },
     status: { phase: "Suspended", suspended: true, jobs },

@@ -4,8 +4,8 @@ import { type JobStatus, maxListedJobs } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { compiled, jobContextOf, owner } from "#test/model/situations/job-objects.ts";
-import { job, namespace } from "#test/support/action-world.ts";
-import { artifactOf, forAllInWorld } from "#test/support/world-property.ts";
+import { job, namespace } from "#test/support/action-fixture.ts";
+import { artifactOf, forAllWithFixture } from "#test/support/fixture-property.ts";
 import { maxRunSteps } from "#workflows/run-size.ts";
 import { advanceMatrixJob } from "../job/advance.ts";
 import { bytesOf, freeBytes, outputsFit, statusBudget } from "./budget.ts";
@@ -78,7 +78,7 @@ test("every page but the last is nearly full, and no page is too large", () => {
 test.each(["the same page", "another owner", "other data"] as const)(
   "a large status is either stored whole or not at all, if a page's name is taken by %s",
   (taken) =>
-    forAllInWorld(largeJobs, 2, async (jobs, { plane }) => {
+    forAllWithFixture(largeJobs, 2, async (jobs, { plane }) => {
       const run = await plane.create(workflowRuns, {
         metadata: { name: "ci", namespace },
         spec: { jobs: { a: job(["one"]) } },

@@ -5,7 +5,7 @@ import { persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resourc
 import { validateCreate } from "#api/validation/index.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { type LargeWorkflow, largeWorkflows, runtime, seenOf } from "#test/support/large-workflows.ts";
+import { type LargeWorkflow, largeWorkflows, observedStateOf, runtime } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
 import { compilingWorkflow } from "#workflows/compile-workflow.ts";
 import { createWorkflowRunController } from "../index.ts";
@@ -27,8 +27,8 @@ class CountedRuns extends Map<string, Found<Run>> {
 /**
  * Measures how many Runs a pass looks up between two yields, which determines how long it blocks other work.
  */
-function effort(run: WorkflowRun, children: readonly Run[], workspaces: Parameters<typeof seenOf>[2]) {
-  const observed = seenOf(run, children, workspaces);
+function effort(run: WorkflowRun, children: readonly Run[], workspaces: Parameters<typeof observedStateOf>[2]) {
+  const observed = observedStateOf(run, children, workspaces);
   const counted = new CountedRuns(observed.runs);
   counted.lookups = 0;
   const work = advancing({ ...observed, runs: counted }, reconcileTime(Date.parse("2100-01-01T00:00:00Z")));

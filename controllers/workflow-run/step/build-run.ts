@@ -93,7 +93,7 @@ export function buildRun(context: StepContext): ChildRunResult {
     untrusted: untrustedText(context.root ?? run),
     hasDependentStep: hasDependentStep(context),
     env: { ...inherited.env, ...env.env },
-    ownAbove: parent?.env.keys(),
+    callerEnvNames: parent?.env.keys(),
     artifactInputs: listed,
     install: installOf(context.plan, job),
   });

@@ -2,11 +2,11 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { actions, persistentWorkspaces, workflows } from "#api/resources.ts";
-import { ActionWorld, namespace, step } from "#test/support/action-world.ts";
+import { ActionFixture, namespace, step } from "#test/support/action-fixture.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
 });
 afterEach(() => fixture.stop());
 
@@ -52,7 +52,7 @@ interface Ending {
 
 const endings: Record<string, Ending> = {
   "the run is stopped": {
-    end: () => fixture.ask("ci", "Stop"),
+    end: () => fixture.requestAction("ci", "Stop"),
     cleans: ["always", "cancelled"],
     is: { phase: "Cancelled", reason: "Stopped" },
   },
@@ -79,7 +79,7 @@ const endings: Record<string, Ending> = {
     is: { phase: "Cancelled", reason: "InstanceFailed" },
   },
   "the run is terminated": {
-    end: () => fixture.ask("ci", "Terminate"),
+    end: () => fixture.requestAction("ci", "Terminate"),
     cleans: [],
     is: { phase: "Cancelled", reason: "Terminated" },
   },
@@ -112,7 +112,7 @@ test("an Action's outputs see the steps that a Terminate has skipped", async () 
     spec: { steps: [step("work"), step("more")], outputs: { more: { value: "${{ steps.more.outcome }}" } } },
   });
   await fixture.run("ci", { a: jobOf([{ name: "first", uses: "deploy" }]) });
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   await fixture.finishInner("ci", "a", "first", "work", "Cancelled");
   expect((await jobStatus())?.steps?.[0]?.outputs).toEqual({ more: "skipped" });
 });
@@ -120,10 +120,10 @@ test("an Action's outputs see the steps that a Terminate has skipped", async () 
 test("a running cleanup step continues when its job is stopped, and ends on Terminate", async () => {
   await fixture.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
   await fixture.finish("ci", "a", "work");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   expect(await phases()).toEqual(["work Succeeded", "clean Running", "last Waiting"]);
   expect((await fixture.child("ci", "a", "clean"))?.spec.termination).toBeUndefined();
-  await fixture.ask("ci", "Terminate");
+  await fixture.requestAction("ci", "Terminate");
   expect((await fixture.child("ci", "a", "clean"))?.spec.termination).toMatchObject({ mode: "Immediate" });
   await fixture.finish("ci", "a", "clean", "Cancelled");
   expect(await phases()).toEqual(["work Succeeded", "clean Cancelled", "last Skipped"]);
@@ -132,7 +132,7 @@ test("a running cleanup step continues when its job is stopped, and ends on Term
 
 test("cleanup ends five minutes after a job was asked to end", async () => {
   await fixture.run("ci", { a: jobOf([step("work"), when("clean", "always()"), when("last", "always()")]) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "work", "Cancelled");
   await fixture.plane.elapse(299_000);
   expect(await phases()).toEqual(["work Cancelled", "clean Running", "last Waiting"]);
@@ -146,21 +146,21 @@ test("cleanup ends five minutes after a job was asked to end", async () => {
 test("a job that has not started has nothing to clean up, and a gate does not prompt", async () => {
   const gate: StepSpec = { name: "gate", if: "always()", suspend: {} };
   await fixture.run("ci", { a: jobOf([{ ...gate, if: "success()" }, gate, when("clean", "always()")].slice(1)) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   expect(await finishAll()).toEqual(["clean"]);
   expect(await phases()).toEqual(["gate Cancelled", "clean Succeeded"]);
   await fixture.run("idle", { a: jobOf([step("work"), when("clean", "always()")], { "runs-on": "none" }) });
-  await fixture.ask("idle", "Stop");
+  await fixture.requestAction("idle", "Stop");
   expect(await phases("a", "idle")).toEqual(["work Skipped", "clean Skipped"]);
   await fixture.run("later", { a: jobOf([step("work"), gate]) });
-  await fixture.ask("later", "Stop");
+  await fixture.requestAction("later", "Stop");
   await finishAll("a", "later");
   expect(await phases("a", "later")).toEqual(["work Cancelled", "gate Skipped"]);
 });
 
 test("no cleanup runs if the files are lost", async () => {
   await fixture.run("ci", { a: jobOf([step("work"), when("clean", "always()")]) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   const [workspace] = (await fixture.plane.client.of(persistentWorkspaces).list({ namespace })).items;
   if (workspace === undefined) throw new Error("the job has no workspace");
   const bound = { runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
@@ -190,7 +190,7 @@ test("a timed-out job cleans up before its next attempt starts", async () => {
 test("a cleanup step sees how the job is ending", async () => {
   const env = { STATUS: "${{ job.status }}", OUTCOME: "${{ steps.work.outcome }}" };
   await fixture.run("ci", { a: jobOf([step("work"), { ...when("clean", "always()"), env }]) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finish("ci", "a", "work", "Cancelled");
   expect((await fixture.child("ci", "a", "clean"))?.spec.env).toEqual(
     expect.arrayContaining([
@@ -213,7 +213,7 @@ test("the steps of an Action also clean up, and a cleanup Action runs in full", 
   const inner = async (index: number) =>
     (await jobStatus())?.steps?.[index]?.steps?.map(({ name, phase }) => `${name} ${phase}`);
   await fixture.finishInner("ci", "a", "first", "lock");
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   await fixture.finishInner("ci", "a", "first", "work", "Cancelled");
   expect(await inner(0)).toEqual(["lock Succeeded", "work Cancelled", "unlock Running"]);
   await fixture.finishInner("ci", "a", "first", "unlock");
@@ -235,7 +235,7 @@ test("the steps of an Action clean up when their job times out", async () => {
 
 test("a job whose condition only checks for success is stopped like any other", async () => {
   await fixture.run("ci", { a: jobOf([step("work")], { if: "success() && run.name != 'y'" }) });
-  await fixture.ask("ci", "Stop");
+  await fixture.requestAction("ci", "Stop");
   expect(await jobStatus()).toMatchObject({ phase: "Stopping", reason: "Stopped" });
 });
 
@@ -264,7 +264,7 @@ test.each(Object.entries(children))("a child run of another run %s", async (_, {
   });
   await fixture.run("ci", { a: { uses: "inner" } });
   const child = (await jobStatus())?.workflowRunName ?? "";
-  for (const verb of end) await fixture.ask("ci", verb);
+  for (const verb of end) await fixture.requestAction("ci", verb);
   const cleaned = [...(await finishAll("b", child)), ...(await finishAll("c", child))];
   expect(cleaned).toEqual(cleans);
   expect(await fixture.status(child)).toMatchObject({ phase: "Failed", reason });
@@ -283,7 +283,7 @@ test.each([
     await fixture.run("ci", { a: jobOf(allSteps.slice(0, 3), { timeout: "1m" }) });
     await inOnePass(async () => {
       await fixture.finish("ci", "a", "work", phase);
-      await (ending === "timeout" ? fixture.plane.elapse(61_000) : fixture.ask("ci", ending));
+      await (ending === "timeout" ? fixture.plane.elapse(61_000) : fixture.requestAction("ci", ending));
     });
     expect(await phases()).toEqual(then);
   },
@@ -325,7 +325,7 @@ test("a job that has already failed when the Stop is observed stays failed", asy
   await fixture.run("ci", { a: jobOf(allSteps.slice(0, 2)) });
   await inOnePass(async () => {
     await fixture.finish("ci", "a", "work", "Failed");
-    await fixture.ask("ci", "Stop");
+    await fixture.requestAction("ci", "Stop");
   });
   expect(await jobStatus()).toMatchObject({ phase: "Failed" });
 });

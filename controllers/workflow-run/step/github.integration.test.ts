@@ -3,7 +3,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { labels, workflowSecrets } from "#api/labels.ts";
 import { runs, runtimes } from "#api/resources.ts";
-import { artifact, WorkflowStage } from "#test/model/arrangements/workflow-stage.ts";
+import { artifact, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 import type { ConvertOptions } from "#workflows/github/file/convert.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
 import { resultOutput, type StepRequest, type StepResult } from "#workflows/runner-protocol.ts";
@@ -25,7 +25,7 @@ interface FixtureOptions extends Partial<ConvertOptions> {
 async function run(text: string, { files, inputs = {}, ends = {}, listsSecret, ...options }: FixtureOptions = {}) {
   const { specs, findings } = importGithub(text, files, options);
   expect(findings.filter((finding) => finding.startsWith("error"))).toEqual([]);
-  const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" }, inputs }, workflows: specs }, () => "");
+  const fixture = new WorkflowFixture({ spec: { workflowRef: { name: "ci" }, inputs }, workflows: specs }, () => "");
   onTestFinished(() => fixture.stop());
   await fixture.start();
   const { client } = fixture.plane;

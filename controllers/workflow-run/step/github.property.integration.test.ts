@@ -5,9 +5,9 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
 import { containing, invalid } from "#test/model/situations/job-objects.ts";
-import { type ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { type ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
+import { forAllWithFixture } from "#test/support/fixture-property.ts";
 import { runtime } from "#test/support/large-workflows.ts";
-import { forAllInWorld } from "#test/support/world-property.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 
 interface Submission {
@@ -18,7 +18,7 @@ interface Submission {
 }
 
 /** Imports and starts a workflow whose only job, `a`, has the given keys. */
-async function submit({ plane }: ActionWorld, keys: object, { name = "ci", repository, edits }: Submission = {}) {
+async function submit({ plane }: ActionFixture, keys: object, { name = "ci", repository, edits }: Submission = {}) {
   const text = JSON.stringify({ on: "push", jobs: { a: { "runs-on": "bash", steps: [{ run: "true" }], ...keys } } });
   const context = {
     event_name: "push",
@@ -38,7 +38,7 @@ const placements = fc
   .filter(([inFile, inWorkflow]) => inFile !== invalid || inWorkflow === undefined);
 
 test("a job waits for the Runtime in its Workflow, or else for the Runtime that its file selects", () =>
-  forAllInWorld(placements, 7, async ([inFile, inWorkflow], fixture) => {
+  forAllWithFixture(placements, 7, async ([inFile, inWorkflow], fixture) => {
     const { plane } = await fixture.start();
     await submit(fixture, { "runs-on": inFile }, { edits: inWorkflow ? { "runs-on": inWorkflow } : {} });
     const name = inWorkflow ?? (inFile === invalid ? undefined : "pool");
@@ -56,7 +56,7 @@ const secretUses = fc.record({
 });
 
 test("a step gets the secrets that it uses if the Runtime lists their Secret, and otherwise a warning", () =>
-  forAllInWorld(secretUses, 6, async ({ listed, used }, fixture) => {
+  forAllWithFixture(secretUses, 6, async ({ listed, used }, fixture) => {
     const { plane } = await fixture.start();
     await plane.client.of(runtimes).patch({ name: "bash", namespace }, { spec: { secrets: listed } });
     const env = Object.fromEntries(used.map((key) => [`MY_${key}`, `\${{ secrets.${key} }}`]));
@@ -77,7 +77,7 @@ test("a step gets the secrets that it uses if the Runtime lists their Secret, an
 test.each(["own/repo", "other/repo", "no repository", "a native workflow"])(
   "a group is shared only within a repository and with GitHub runs that have none (holder: %s)",
   (holder) =>
-    forAllInWorld(fc.mixedCase(fc.constant("deploy")), 1, async (group, fixture) => {
+    forAllWithFixture(fc.mixedCase(fc.constant("deploy")), 1, async (group, fixture) => {
       await fixture.start();
       const concurrency = { group };
       if (holder === "a native workflow") await fixture.run("holder", { a: job(["set-up-job"], { concurrency }) });

@@ -2,7 +2,7 @@ import { deadlineOf } from "#api/workflows/job-times.ts";
 import { quotedStepName } from "#api/workflows/step-title.ts";
 import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { StepStartFacts } from "#machines/step/start.ts";
-import { isBad } from "#machines/work/derive.ts";
+import { isUnsuccessful } from "#machines/work/derive.ts";
 import { clip } from "#util/text.ts";
 import type { StepPlan } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
@@ -26,7 +26,7 @@ export function observeStart(context: StepContext): StepStartFacts {
   const result = evaluate(step);
   const isEnding = isAboutToEnd(context);
   const laterSteps = isEnding && step.if?.asksStatus ? scope.plans.slice(step.index + 1) : [];
-  const failed = scope.steps.find(isBad);
+  const failed = scope.steps.find(isUnsuccessful);
   return {
     ...ifResult(step.if, result),
     ...(!result.ok && continuedAtStart(context)),

@@ -1,6 +1,6 @@
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";
 import { isCancelReason } from "#machines/job/status.ts";
-import { isBad } from "#machines/work/derive.ts";
+import { isUnsuccessful } from "#machines/work/derive.ts";
 import { isObject } from "#util/json.ts";
 import { once } from "#util/once.ts";
 import { type Env, type EnvResult, evaluateEnv } from "#workflows/env.ts";
@@ -47,7 +47,7 @@ function jobValues({ job, instance, jobStatus: status }: JobContext) {
 /** Returns the result that the job would have if it ended now. */
 export function resultSoFar({ phase, reason, steps = [] }: JobStatus): Exclude<Result, "skipped"> {
   if (phase === "Stopping") return isCancelReason(reason) ? "cancelled" : "failure";
-  return steps.some(isBad) ? "failure" : "success";
+  return steps.some(isUnsuccessful) ? "failure" : "success";
 }
 
 /** Returns the scope of the steps of an Action. The Action sees only what `with` passes to it, and nothing else from the job. */

@@ -1,6 +1,6 @@
 import type { FunctionMetrics } from "#api/functions/api.ts";
 import { configMaps } from "#kube/builtin.ts";
-import type { Metric, Sample, Shown } from "#process/metrics.ts";
+import type { ExposedMetric, Metric, Sample } from "#process/metrics.ts";
 import { seconds } from "#process/registry.ts";
 import type { Cancel } from "#system/ports.ts";
 import { Memo } from "../access/memo.ts";
@@ -75,7 +75,7 @@ export class CallMetrics {
   }
 
   /** Returns the metrics for a scrape. */
-  collect(): readonly Shown[] {
+  collect(): readonly ExposedMetric[] {
     this.#removeIdle();
     const allSeries = [...this.#series.values()];
     const metric = (name: string, type: Metric["type"], help: string, samplesOf: (series: Series) => Sample[]) => ({

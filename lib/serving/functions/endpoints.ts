@@ -8,8 +8,8 @@ import type { Condition } from "#api/meta.ts";
 import { functions, runs } from "#api/resources.ts";
 import { type Infer, Model, Text } from "#api/schema/contract.ts";
 import { Time } from "#api/schema/kind.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { createInformer, type Informer } from "#kube/informer.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, KubeDeps } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { parseDuration } from "#util/duration.ts";
@@ -95,8 +95,8 @@ export class FunctionEndpoints {
     const known = cached();
     if (known !== undefined) return known;
     // The function may be too new for the watch to have delivered it. Otherwise these reads explain the problem.
-    const run = await orNothing(this.#client.of(runs).get({ namespace, name }));
-    const owner = await orNothing(this.#client.of(functions).get({ namespace, name }));
+    const run = await ignoreNotFound(this.#client.of(runs).get({ namespace, name }));
+    const owner = await ignoreNotFound(this.#client.of(functions).get({ namespace, name }));
     const target = cached() ?? this.#targetOf(run, owner);
     if (target !== undefined) return target;
     if (run?.spec.mode?.function === undefined) {

@@ -3,7 +3,7 @@ import Fastify from "fastify";
 import { expect, onTestFinished, test } from "vitest";
 import { runs } from "#api/resources.ts";
 import { exposition } from "#process/registry.ts";
-import { FunctionWorld, failing, namespace } from "#test/support/function-world.ts";
+import { FunctionRoutingFixture, failing, namespace } from "#test/support/function-routing-fixture.ts";
 import { AccessControl } from "../access/access.ts";
 import { failureSender } from "../failures.ts";
 import { defaultLimits } from "../limits.ts";
@@ -12,7 +12,7 @@ import { addFunctionRoutes } from "./routes.ts";
 
 const autoscaling = { minReplicas: 0, maxReplicas: 2 };
 
-async function serve(fixture: FunctionWorld, change: Partial<RouterDeps> = {}) {
+async function serve(fixture: FunctionRoutingFixture, change: Partial<RouterDeps> = {}) {
   const { deps } = fixture;
   const router = await fixture.router(change);
   const server = Fastify({ forceCloseConnections: true });
@@ -38,7 +38,7 @@ async function serve(fixture: FunctionWorld, change: Partial<RouterDeps> = {}) {
 }
 
 test("idle replicas take turns, and a busy replica is skipped until its response has ended", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const owner = await fixture.function({ replicas: 2 });
   const held: ServerResponse[] = [];
   await fixture.run("slow", owner, (_, response) => held.push(response) && response.write("slow"));
@@ -58,7 +58,7 @@ test.each([
   ["is not on its Pod any more", failing(409, "Conflict")],
   ["is busy", failing(429, "TooManyCalls")],
 ] as const)("a call goes to another replica if the first one %s", async (_, agent) => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const owner = await fixture.function({ replicas: 2 });
   await fixture.run("bad", owner, agent);
   await fixture.run("good", owner);
@@ -79,7 +79,7 @@ test.each([
     "own",
   ],
 ])("a call that may have started is not repeated when %s", async (_, agent, expected) => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const owner = await fixture.function({ replicas: 2 });
   await fixture.run("one", owner, agent);
   await fixture.run("other", owner, agent);
@@ -89,7 +89,7 @@ test.each([
 });
 
 test("a burst is rejected if all replicas are busy, and waits if the Function can grow", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const owner = await fixture.function({ autoscaling });
   await fixture.run("one", owner, failing(429, "TooManyCalls"));
   const { call } = await serve(fixture);
@@ -101,7 +101,7 @@ test("a burst is rejected if all replicas are busy, and waits if the Function ca
 });
 
 test("calls at zero replicas are reported by each router, and continue when a replica is ready", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const owner = await fixture.function({ autoscaling });
   const a = await serve(fixture);
   const b = await serve(fixture, { replica: "b" });
@@ -112,7 +112,7 @@ test("calls at zero replicas are reported by each router, and continue when a re
 });
 
 test("a caller that stops waiting is not sent to a replica", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const owner = await fixture.function({ autoscaling });
   const { call, scrape } = await serve(fixture);
   const leaving = new AbortController();
@@ -125,7 +125,7 @@ test("a caller that stops waiting is not sent to a replica", async () => {
 });
 
 test("neither a Run with copied labels nor a retiring replica gets a call, and the error explains the wait", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const unavailable = {
     type: "Available",
     status: "False",
@@ -146,20 +146,20 @@ test("neither a Run with copied labels nor a retiring replica gets a call, and t
 });
 
 test("a call waits for a loading replica until its callTimeout", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   const spec = { runtime: "python", mode: { function: { handler: "main.handle", callTimeout: "80ms" } } };
   await fixture.function({ template: { spec } }, { phase: "Deployed", replicas: 1 });
   expect(await (await serve(fixture, { waitMs: 1 })).call()).toContain("within 80ms: a replica is still loading");
 });
 
 test("a call to a Function that is scaled to 0 without autoscaling fails at once", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   await fixture.function({ replicas: 0 });
   expect(await (await serve(fixture)).call()).toContain("409 Conflict: function f is scaled to 0 replicas");
 });
 
 test("a Run keeps its calls when a Function has the same name, and hands them over when it ends", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   await fixture.run("replica", await fixture.function());
   let isEnding = false;
   const { metadata } = await fixture.run("f", undefined, (request, response) =>
@@ -175,7 +175,7 @@ test("a Run keeps its calls when a Function has the same name, and hands them ov
 });
 
 test("the list has Functions at zero replicas and plain Runs, but no replicas", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   await fixture.run("replica", await fixture.function({ autoscaling }, { phase: "Deployed", deployedRevision: 1 }));
   await fixture.run("plain");
   const { endpoints } = await fixture.router();
@@ -183,7 +183,7 @@ test("the list has Functions at zero replicas and plain Runs, but no replicas", 
 });
 
 test("metrics count calls and errors only for functions that exist, and are added up across routers", async () => {
-  const fixture = await FunctionWorld.start();
+  const fixture = await FunctionRoutingFixture.start();
   await fixture.run("good");
   await fixture.run("bad", undefined, failing(500, "HandlerFailed"));
   const a = await serve(fixture);
@@ -201,7 +201,7 @@ test("metrics count calls and errors only for functions that exist, and are adde
 });
 
 test("the number of series is limited", async () => {
-  const { metrics } = await (await FunctionWorld.start()).router();
+  const { metrics } = await (await FunctionRoutingFixture.start()).router();
   for (let index = 0; index < 600; index++) metrics.begin(namespace, `f${index}`)(200, undefined);
   const lines = (await exposition(metrics.collect()))
     .split("\n")

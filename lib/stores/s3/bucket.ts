@@ -16,7 +16,7 @@ import type { PutOptions } from "../port.ts";
 import { type ClientOptions, createS3Client } from "./client.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { isMissing, storeError } from "./failures.ts";
-import { isUnsupported, OptionalFeature } from "./optional.ts";
+import { isUnsupported, OptionalFeature } from "./optional-feature.ts";
 import { upload } from "./upload.ts";
 
 export interface BucketObject {

@@ -8,7 +8,7 @@ import { storeContract } from "#stores/testing/contract.ts";
 import { stream } from "#stores/testing/streams.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
-import { refusal } from "#test/support/s3/objects.ts";
+import { errorResponse } from "#test/support/s3/objects.ts";
 import { type S3Fault, ScriptedS3 } from "#test/support/s3/scripted-server.ts";
 import { bucketSubject } from "#test/support/s3/subject.ts";
 import { bucket, keys, secretOf } from "#test/support/s3/versitygw.ts";
@@ -48,8 +48,8 @@ const failureOf = (work: Promise<unknown>) =>
 
 describe("faults", () => {
   test.each<[string, S3Fault]>([
-    ["503 SlowDown", refusal(503, "SlowDown")],
-    ["500", refusal(500, "InternalError")],
+    ["503 SlowDown", errorResponse(503, "SlowDown")],
+    ["500", errorResponse(500, "InternalError")],
     ["a reset", "reset"],
   ])("resends a part after %s", async (_, fault) => {
     s3.fail("UploadPart", fault, 1);
@@ -59,19 +59,24 @@ describe("faults", () => {
   });
 
   test.each<[string, S3Fault, boolean, RegExp]>([
-    ["no bucket", refusal(404, "NoSuchBucket"), false, /^bucket artifacts does not exist; create it/],
-    ["no permission", refusal(403, "AccessDenied"), false, /denies access; allow Secret s3 to list/],
-    ["a wrong key", refusal(403, "SignatureDoesNotMatch", keys.AWS_ACCESS_KEY_ID), false, /correct Secret s3/],
+    ["no bucket", errorResponse(404, "NoSuchBucket"), false, /^bucket artifacts does not exist; create it/],
+    ["no permission", errorResponse(403, "AccessDenied"), false, /denies access; allow Secret s3 to list/],
+    ["a wrong key", errorResponse(403, "SignatureDoesNotMatch", keys.AWS_ACCESS_KEY_ID), false, /correct Secret s3/],
     [
       "a missing KMS permission",
-      refusal(403, "AccessDenied", "not authorized to perform: kms:Decrypt"),
+      errorResponse(403, "AccessDenied", "not authorized to perform: kms:Decrypt"),
       false,
       /grant kms:GenerateDataKey and kms:Decrypt on the key to Secret s3/,
     ],
-    ["a disabled KMS key", refusal(400, "KMS.DisabledException"), false, /KMS key that is disabled.*enable the key/],
-    ["KMS throttling", refusal(400, "KMS.ThrottlingException"), true, /request quota of KMS/],
-    ["a full quota", refusal(403, "QuotaExceeded"), false, /is full; raise its quota/],
-    ["an expired token", refusal(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
+    [
+      "a disabled KMS key",
+      errorResponse(400, "KMS.DisabledException"),
+      false,
+      /KMS key that is disabled.*enable the key/,
+    ],
+    ["KMS throttling", errorResponse(400, "KMS.ThrottlingException"), true, /request quota of KMS/],
+    ["a full quota", errorResponse(403, "QuotaExceeded"), false, /is full; raise its quota/],
+    ["an expired token", errorResponse(400, "ExpiredToken"), true, /has expired; renew Secret s3/],
     ["a wrong digest", "damage", true, /received corrupted data/],
     ["resets", "reset", true, /did not respond as expected/],
   ])("reports %s with advice, and leaves no upload open", async (_, fault, recovers, message) => {
@@ -84,12 +89,12 @@ describe("faults", () => {
   });
 
   test("a missing bucket is not mistaken for a missing artifact", async () => {
-    s3.script = () => refusal(404, "NoSuchBucket");
+    s3.script = () => errorResponse(404, "NoSuchBucket");
     await expect(open().stat(ref)).rejects.toThrow("does not exist");
   });
 
   test("a completion that fails inside a 200 response stores nothing", async () => {
-    s3.fail("CompleteMultipartUpload", refusal(200, "InternalError"));
+    s3.fail("CompleteMultipartUpload", errorResponse(200, "InternalError"));
     expect(isRetryable(await failureOf(put(open(), twoParts)))).toBe(true);
     expect(s3.uploads.size).toBe(0);
   });
@@ -107,8 +112,8 @@ describe("faults", () => {
     const date = "Wed, 01 Jan 2020 12:00:00 GMT";
     s3.script = ({ headers }) => ({
       ...(String(headers["x-amz-date"]).startsWith("20200101")
-        ? refusal(404, "NoSuchKey")
-        : refusal(403, "RequestTimeTooSkewed")),
+        ? errorResponse(404, "NoSuchKey")
+        : errorResponse(403, "RequestTimeTooSkewed")),
       headers: { date },
     });
     expect(await open().stat(ref)).toBeUndefined();
@@ -171,7 +176,9 @@ describe("providers", () => {
     expect(sent()).toContain(createHash("sha256").update("small").digest("base64"));
     s3.requests.length = 0;
     s3.script = ({ headers }) =>
-      /checksum|if-none-match|trailer/.test(Object.keys(headers).join()) ? refusal(501, "NotImplemented") : undefined;
+      /checksum|if-none-match|trailer/.test(Object.keys(headers).join())
+        ? errorResponse(501, "NotImplemented")
+        : undefined;
     for (const content of ["one", "two", twoParts]) await put(store, content);
     await store.delete("u1");
     expect([sent().length, s3.objects.size, s3.count("DeleteObject")]).toEqual([1, 0, 0]);
@@ -198,7 +205,7 @@ describe("providers", () => {
 
   test("a KMS error is not mistaken for a server that does not support checksums", async () => {
     const store = open();
-    s3.fail("PutObject", refusal(400, "KMS.KeyUnavailableException"), 1);
+    s3.fail("PutObject", errorResponse(400, "KMS.KeyUnavailableException"), 1);
     await expect(put(store)).rejects.toThrow("KMS key");
     await put(store);
     expect(s3.requests.findLast(({ operation }) => operation === "PutObject")?.headers).toHaveProperty(
@@ -209,7 +216,7 @@ describe("providers", () => {
   test("deletes objects one by one if the server supports neither batches nor listing uploads", async () => {
     await put(open());
     s3.script = ({ operation }) =>
-      /DeleteObjects|ListMultipart/.test(operation) ? refusal(501, "NotImplemented") : undefined;
+      /DeleteObjects|ListMultipart/.test(operation) ? errorResponse(501, "NotImplemented") : undefined;
     await open().delete("u1");
     expect([s3.objects.size, s3.count("DeleteObjects")]).toEqual([0, 1]);
   });

@@ -13,7 +13,7 @@ import { collecting } from "#util/garbage-collection.ts";
 import { type CompletionDeps, completeUpload } from "./complete.ts";
 import type { BucketSpec } from "./descriptor.ts";
 import { storeError } from "./failures.ts";
-import type { OptionalFeature } from "./optional.ts";
+import type { OptionalFeature } from "./optional-feature.ts";
 import { partBytesOf } from "./part-size.ts";
 
 /** One part is read while the other is sent. */

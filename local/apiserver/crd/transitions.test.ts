@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refusal, setup, type Widget, widgetCrd, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, type Widget, widgetCrd, widgets } from "../testing/setup.ts";
 import type { SchemaSource } from "./types.ts";
 
 /** Tests transition rules: `oldSelf`, and the kind of rule that enforces a statechart's phases. */
@@ -95,36 +95,36 @@ test.each(Object.entries(table))("%s", async (_, { path, to, want }) => {
   const { api, object } = await inPhase(...path);
   const put = api.update({ ...object, status: to as Widget["status"] & object }, "status");
   if (want === "ok") expect((await put).status).toEqual(to);
-  else expect((await refusal(put)).message).toContain(want);
+  else expect((await rejectionOf(put)).message).toContain(want);
 
   const patch = api.patch(ref, [{ op: "replace", path: "/status", value: to }], {
     subresource: "status",
     type: "application/json-patch+json",
   });
   if (want === "ok") expect((await patch).status).toEqual(to);
-  else expect((await refusal(patch)).message).toContain(want);
+  else expect((await rejectionOf(patch)).message).toContain(want);
 });
 
 test("dropping the phase does not get around the rule", async () => {
   const { api, object } = await inPhase(running);
   const put = api.update({ ...object, status: { attempt: 1 } }, "status");
-  expect((await refusal(put)).message).toContain("status.phase: Required value");
+  expect((await rejectionOf(put)).message).toContain("status.phase: Required value");
   const patch = api.patch(ref, { status: { phase: null } }, { subresource: "status" });
-  expect((await refusal(patch)).message).toContain("status.phase: Required value");
+  expect((await rejectionOf(patch)).message).toContain("status.phase: Required value");
 });
 
 test("status: null becomes the default, which the rule checks like any other value", async () => {
   const { api, object } = await inPhase(running);
   const put = api.update({ ...object, status: null as unknown as Widget["status"] & object }, "status");
-  expect((await refusal(put)).message).toBe(rejectionMessage("Pending"));
+  expect((await rejectionOf(put)).message).toBe(rejectionMessage("Pending"));
   const patch = api.patch(ref, { status: null }, { subresource: "status" });
-  expect((await refusal(patch)).message).toBe(rejectionMessage("Pending"));
+  expect((await rejectionOf(patch)).message).toBe(rejectionMessage("Pending"));
 });
 
 test("leaving the status out is the same as null", async () => {
   const { api, object } = await inPhase(running);
   const { status: _, ...rest } = object;
-  expect((await refusal(api.update(rest, "status"))).message).toBe(rejectionMessage("Pending"));
+  expect((await rejectionOf(api.update(rest, "status"))).message).toBe(rejectionMessage("Pending"));
 });
 
 test("a message cannot use an optional old value and falls back", async () => {
@@ -148,7 +148,7 @@ test("a message cannot use an optional old value and falls back", async () => {
   const api = setup({ crds: [widgetCrd(withOld)] }).client.of(widgets);
   const created = await api.create({ metadata: { ...ref } });
   const first = await api.update({ ...created, status: { phase: "A" } }, "status");
-  const error = await refusal(api.update({ ...first, status: { phase: "B" } }, "status"));
+  const error = await rejectionOf(api.update({ ...first, status: { phase: "B" } }, "status"));
   expect(error.message).toBe('Widget.example.com "a" is invalid: status: Invalid value: "object": phase is fixed');
 });
 
@@ -246,7 +246,7 @@ test.each(Object.entries(correlations))("%s", async (_, { from, to, want }) => {
   const object = await api.create({ metadata: { ...ref }, spec: { ...from } });
   const update = api.update({ ...object, spec: { ...to } });
   if (want === "ok") expect((await update).spec).toEqual(to);
-  else expect((await refusal(update)).message).toBe(`Widget.example.com "a" is invalid: ${want}`);
+  else expect((await rejectionOf(update)).message).toBe(`Widget.example.com "a" is invalid: ${want}`);
 });
 
 test("a transition rule is evaluated even if nothing changed", async () => {
@@ -269,5 +269,5 @@ test("a transition rule is evaluated even if nothing changed", async () => {
   const api = setup({ crds: [widgetCrd(strict)] }).client.of(widgets);
   const object = await api.create({ metadata: { ...ref }, spec: { n: 1, o: { n: 1 } } });
   const update = api.update({ ...object, spec: { n: 2, o: { n: 1 } } });
-  expect((await refusal(update)).message).toContain('spec.o: Invalid value: "object": n must rise');
+  expect((await rejectionOf(update)).message).toContain('spec.o: Invalid value: "object": n must rise');
 });

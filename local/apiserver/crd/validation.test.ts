@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { refusal, setup, type Widget, widgetCrd, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, type Widget, widgetCrd, widgets } from "../testing/setup.ts";
 import type { SchemaSource } from "./types.ts";
 
 /** Tests the API server's exact validation messages for custom objects. */
@@ -371,7 +371,7 @@ const rejected: Record<string, Case> = {
 };
 
 test.each(Object.entries(rejected))("rejects %s", async (_, { schema, spec, message, causes }) => {
-  const error = await refusal(create(schema, spec));
+  const error = await rejectionOf(create(schema, spec));
   expect(error.message).toBe(`Widget.example.com "a" is invalid: ${message}`);
   expect(error.status).toMatchObject({
     code: 422,
@@ -475,7 +475,7 @@ test("rules at the root see the name", async () => {
       }),
     ],
   });
-  const error = await refusal(client.of(widgets).create({ metadata: { name: "abcd", namespace: "default" } }));
+  const error = await rejectionOf(client.of(widgets).create({ metadata: { name: "abcd", namespace: "default" } }));
   expect(error.message).toBe('Widget.example.com "abcd" is invalid: <nil>: Invalid value: "object": name is too long');
 });
 
@@ -489,7 +489,7 @@ test("a rule at the root can report a specific field", async () => {
       }),
     ],
   });
-  const error = await refusal(
+  const error = await rejectionOf(
     client.of(widgets).create({ metadata: { name: "a", namespace: "default" }, spec: { a: 1 } }),
   );
   expect(error.message).toBe('Widget.example.com "a" is invalid: spec.a: Invalid value: "object": too small');
@@ -517,11 +517,13 @@ test("in a write to /status, message paths are relative to the status, but field
   });
   const api = client.of(widgets);
   const created = await api.create({ metadata: { name: "a", namespace: "default" } });
-  const error = await refusal(api.update({ ...created, status: { n: "x", set: ["a", "a"] } }, "status"));
+  const error = await rejectionOf(api.update({ ...created, status: { n: "x", set: ["a", "a"] } }, "status"));
   expect(error.message).toBe(
     'Widget.example.com "a" is invalid: [status.phase: Required value, status.n: Invalid value: "string": n in body must be of type integer: "string", status.set[1]: Duplicate value: "a"]',
   );
-  const type = await refusal(api.update({ ...created, status: [] as unknown as Widget["status"] & object }, "status"));
+  const type = await rejectionOf(
+    api.update({ ...created, status: [] as unknown as Widget["status"] & object }, "status"),
+  );
   expect(type.message).toContain('status: Invalid value: "array"');
 });
 
@@ -534,7 +536,7 @@ test("a schema can restrict the name", async () => {
       }),
     ],
   });
-  const error = await refusal(client.of(widgets).create({ metadata: { name: "abcd", namespace: "default" } }));
+  const error = await rejectionOf(client.of(widgets).create({ metadata: { name: "abcd", namespace: "default" } }));
   expect(error.message).toBe(
     'Widget.example.com "abcd" is invalid: metadata.name: Too long: may not be more than 3 bytes',
   );

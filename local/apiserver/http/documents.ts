@@ -11,10 +11,10 @@ import { type Group, groupsOf } from "#apiserver/discovery/resources.ts";
 import { noSuchResource } from "#apiserver/errors.ts";
 import type { Kind } from "#apiserver/index.ts";
 import type { OpenApi } from "#apiserver/openapi/documents.ts";
-import { openApiV2 } from "#apiserver/openapi/old-form.ts";
+import { openApiV2 } from "#apiserver/openapi/v2.ts";
 import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { notAcceptable, parseAccept } from "./accept.ts";
-import { type HttpAnswer, type HttpRequest, jsonAnswer, textAnswer } from "./message.ts";
+import { type HttpRequest, type HttpResponse, jsonResponse, textResponse } from "./message.ts";
 
 /** The version that the server reports, which is the Kubernetes version whose behaviour it follows. */
 const version = {
@@ -46,7 +46,7 @@ export function documentRoutes(
   kinds: readonly Kind[],
   openApi: OpenApi,
   extensions: Readonly<Record<string, ApiHandler>>,
-): (request: HttpRequest) => Promise<HttpAnswer> {
+): (request: HttpRequest) => Promise<HttpResponse> {
   const builtInGroups = groupsOf(kinds);
   let cachedGroups: Promise<readonly Group[]> | undefined;
   const allGroups = async (): Promise<readonly Group[]> => {
@@ -56,26 +56,26 @@ export function documentRoutes(
 
   return async (request) => {
     const path = request.path.length > 1 ? request.path.replace(/\/+$/, "") : request.path;
-    if (isHealth(path)) return textAnswer(200, "ok");
-    if (path === "/version") return jsonAnswer(200, version);
-    if (path === "/openapi/v3") return jsonAnswer(200, openApi.index());
+    if (isHealth(path)) return textResponse(200, "ok");
+    if (path === "/version") return jsonResponse(200, version);
+    if (path === "/openapi/v3") return jsonResponse(200, openApi.index());
     if (path.startsWith("/openapi/v3/")) return openApiResponse(openApi, path.slice("/openapi/v3/".length));
     if (path === "/openapi/v2") return openApiV2Response(request.headers.accept);
     const groups = await allGroups();
     if (path === "/")
-      return jsonAnswer(200, rootPaths(groups, [...healthPaths, "/openapi/v2", "/openapi/v3", "/version"]));
+      return jsonResponse(200, rootPaths(groups, [...healthPaths, "/openapi/v2", "/openapi/v3", "/version"]));
     return discovery(request, path, groups);
   };
 }
 
-function openApiV2Response(accept = ""): HttpAnswer {
-  if (!accept.includes("+protobuf")) return jsonAnswer(200, openApiV2.json);
+function openApiV2Response(accept = ""): HttpResponse {
+  if (!accept.includes("+protobuf")) return jsonResponse(200, openApiV2.json);
   // Clients request this type with an @, which is invalid in a media type. Like Kubernetes, respond without it.
   const type = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
   return { code: 200, headers: { "content-type": type }, body: openApiV2.protobuf };
 }
 
-function openApiResponse(openApi: OpenApi, key: string): HttpAnswer {
+function openApiResponse(openApi: OpenApi, key: string): HttpResponse {
   const document = openApi.document(key);
   if (document === undefined)
     throw noSuchResource(`OpenAPI document ${key} not found; /openapi/v3 lists the documents`);
@@ -88,7 +88,7 @@ function openApiResponse(openApi: OpenApi, key: string): HttpAnswer {
   return { code: 200, headers, body: document.text };
 }
 
-function discovery(request: HttpRequest, path: string, groups: readonly Group[]): HttpAnswer {
+function discovery(request: HttpRequest, path: string, groups: readonly Group[]): HttpResponse {
   const named = groups.filter(({ name }) => name !== "");
   const core = groups.filter(({ name }) => name === "");
   const [, root, first, second, ...extraSegments] = path.split("/");
@@ -98,17 +98,17 @@ function discovery(request: HttpRequest, path: string, groups: readonly Group[])
   if (first === undefined) {
     const form = aggregatedForm(request.headers.accept);
     const chosen = root === "api" ? core : named;
-    if (form === undefined) return jsonAnswer(200, root === "api" ? apiVersions() : apiGroupList(named));
+    if (form === undefined) return jsonResponse(200, root === "api" ? apiVersions() : apiGroupList(named));
     const contentType = `application/json;g=apidiscovery.k8s.io;v=${form};as=APIGroupDiscoveryList`;
-    return jsonAnswer(200, aggregatedDiscovery(chosen, form), { "content-type": contentType });
+    return jsonResponse(200, aggregatedDiscovery(chosen, form), { "content-type": contentType });
   }
   const group = root === "api" ? core[0] : named.find(({ name }) => name === first);
   if (group === undefined) throw noSuchResource(`API group ${first} not found; /apis lists the groups`);
   const wanted = root === "api" ? first : second;
-  if (wanted === undefined) return jsonAnswer(200, apiGroup(group));
+  if (wanted === undefined) return jsonResponse(200, apiGroup(group));
   const found = group.versions.find(({ version }) => version === wanted);
   if (found === undefined) throw noSuchResource(`version ${wanted} not found at ${path}; ${root} lists the versions`);
-  return jsonAnswer(200, apiResourceList(group.name, found));
+  return jsonResponse(200, apiResourceList(group.name, found));
 }
 
 /**

@@ -7,7 +7,7 @@ import { setup, widgetCrd } from "#apiserver/testing/setup.ts";
 import { TransportError } from "#kube/transport.ts";
 import { bearerCheck } from "./bearer.ts";
 import { createFront, type FrontOptions } from "./front.ts";
-import type { HttpAnswer, HttpRequest } from "./message.ts";
+import type { HttpRequest, HttpResponse } from "./message.ts";
 
 const models = createModels(clientLibraryModels());
 const user = { username: "me", groups: ["all"] };
@@ -43,7 +43,7 @@ function start(more: Partial<FrontOptions> = {}) {
   return { send, server, clock };
 }
 
-const json = ({ body }: HttpAnswer): unknown => JSON.parse(typeof body === "string" ? body : "null");
+const json = ({ body }: HttpResponse): unknown => JSON.parse(typeof body === "string" ? body : "null");
 const widgets = "/apis/example.com/v1/namespaces/default/widgets";
 const widget = (name: string, spec: object = { size: 1 }) => ({
   apiVersion: "example.com/v1",
@@ -370,7 +370,7 @@ test("reports duplicate and unknown fields together, in the order of a real API 
     'unknown field "spec.containers[0].zap"',
     'duplicate field "spec.nodeName"',
   ];
-  const messageOf = (response: HttpAnswer) => (json(response) as { message: string }).message;
+  const messageOf = (response: HttpResponse) => (json(response) as { message: string }).message;
   const strict = `fieldValidation=Strict&dryRun=All`;
   expect(messageOf(await send("POST", `${pods}?${strict}`, pod))).toBe(
     `Pod in version "v1" cannot be handled as a Pod: strict decoding error: ${inOrder.join(", ")}`,

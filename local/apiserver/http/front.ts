@@ -14,7 +14,7 @@ import { documentRoutes, isPublic } from "./documents.ts";
 import { checkFields } from "./field-check.ts";
 import { gather } from "./gather.ts";
 import { rejectImpersonation } from "./impersonation.ts";
-import { type HttpAnswer, type HttpHandler, type HttpRequest, jsonAnswer, statusAnswer } from "./message.ts";
+import { type HttpHandler, type HttpRequest, type HttpResponse, jsonResponse, statusResponse } from "./message.ts";
 import { representation } from "./representation.ts";
 
 /** Handles `GET .../pods/NAME/log`. */
@@ -22,7 +22,7 @@ export type PodLogRoute = (
   pod: StoredObject,
   query: Readonly<Record<string, string>>,
   signal: AbortSignal,
-) => Promise<HttpAnswer>;
+) => Promise<HttpResponse>;
 
 /** The options of the API's HTTP server. */
 export interface FrontOptions {
@@ -58,12 +58,12 @@ export function createFront(options: FrontOptions): HttpHandler {
       return await respond(request);
     } catch (error) {
       if (error instanceof TransportError) throw error;
-      if (error instanceof StatusError) return statusAnswer(error.status, error.retryAfterMs);
-      return statusAnswer(internal(error));
+      if (error instanceof StatusError) return statusResponse(error.status, error.retryAfterMs);
+      return statusResponse(internal(error));
     }
   };
 
-  async function respond(request: HttpRequest): Promise<HttpAnswer> {
+  async function respond(request: HttpRequest): Promise<HttpResponse> {
     if (!isPublic(request.path) && !options.authorized(request.headers.authorization)) {
       throw new StatusError(failure(401, "Unauthorized", "Unauthorized"));
     }
@@ -77,12 +77,12 @@ export function createFront(options: FrontOptions): HttpHandler {
     return resource(request, kind);
   }
 
-  async function document(request: HttpRequest): Promise<HttpAnswer> {
+  async function document(request: HttpRequest): Promise<HttpResponse> {
     if (request.method !== "GET" && request.method !== "HEAD") throw methodNotAllowed();
     return documents(request);
   }
 
-  async function serveExtension(extension: Extension, request: HttpRequest): Promise<HttpAnswer> {
+  async function serveExtension(extension: Extension, request: HttpRequest): Promise<HttpResponse> {
     const { path, query, signal } = request;
     const { body, contentType } = readRequest(request, undefined);
     const apiRequest = {
@@ -100,11 +100,11 @@ export function createFront(options: FrontOptions): HttpHandler {
     }
     const response = await extension.handle({ ...apiRequest, ...(body === undefined ? {} : { body }) });
     const warning = extension.warningFor?.(apiRequest, response);
-    const plain = jsonAnswer(200, response);
+    const plain = jsonResponse(200, response);
     return warning ? { ...plain, headers: { ...plain.headers, warning: [`299 - ${quoted(warning)}`] } } : plain;
   }
 
-  async function resource(request: HttpRequest, kind: Kind | undefined): Promise<HttpAnswer> {
+  async function resource(request: HttpRequest, kind: Kind | undefined): Promise<HttpResponse> {
     const { path, query, signal } = request;
     const form = representation(negotiateFormat(request.headers.accept), kind, query, () => clock.now());
     const base = { method: verbMethod(request.method), path, query, signal };
@@ -142,7 +142,7 @@ export function createFront(options: FrontOptions): HttpHandler {
     }
   }
 
-  async function podLog(request: HttpRequest, { namespace = "", name = "" }: Route): Promise<HttpAnswer> {
+  async function podLog(request: HttpRequest, { namespace = "", name = "" }: Route): Promise<HttpResponse> {
     if (request.method !== "GET") throw methodNotAllowed();
     if (options.podLog === undefined) throw noSuchResource("this server does not store Pod logs");
     const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;

@@ -2,7 +2,7 @@ import { type IncomingMessage, request } from "node:http";
 import { afterEach, expect, test } from "vitest";
 import { TransportError } from "#kube/transport.ts";
 import { type HttpListener, listen } from "./listener.ts";
-import { type HttpHandler, jsonAnswer } from "./message.ts";
+import { type HttpHandler, jsonResponse } from "./message.ts";
 
 let listener: HttpListener | undefined;
 afterEach(async () => {
@@ -32,7 +32,7 @@ async function call(path: string, options?: Call): Promise<{ code: number; text:
 }
 
 const echo: HttpHandler = async ({ signal, body, ...fields }) =>
-  jsonAnswer(201, { ...fields, body: body.toString("latin1"), aborted: signal.aborted });
+  jsonResponse(201, { ...fields, body: body.toString("latin1"), aborted: signal.aborted });
 
 test("does not read the body of a request without the token, so it cannot use up the user's memory", async () => {
   listener = await listen(echo, { authorized: (authorization) => authorization === "Bearer right" });
@@ -65,7 +65,7 @@ test("rejects an oversized body before it is handled", async () => {
   let handled = 0;
   listener = await listen(async () => {
     handled++;
-    return jsonAnswer(200, {});
+    return jsonResponse(200, {});
   });
   const response = await call("/x", { method: "POST", body: "a".repeat(3 * 1024 * 1024 + 1) });
   expect(response.code).toBe(413);
@@ -74,7 +74,7 @@ test("rejects an oversized body before it is handled", async () => {
 });
 
 test("sends a header with several values as separate headers", async () => {
-  listener = await listen(async () => jsonAnswer(200, {}, { warning: ["299 - a", "299 - b"] }));
+  listener = await listen(async () => jsonResponse(200, {}, { warning: ["299 - a", "299 - b"] }));
   const { incoming } = await call("/x");
   expect(incoming.rawHeaders.filter((_, index, all) => all[index - 1] === "warning")).toEqual(["299 - a", "299 - b"]);
 });

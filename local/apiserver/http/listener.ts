@@ -5,7 +5,7 @@ import { failure } from "#kube/transport.ts";
 import { type BodyShare, ByteBudget } from "#process/byte-budget.ts";
 import { drained } from "#process/drained.ts";
 import type { Certificate } from "#tls/certificate.ts";
-import { type HttpAnswer, type HttpHandler, statusAnswer } from "./message.ts";
+import { type HttpHandler, type HttpResponse, statusResponse } from "./message.ts";
 import { serveUpgrades, type Upgrades } from "./upgrades.ts";
 
 export interface HttpListener {
@@ -96,11 +96,11 @@ async function serve(
   const body = share === undefined ? Buffer.alloc(0) : await readBody(incoming, share);
   if (body === "no room") {
     const message = "too many large requests are in progress; try again in a moment";
-    return send(statusAnswer(failure(429, "TooManyRequests", message), 1000), response, disconnect.signal);
+    return send(statusResponse(failure(429, "TooManyRequests", message), 1000), response, disconnect.signal);
   }
   if (body === undefined) {
     const message = `Request entity too large: limit is ${maxBodyBytes}`;
-    return send(statusAnswer(failure(413, "RequestEntityTooLarge", message)), response, disconnect.signal);
+    return send(statusResponse(failure(413, "RequestEntityTooLarge", message)), response, disconnect.signal);
   }
   const url = new URL(incoming.url ?? "/", "http://localhost");
   const result = await handler({
@@ -135,7 +135,7 @@ async function readBody(incoming: IncomingMessage, share: BodyShare): Promise<Bu
   return Buffer.concat(chunks);
 }
 
-async function send(result: HttpAnswer, response: ServerResponse, disconnect: AbortSignal): Promise<void> {
+async function send(result: HttpResponse, response: ServerResponse, disconnect: AbortSignal): Promise<void> {
   const { code, headers, body } = result;
   for (const [name, value] of Object.entries(headers)) response.setHeader(name, value);
   if (typeof body === "string") {

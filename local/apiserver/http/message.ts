@@ -15,7 +15,7 @@ export interface HttpRequest {
 }
 
 /** An HTTP response. */
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly code: number;
   /** By lower-case name. */
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
@@ -24,20 +24,20 @@ export interface HttpAnswer {
 }
 
 /** Handles one request. */
-export type HttpHandler = (request: HttpRequest) => Promise<HttpAnswer>;
+export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse>;
 
 /** Creates a JSON response. */
-export function jsonAnswer(code: number, body: unknown, headers: HttpAnswer["headers"] = {}): HttpAnswer {
+export function jsonResponse(code: number, body: unknown, headers: HttpResponse["headers"] = {}): HttpResponse {
   return { code, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(body) };
 }
 
 /** Creates a plain text response. */
-export function textAnswer(code: number, body: string): HttpAnswer {
+export function textResponse(code: number, body: string): HttpResponse {
   return { code, headers: { "content-type": "text/plain; charset=utf-8" }, body };
 }
 
 /** Creates a response from a Status. `retryAfterMs` becomes a Retry-After header. */
-export function statusAnswer(status: ApiStatus, retryAfterMs?: number): HttpAnswer {
+export function statusResponse(status: ApiStatus, retryAfterMs?: number): HttpResponse {
   const headers = retryAfterMs === undefined ? {} : { "retry-after": String(Math.ceil(retryAfterMs / 1000)) };
-  return jsonAnswer(status.code, status, headers);
+  return jsonResponse(status.code, status, headers);
 }

@@ -14,7 +14,7 @@ import { silentLogger } from "#system/silent-logger.ts";
 import { loopbackCertificate } from "#tls/certificate.ts";
 import { bearerCheck } from "./bearer.ts";
 import { type HttpListener, listen } from "./listener.ts";
-import { jsonAnswer } from "./message.ts";
+import { jsonResponse } from "./message.ts";
 import { portForward } from "./port-forward.ts";
 
 const pod = { namespace: "default", name: "runtime-1" };
@@ -46,7 +46,7 @@ beforeEach(async () => {
       return port === 80 ? path : `${path}.closed`;
     },
   });
-  listener = await listen(async () => jsonAnswer(200, {}), { upgrades });
+  listener = await listen(async () => jsonResponse(200, {}), { upgrades });
   transport = connect("t");
 });
 afterEach(async () => {
@@ -170,7 +170,7 @@ test("over TLS the server must be the one that the kubeconfig names", async () =
   const tls = loopbackCertificate(systemClock.now(), systemRandom);
   const other = loopbackCertificate(systemClock.now(), systemRandom);
   const upgrades = portForward({ authorized: bearerCheck("t"), resolve: async () => path });
-  const secure = await listen(async () => jsonAnswer(200, {}), { upgrades, tls });
+  const secure = await listen(async () => jsonResponse(200, {}), { upgrades, tls });
   const connectWith = (ca: string) =>
     httpTransport({
       server: secure.url,

@@ -1,7 +1,7 @@
 import type { ApiHandler } from "#kube/in-process-transport.ts";
 import { type ApiRequest, StatusError } from "#kube/transport.ts";
 import { readBody } from "./body.ts";
-import type { HttpAnswer, HttpHandler, HttpRequest } from "./message.ts";
+import type { HttpHandler, HttpRequest, HttpResponse } from "./message.ts";
 
 /** A request and its response, without the caller's identity. */
 export interface Exchange {
@@ -86,7 +86,7 @@ function bodyOf(method: string, body: Buffer, contentType: string): unknown {
   }
 }
 
-function httpResponse({ code, headers, body }: HttpAnswer): Exchange["answer"] {
+function httpResponse({ code, headers, body }: HttpResponse): Exchange["answer"] {
   const { "content-type": contentType, warning } = headers;
   return {
     code,

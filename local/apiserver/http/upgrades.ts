@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream";
 import { failure, StatusError } from "#kube/transport.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { rejectImpersonation } from "./impersonation.ts";
-import { statusAnswer } from "./message.ts";
+import { statusResponse } from "./message.ts";
 
 /** A request to upgrade the protocol, for example to WebSocket. */
 export interface Upgrade {
@@ -41,7 +41,7 @@ export function serveUpgrades(server: Server, upgrades: Upgrades | undefined): v
 function reject(socket: Duplex, error: unknown): void {
   const message = errorMessage(error);
   const status = error instanceof StatusError ? error.status : failure(500, "InternalError", message);
-  const body = String(statusAnswer(status).body);
+  const body = String(statusResponse(status).body);
   const lines = [
     `HTTP/1.1 ${status.code} ${STATUS_CODES[status.code] ?? ""}`,
     "content-type: application/json",

@@ -16,7 +16,7 @@ import {
   serviceAccounts,
   services,
 } from "#kube/builtin.ts";
-import { refusal, setup } from "../testing/setup.ts";
+import { rejectionOf, setup } from "../testing/setup.ts";
 
 const at = (name: string) => ({ name, namespace: "default" });
 const containers = [{ name: "c", image: "i" }];
@@ -27,7 +27,9 @@ const pod = (name = "p", spec: Partial<Pod["spec"]> = {}): New<Pod> => ({
 
 test("the error for an unserved kind lists the served kinds", async () => {
   const { server } = setup();
-  const error = await refusal(server.handle({ method: "GET", path: "/apis/apps/v1/namespaces/default/deployments" }));
+  const error = await rejectionOf(
+    server.handle({ method: "GET", path: "/apis/apps/v1/namespaces/default/deployments" }),
+  );
   expect(error.status).toMatchObject({ code: 404, reason: "NotFound" });
   expect(error.message).toMatch(
     /^the server could not find the requested resource \(deployments of apps\/v1 is not served here; this server has .*pods.*widgets\.example\.com/,
@@ -53,7 +55,7 @@ const lost: Record<string, { method: "GET" | "POST" | "PUT"; path: string; code:
 };
 
 test.each(Object.entries(lost))("%s", async (_, { method, path, code }) => {
-  expect((await refusal(setup().server.handle({ method, path, body: {} }))).code).toBe(code);
+  expect((await rejectionOf(setup().server.handle({ method, path, body: {} }))).code).toBe(code);
 });
 
 test("a new Pod is Pending with the defaults that others rely on", async () => {
@@ -68,10 +70,10 @@ test("a new Pod is Pending with the defaults that others rely on", async () => {
 
 test("a Pod needs containers with names and images", async () => {
   const { client } = setup();
-  expect((await refusal(client.of(pods).create(pod("p", { containers: [] })))).message).toBe(
+  expect((await rejectionOf(client.of(pods).create(pod("p", { containers: [] })))).message).toBe(
     'Pod "p" is invalid: spec.containers: Required value',
   );
-  expect((await refusal(client.of(pods).create(pod("p", { containers: [{ name: "c" }] })))).message).toBe(
+  expect((await rejectionOf(client.of(pods).create(pod("p", { containers: [{ name: "c" }] })))).message).toBe(
     'Pod "p" is invalid: spec.containers[0].image: Required value',
   );
 });
@@ -79,7 +81,7 @@ test("a Pod needs containers with names and images", async () => {
 test("the spec of a Pod is immutable, except for images", async () => {
   const api = setup().client.of(pods);
   const created = await api.create(pod());
-  const changed = await refusal(api.update({ ...created, spec: { ...created.spec, restartPolicy: "Never" } }));
+  const changed = await rejectionOf(api.update({ ...created, spec: { ...created.spec, restartPolicy: "Never" } }));
   expect(changed.message).toContain(
     'Pod "p" is invalid: spec: Forbidden: pod updates may not change fields other than',
   );
@@ -96,10 +98,10 @@ test("a Pod is bound to a node once", async () => {
   const bound = await client.of(pods).get(at("p"));
   expect(bound.spec.nodeName).toBe("n1");
   expect(bound.status?.conditions).toMatchObject([{ type: "PodScheduled", status: "True" }]);
-  expect((await refusal(bind("n2"))).message).toBe(
+  expect((await rejectionOf(bind("n2"))).message).toBe(
     'Operation cannot be fulfilled on pods "p": pod p is already assigned to node "n1"',
   );
-  const moved = await refusal(client.of(pods).update({ ...bound, spec: { ...bound.spec, nodeName: "n2" } }));
+  const moved = await rejectionOf(client.of(pods).update({ ...bound, spec: { ...bound.spec, nodeName: "n2" } }));
   expect(moved.code).toBe(422);
 });
 
@@ -140,7 +142,7 @@ const badSets: Record<string, { spec: object; message: string }> = {
 
 test.each(Object.entries(badSets))("rejects a ReplicaSet with %s", async (_, { spec, message }) => {
   const value = set();
-  const error = await refusal(
+  const error = await rejectionOf(
     setup()
       .client.of(replicaSets)
       .create({ ...value, spec: { ...value.spec, ...spec } }),
@@ -166,7 +168,7 @@ test("selector expressions match as specified", async () => {
 test("the selector of a ReplicaSet cannot change", async () => {
   const api = setup().client.of(replicaSets);
   const created = await api.create(set());
-  const error = await refusal(
+  const error = await rejectionOf(
     api.update({
       ...created,
       spec: {
@@ -191,15 +193,18 @@ test("stringData of a Secret becomes data in base64", async () => {
 test("data is a map of strings with valid keys", async () => {
   const { client } = setup();
   const invalidData = { a: 1 } as unknown as Record<string, string>;
-  expect((await refusal(client.of(configMaps).create({ metadata: at("c"), data: invalidData }))).message).toContain(
+  expect((await rejectionOf(client.of(configMaps).create({ metadata: at("c"), data: invalidData }))).message).toContain(
     "data: Invalid value",
   );
-  expect((await refusal(client.of(configMaps).create({ metadata: at("c"), data: { "a/b": "x" } }))).message).toContain(
-    'data[a/b]: Invalid value: "a/b": a valid config key must consist of',
-  );
   expect(
-    (await refusal(client.of(configMaps).create({ metadata: at("c"), data: { a: "x" }, binaryData: { a: "eA==" } })))
-      .message,
+    (await rejectionOf(client.of(configMaps).create({ metadata: at("c"), data: { "a/b": "x" } }))).message,
+  ).toContain('data[a/b]: Invalid value: "a/b": a valid config key must consist of');
+  expect(
+    (
+      await rejectionOf(
+        client.of(configMaps).create({ metadata: at("c"), data: { a: "x" }, binaryData: { a: "eA==" } }),
+      )
+    ).message,
   ).toContain('binaryData[a]: Duplicate value: "a"');
 });
 
@@ -230,16 +235,16 @@ test.each(Object.entries(rejectedSecrets))("rejects a Secret: %s", async (_, { o
   const creating = setup()
     .client.of(secrets)
     .create({ metadata: at("s"), ...object });
-  expect((await refusal(creating)).message).toContain(expectedMessage);
+  expect((await rejectionOf(creating)).message).toContain(expectedMessage);
 });
 
 test("an object marked immutable cannot change", async () => {
   const api = setup().client.of(configMaps);
   const created = await api.create({ metadata: at("c"), data: { a: "1" }, immutable: true });
-  expect((await refusal(api.update({ ...created, data: { a: "2" } }))).message).toBe(
+  expect((await rejectionOf(api.update({ ...created, data: { a: "2" } }))).message).toBe(
     'ConfigMap "c" is invalid: data: Forbidden: field is immutable when `immutable` is set',
   );
-  expect((await refusal(api.update({ ...created, immutable: false }))).message).toContain("immutable: Forbidden");
+  expect((await rejectionOf(api.update({ ...created, immutable: false }))).message).toContain("immutable: Forbidden");
   await expect(
     api.update({ ...created, metadata: { ...created.metadata, labels: { a: "b" } } }),
   ).resolves.toBeDefined();
@@ -247,7 +252,7 @@ test("an object marked immutable cannot change", async () => {
 
 test("a lease has a positive duration", async () => {
   const { client } = setup();
-  const error = await refusal(client.of(leases).create({ metadata: at("l"), spec: { leaseDurationSeconds: 0 } }));
+  const error = await rejectionOf(client.of(leases).create({ metadata: at("l"), spec: { leaseDurationSeconds: 0 } }));
   expect(error.message).toBe(
     'Lease.coordination.k8s.io "l" is invalid: spec.leaseDurationSeconds: Invalid value: 0: must be greater than 0',
   );
@@ -257,7 +262,7 @@ test("a claim is Pending and requires access modes and storage", async () => {
   const api = setup().client.of(persistentVolumeClaims);
   const spec = { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } };
   expect((await api.create({ metadata: at("c"), spec })).status).toEqual({ phase: "Pending" });
-  expect((await refusal(api.create({ metadata: at("d"), spec: {} }))).message).toContain(
+  expect((await rejectionOf(api.create({ metadata: at("d"), spec: {} }))).message).toContain(
     "spec.accessModes: Required value",
   );
 });
@@ -265,18 +270,18 @@ test("a claim is Pending and requires access modes and storage", async () => {
 test("a revision keeps its data", async () => {
   const api = setup().client.of(controllerRevisions);
   const created = await api.create({ metadata: at("r"), data: { a: 1 }, revision: 1 });
-  expect((await refusal(api.update({ ...created, data: { a: 2 } }))).message).toContain("field is immutable");
-  expect((await refusal(api.create({ metadata: at("s"), revision: 1 }))).message).toContain("data: Required value");
+  expect((await rejectionOf(api.update({ ...created, data: { a: 2 } }))).message).toContain("field is immutable");
+  expect((await rejectionOf(api.create({ metadata: at("s"), revision: 1 }))).message).toContain("data: Required value");
 });
 
 test("a role binding keeps its role and may be named like a user", async () => {
   const api = setup().client.of(roleBindings);
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "Role" as const, name: "r" };
   const created = await api.create({ metadata: at("system:User"), roleRef });
-  expect((await refusal(api.update({ ...created, roleRef: { ...roleRef, name: "s" } }))).message).toContain(
+  expect((await rejectionOf(api.update({ ...created, roleRef: { ...roleRef, name: "s" } }))).message).toContain(
     "cannot change roleRef",
   );
-  expect((await refusal(api.create({ metadata: at("a/b"), roleRef }))).code).toBe(422);
+  expect((await rejectionOf(api.create({ metadata: at("a/b"), roleRef }))).code).toBe(422);
 });
 
 test("storage-only kinds keep the submitted content", async () => {
@@ -288,7 +293,7 @@ test("storage-only kinds keep the submitted content", async () => {
     .of(services)
     .create({ metadata: at("s"), spec: { clusterIP: "None", ports: [{ port: 80 }] } });
   expect(service.spec).toMatchObject({ type: "ClusterIP", clusterIP: "None", ports: [{ port: 80 }] });
-  expect((await refusal(client.of(services).create({ metadata: at("1s"), spec: {} }))).message).toContain(
+  expect((await rejectionOf(client.of(services).create({ metadata: at("1s"), spec: {} }))).message).toContain(
     "a DNS-1035 label must",
   );
 });
@@ -370,7 +375,7 @@ test.each([
   ],
 ])("rejects an event with %j", async (change, message) => {
   const value = { ...event, ...change } as typeof event;
-  expect((await refusal(setup().client.of(events).create(value))).message).toContain(message);
+  expect((await rejectionOf(setup().client.of(events).create(value))).message).toContain(message);
 });
 
 test("access reviews allow everything and store nothing", async () => {
@@ -381,7 +386,7 @@ test("access reviews allow everything and store nothing", async () => {
     body: { apiVersion: "authorization.k8s.io/v1", kind: "SubjectAccessReview", spec: { user: "u" } },
   });
   expect(response).toMatchObject({ code: 201, body: { spec: { user: "u" }, status: { allowed: true } } });
-  const error = await refusal(
+  const error = await rejectionOf(
     server.handle({ method: "GET", path: "/apis/authorization.k8s.io/v1/subjectaccessreviews" }),
   );
   expect(error.code).toBe(405);

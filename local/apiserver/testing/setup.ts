@@ -90,7 +90,7 @@ export function widget(
 }
 
 /** Returns the StatusError that a call rejects with. Fails if the call succeeds or throws anything else. */
-export async function refusal(call: Promise<unknown>): Promise<StatusError> {
+export async function rejectionOf(call: Promise<unknown>): Promise<StatusError> {
   try {
     await call;
   } catch (error) {

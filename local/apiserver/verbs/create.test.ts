@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { configMaps, namespaces, pods } from "#kube/builtin.ts";
-import { refusal, setup, widget, widgetCrd, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, widget, widgetCrd, widgets } from "../testing/setup.ts";
 
 const path = "/apis/example.com/v1/namespaces/default/widgets";
 const body = (metadata: object, more: object = {}) => ({
@@ -15,7 +15,7 @@ const post = (server: ReturnType<typeof setup>["server"], value: unknown, query 
 test("rejects a second object with the same name", async () => {
   const api = setup().client.of(widgets);
   await api.create(widget("a"));
-  const error = await refusal(api.create(widget("a")));
+  const error = await rejectionOf(api.create(widget("a")));
   expect(error.message).toBe('widgets.example.com "a" already exists');
   expect(error.status).toMatchObject({
     code: 409,
@@ -28,7 +28,7 @@ test("the error mentions that the existing object is being deleted", async () =>
   const api = setup().client.of(widgets);
   await api.create(widget("a", {}, { finalizers: ["example.com/x"] }));
   await api.delete({ name: "a", namespace: "default" });
-  const error = await refusal(api.create(widget("a")));
+  const error = await rejectionOf(api.create(widget("a")));
   expect(error.message).toBe('object is being deleted: widgets.example.com "a" already exists');
 });
 
@@ -88,7 +88,7 @@ test("the request fails if every generated name is taken", async () => {
   const { client } = setup({ random: { next: () => 0, uuid: () => "u" } });
   const api = client.of(widgets);
   await api.create(widget("run-bbbbb"));
-  const error = await refusal(api.create(widget("", {}, { generateName: "run-" })));
+  const error = await rejectionOf(api.create(widget("", {}, { generateName: "run-" })));
   expect(error.status).toMatchObject({
     code: 409,
     reason: "AlreadyExists",
@@ -156,7 +156,7 @@ const malformed: Record<string, { value: unknown; code: number; message: string 
 };
 
 test.each(Object.entries(malformed))("rejects %s", async (_, { value, code, message }) => {
-  const error = await refusal(post(setup().server, value));
+  const error = await rejectionOf(post(setup().server, value));
   expect(error.code).toBe(code);
   if (typeof message === "string") expect(error.message).toBe(message);
   else expect(error.message).toMatch(message);
@@ -165,7 +165,7 @@ test.each(Object.entries(malformed))("rejects %s", async (_, { value, code, mess
 test("rejects excessive nesting", async () => {
   let deep: unknown = 1;
   for (let i = 0; i < 5000; i++) deep = [deep];
-  const error = await refusal(post(setup().server, body({ name: "a" }, { spec: { deep } })));
+  const error = await rejectionOf(post(setup().server, body({ name: "a" }, { spec: { deep } })));
   expect(error.status).toMatchObject({ code: 400, message: "json: exceeded max depth" });
 });
 
@@ -228,7 +228,7 @@ const invalid: Record<string, { metadata: object; message: string }> = {
 };
 
 test.each(Object.entries(invalid))("rejects %s", async (_, { metadata, message }) => {
-  const error = await refusal(post(setup().server, body(metadata)));
+  const error = await rejectionOf(post(setup().server, body(metadata)));
   expect(error.code).toBe(422);
   expect(error.message).toContain(message);
 });
@@ -241,7 +241,7 @@ const typos = body({ name: "a", lables: {} }, { spec: { a: "x", b: 1 }, extra: 1
 
 test("fieldValidation=Strict rejects unknown members", async () => {
   const { server } = setup({ crds: [strict] });
-  const error = await refusal(post(server, typos, { fieldValidation: "Strict" }));
+  const error = await rejectionOf(post(server, typos, { fieldValidation: "Strict" }));
   expect(error.status).toMatchObject({
     code: 400,
     reason: "BadRequest",
@@ -268,13 +268,13 @@ test("fieldValidation=Ignore drops them silently", async () => {
 });
 
 test("fieldValidation rejects any other value", async () => {
-  const error = await refusal(post(setup().server, typos, { fieldValidation: "Loose" }));
+  const error = await rejectionOf(post(setup().server, typos, { fieldValidation: "Loose" }));
   expect(error.status).toMatchObject({
     code: 422,
     message:
       'CreateOptions.meta.k8s.io "" is invalid: fieldValidation: Unsupported value: "Loose": supported values: "", "Ignore", "Strict", "Warn"',
   });
-  const dry = await refusal(post(setup().server, typos, { dryRun: "Some" }));
+  const dry = await rejectionOf(post(setup().server, typos, { dryRun: "Some" }));
   expect(dry.message).toBe(
     'CreateOptions.meta.k8s.io "" is invalid: dryRun: Unsupported value: ["Some"]: supported values: "All"',
   );
@@ -285,16 +285,16 @@ test("a dry run checks everything and stores nothing", async () => {
   const response = await post(server, body({ name: "a" }), { dryRun: "All" });
   expect(response.body).toMatchObject({ metadata: { name: "a" } });
   expect((await client.of(widgets).list({ namespace: "default" })).items).toEqual([]);
-  expect((await refusal(post(server, body({ name: "A" }), { dryRun: "All" }))).code).toBe(422);
+  expect((await rejectionOf(post(server, body({ name: "A" }), { dryRun: "All" }))).code).toBe(422);
 });
 
 test("without a namespace in the path nothing can be created", async () => {
-  const error = await refusal(post(setup().server, body({ name: "a" }), {}, "/apis/example.com/v1/widgets"));
+  const error = await rejectionOf(post(setup().server, body({ name: "a" }), {}, "/apis/example.com/v1/widgets"));
   expect(error.status).toMatchObject({ code: 405, reason: "MethodNotAllowed" });
 });
 
 test("the error names a missing namespace", async () => {
-  const error = await refusal(
+  const error = await rejectionOf(
     setup()
       .client.of(pods)
       .create({ metadata: { name: "p", namespace: "nope" }, spec: { containers: [{ name: "c", image: "i" }] } }),

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { refusal, type Setup, setup, take, type Widget, widget, widgets } from "../testing/setup.ts";
+import { rejectionOf, type Setup, setup, take, type Widget, widget, widgets } from "../testing/setup.ts";
 
 const ref = { name: "a", namespace: "default" };
 const path = "/apis/example.com/v1/namespaces/default/widgets/a";
@@ -26,7 +26,7 @@ test("deleting returns a Status that names the deleted object", async () => {
 test("a missing object cannot be deleted", async () => {
   const { api } = await withWidget();
   await api.delete(ref);
-  expect((await refusal(api.delete(ref))).code).toBe(404);
+  expect((await rejectionOf(api.delete(ref))).code).toBe(404);
 });
 
 test("a finalizer keeps the object until it is removed", async () => {
@@ -40,7 +40,7 @@ test("a finalizer keeps the object until it is removed", async () => {
   await api.patch(ref, { metadata: { finalizers: ["example.com/y"] } });
   expect((await api.get(ref)).metadata.deletionTimestamp).toBe("2026-01-01T00:00:10Z");
   await api.patch(ref, { metadata: { finalizers: null } });
-  expect((await refusal(api.get(ref))).code).toBe(404);
+  expect((await rejectionOf(api.get(ref))).code).toBe(404);
 });
 
 test("deleting again changes nothing", async () => {
@@ -55,7 +55,7 @@ test("deleting again changes nothing", async () => {
 test("a terminating object accepts no new finalizers", async () => {
   const { api } = await withWidget({ finalizers: ["example.com/x"] });
   await api.delete(ref);
-  const error = await refusal(api.patch(ref, { metadata: { finalizers: ["example.com/x", "example.com/z"] } }));
+  const error = await rejectionOf(api.patch(ref, { metadata: { finalizers: ["example.com/x", "example.com/z"] } }));
   expect(error.message).toBe(
     'Widget.example.com "a" is invalid: metadata.finalizers: Forbidden: no new finalizers can be added if the object is being deleted, found new finalizers []string{"example.com/z"}',
   );
@@ -71,24 +71,24 @@ test("the last finalizer can be removed in a PUT that also changes other fields"
     spec: { size: 3 },
   });
   expect(deleted.spec).toEqual({ size: 3 });
-  expect((await refusal(api.get(ref))).code).toBe(404);
+  expect((await rejectionOf(api.get(ref))).code).toBe(404);
 });
 
 test("preconditions protect against deleting another object or another version", async () => {
   const { api, object } = await withWidget();
   const { uid, resourceVersion = "" } = object.metadata;
-  const wrongUid = await refusal(api.delete(ref, { preconditions: { uid: "other" } }));
+  const wrongUid = await rejectionOf(api.delete(ref, { preconditions: { uid: "other" } }));
   expect(wrongUid.status).toMatchObject({
     code: 409,
     reason: "Conflict",
     message: `Operation cannot be fulfilled on Widget.example.com "a": the UID in the precondition (other) does not match the UID in record (${uid}). The object might have been deleted and then recreated`,
   });
-  const wrongVersion = await refusal(api.delete(ref, { preconditions: { uid, resourceVersion: "1" } }));
+  const wrongVersion = await rejectionOf(api.delete(ref, { preconditions: { uid, resourceVersion: "1" } }));
   expect(wrongVersion.message).toContain(
     `the ResourceVersion in the precondition (1) does not match the ResourceVersion in record (${resourceVersion}). The object might have been modified`,
   );
   await api.delete(ref, { preconditions: { uid, resourceVersion } });
-  expect((await refusal(api.get(ref))).code).toBe(404);
+  expect((await rejectionOf(api.get(ref))).code).toBe(404);
 });
 
 test("a deletion has its own resource version", async () => {
@@ -129,7 +129,7 @@ test("a Pod on a node gets its grace period and stays until it is deleted with n
   });
   const response = await fixture.server.handle({ method: "DELETE", path: podPath, body: { gracePeriodSeconds: 0 } });
   expect(response).toMatchObject({ kind: "Pod", metadata: { name: "p" } });
-  expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
+  expect((await rejectionOf(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
 });
 
 test("a Pod's grace period defaults to 30 s, can be set, and can only be shortened later", async () => {
@@ -178,7 +178,7 @@ test.each(["Succeeded", "Failed"] as const)("a %s Pod gets no grace period", asy
   await onNode(fixture);
   await api.patch({ name: "p", namespace: "default" }, { status: { phase } }, { subresource: "status" });
   await api.delete({ name: "p", namespace: "default" });
-  expect((await refusal(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
+  expect((await rejectionOf(api.get({ name: "p", namespace: "default" }))).code).toBe(404);
 });
 
 test("a Pod with a finalizer survives even a deletion without a grace period", async () => {
@@ -190,7 +190,7 @@ test("a Pod with a finalizer survives even a deletion without a grace period", a
   await api.delete(at, { gracePeriodSeconds: 0 });
   expect((await api.get(at)).metadata.deletionGracePeriodSeconds).toBe(0);
   await api.patch(at, { metadata: { finalizers: null } });
-  expect((await refusal(api.get(at))).code).toBe(404);
+  expect((await rejectionOf(api.get(at))).code).toBe(404);
 });
 
 test("removing a finalizer during the grace period does not remove the Pod", async () => {
@@ -236,7 +236,7 @@ test.each([
   ["x", 400, "DeleteOptions"],
 ])("rejects invalid options: %j", async (body, code, message) => {
   const { server } = await withWidget();
-  const error = await refusal(server.handle({ method: "DELETE", path, body }));
+  const error = await rejectionOf(server.handle({ method: "DELETE", path, body }));
   expect(error.code).toBe(code);
   expect(error.message).toContain(message);
 });

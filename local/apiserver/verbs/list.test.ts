@@ -4,7 +4,7 @@ import { events, namespaces, pods } from "#kube/builtin.ts";
 import { listAll } from "#kube/client.ts";
 import { createMemoryStorage } from "../memory-storage.ts";
 import type { Storage } from "../storage.ts";
-import { refusal, setup, type Widget, widget, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, type Widget, widget, widgets } from "../testing/setup.ts";
 
 const path = "/apis/example.com/v1/namespaces/default/widgets";
 
@@ -83,7 +83,7 @@ test("an expired page is rejected with a token for continuing inconsistently", a
   const first = await page({ limit: "2" });
   await api.delete({ name: "w003", namespace: "default" });
   server.compact();
-  const error = await refusal(page({ limit: "2", continue: first.metadata.continue }));
+  const error = await rejectionOf(page({ limit: "2", continue: first.metadata.continue }));
   expect(error.status).toMatchObject({ code: 410, reason: "Expired" });
   expect(error.message).toMatch(/^The provided continue parameter is too old/);
   const rest = await page({ limit: "2", continue: error.status.metadata.continue });
@@ -190,7 +190,7 @@ const rejected: Record<string, { query: Record<string, string>; code: number; me
 
 test.each(Object.entries(rejected))("rejects %s", async (_, { query, code, message }) => {
   const { page } = await withWidgets(1);
-  const error = await refusal(page(query));
+  const error = await rejectionOf(page(query));
   expect(error.code).toBe(code);
   expect(error.message).toContain(message);
 });
@@ -203,10 +203,10 @@ test("built-in kinds select by their own fields, and the error names unknown fie
     (await client.of(pods).list({ ...at, fieldSelector: "status.phase=Pending,spec.nodeName=" })).items,
   ).toHaveLength(1);
   expect((await client.of(pods).list({ ...at, fieldSelector: "spec.nodeName!=" })).items).toHaveLength(0);
-  expect((await refusal(client.of(pods).list({ ...at, fieldSelector: "spec.foo=1" }))).message).toBe(
+  expect((await rejectionOf(client.of(pods).list({ ...at, fieldSelector: "spec.foo=1" }))).message).toBe(
     "field label not supported: spec.foo",
   );
-  expect((await refusal(client.of(events).list({ ...at, fieldSelector: "involvedObject.name=p" }))).code).toBe(400);
+  expect((await rejectionOf(client.of(events).list({ ...at, fieldSelector: "involvedObject.name=p" }))).code).toBe(400);
   expect((await client.of(events).list({ ...at, fieldSelector: "regarding.name=p" })).items).toEqual([]);
 });
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { serviceAccounts } from "#kube/builtin.ts";
-import { refusal, setup, type Widget, widget, widgetCrd, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, type Widget, widget, widgetCrd, widgets } from "../testing/setup.ts";
 
 const ref = { name: "a", namespace: "default" };
 const json = { type: "application/json-patch+json" } as const;
@@ -48,7 +48,7 @@ test("a JSON patch whose test fails is rejected and changes nothing", async () =
     { op: "replace", path: "/spec/size", value: 2 },
     { op: "test", path: "/spec/color", value: "blue" },
   ];
-  const error = await refusal(api.patch(ref, patch, json));
+  const error = await rejectionOf(api.patch(ref, patch, json));
   expect(error.status).toMatchObject({
     code: 422,
     reason: "Invalid",
@@ -62,7 +62,7 @@ test("a patch with a version is rejected if the object has a different version",
   const { api, object } = await withWidget();
   const { resourceVersion } = object.metadata;
   await api.patch(ref, { metadata: { resourceVersion }, spec: { size: 2 } });
-  const error = await refusal(api.patch(ref, { metadata: { resourceVersion }, spec: { size: 3 } }));
+  const error = await rejectionOf(api.patch(ref, { metadata: { resourceVersion }, spec: { size: 3 } }));
   expect(error.status).toMatchObject({ code: 409, reason: "Conflict" });
 });
 
@@ -83,7 +83,7 @@ test("a patch is validated against the schema like any write", async () => {
   });
   const api = fixture.client.of(widgets);
   await api.create(widget("a", { size: 1 }));
-  expect((await refusal(api.patch(ref, { spec: { size: "x" } }))).message).toContain("must be of type integer");
+  expect((await rejectionOf(api.patch(ref, { spec: { size: "x" } }))).message).toContain("must be of type integer");
 });
 
 test("under Strict, a patch with unknown members is rejected with the result it would have", async () => {
@@ -96,7 +96,7 @@ test("under Strict, a patch with unknown members is rejected with the result it 
     ],
   });
   await fixture.client.of(widgets).create(widget("a", { size: 1 }));
-  const error = await refusal(
+  const error = await rejectionOf(
     fixture.server.handle({
       method: "PATCH",
       path: "/apis/example.com/v1/namespaces/default/widgets/a",
@@ -165,7 +165,7 @@ const rejected: Record<string, { type: string; body: unknown; code: number; mess
 
 test.each(Object.entries(rejected))("rejects %s", async (_, { type, body, code, message }) => {
   const { server } = await withWidget();
-  const error = await refusal(
+  const error = await rejectionOf(
     server.handle({
       method: "PATCH",
       path: "/apis/example.com/v1/namespaces/default/widgets/a",
@@ -208,7 +208,7 @@ test("a strategic merge patch merges lists of built-in kinds, and is rejected fo
     { type },
   );
   expect(patched.metadata.finalizers).toEqual(["example.com/a", "example.com/b"]);
-  const error = await refusal(api.patch(ref, { spec: {} }, { type }));
+  const error = await rejectionOf(api.patch(ref, { spec: {} }, { type }));
   expect(error).toMatchObject({ code: 415, message: expect.not.stringContaining("strategic") });
 });
 
@@ -216,6 +216,6 @@ test("rejects server-side apply and suggests an alternative", async () => {
   const { server } = await withWidget();
   const path = "/apis/example.com/v1/namespaces/default/widgets/a";
   const contentType = "application/apply-patch+yaml";
-  const error = await refusal(server.handle({ method: "PATCH", path, contentType, body: {} }));
+  const error = await rejectionOf(server.handle({ method: "PATCH", path, contentType, body: {} }));
   expect(error).toMatchObject({ code: 415, message: expect.stringContaining("without --server-side") });
 });

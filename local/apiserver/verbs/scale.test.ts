@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { replicaSets } from "#kube/builtin.ts";
 import type { CustomResourceDefinition } from "../crd/types.ts";
-import { refusal, setup, widgetCrd, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, widgetCrd, widgets } from "../testing/setup.ts";
 
 const path = "/apis/apps/v1/namespaces/default/replicasets/rs/scale";
 
@@ -44,9 +44,9 @@ test("a PUT of the scale changes replicas, and with them the generation", async 
     spec: { replicas: 5, selector: { matchLabels: { a: "b" } } },
     metadata: { generation: 2 },
   });
-  expect((await refusal(server.handle({ method: "PUT", path, body: { ...scale, spec: { replicas: 6 } } }))).code).toBe(
-    409,
-  );
+  expect(
+    (await rejectionOf(server.handle({ method: "PUT", path, body: { ...scale, spec: { replicas: 6 } } }))).code,
+  ).toBe(409);
 });
 
 test("a patch of the scale needs no version", async () => {
@@ -62,7 +62,7 @@ test("a patch of the scale needs no version", async () => {
 
 test("replicas must be a non-negative integer", async () => {
   const { server } = await withSet();
-  const error = await refusal(server.handle({ method: "PUT", path, body: { spec: { replicas: -1 } } }));
+  const error = await rejectionOf(server.handle({ method: "PUT", path, body: { spec: { replicas: -1 } } }));
   expect(error.message).toBe(
     'Scale.autoscaling "rs" is invalid: spec.replicas: Invalid value: -1: should be a non-negative integer',
   );
@@ -101,13 +101,13 @@ test("a custom kind scales through the paths of its CRD, under its schema", asyn
     });
   expect(await patch(3)).toMatchObject({ spec: { replicas: 3 }, status: { replicas: 1, selector: "x=y" } });
   expect((await api.get({ name: "a", namespace: "default" })).spec).toEqual({ count: 3 });
-  expect((await refusal(patch(10))).message).toContain("spec.count in body should be less than or equal to 9");
+  expect((await rejectionOf(patch(10))).message).toContain("spec.count in body should be less than or equal to 9");
 });
 
 test("a kind without the subresource has no scale", async () => {
   const { server, client } = setup();
   await client.of(widgets).create({ metadata: { name: "a", namespace: "default" } });
-  const error = await refusal(
+  const error = await rejectionOf(
     server.handle({ method: "GET", path: "/apis/example.com/v1/namespaces/default/widgets/a/scale" }),
   );
   expect(error.code).toBe(404);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { configMaps, leases, pods } from "#kube/builtin.ts";
-import { refusal, setup, type Widget, widget, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, type Widget, widget, widgets } from "../testing/setup.ts";
 
 const ref = { name: "a", namespace: "default" };
 const path = "/apis/example.com/v1/namespaces/default/widgets/a";
@@ -14,7 +14,7 @@ async function withWidget(spec: Widget["spec"] = { size: 1 }) {
 test("an object that changed meanwhile is not overwritten", async () => {
   const { api, object } = await withWidget();
   await api.update({ ...object, spec: { size: 2 } });
-  const error = await refusal(api.update({ ...object, spec: { size: 3 } }));
+  const error = await rejectionOf(api.update({ ...object, spec: { size: 3 } }));
   expect(error.status).toMatchObject({
     code: 409,
     reason: "Conflict",
@@ -35,7 +35,7 @@ test("exactly one of many writers from the same version wins", async () => {
 test("a custom object is not overwritten without a version", async () => {
   const { api, object } = await withWidget();
   const { resourceVersion: _, ...metadata } = object.metadata;
-  const error = await refusal(api.update({ ...object, metadata }));
+  const error = await rejectionOf(api.update({ ...object, metadata }));
   expect(error.status).toMatchObject({
     code: 422,
     message:
@@ -52,7 +52,9 @@ test("some built-in kinds may be overwritten without a version, leases may not",
     .update({ metadata: { name: "c", namespace: "default" }, data: { a: "2" } });
   expect(overwritten).toMatchObject({ data: { a: "2" }, metadata: { uid: map.metadata.uid } });
   await client.of(leases).create({ metadata: { name: "l", namespace: "default" } });
-  expect((await refusal(client.of(leases).update({ metadata: { name: "l", namespace: "default" } }))).code).toBe(422);
+  expect((await rejectionOf(client.of(leases).update({ metadata: { name: "l", namespace: "default" } }))).code).toBe(
+    422,
+  );
 });
 
 test("a write that changes nothing keeps the version and is seen by no watch", async () => {
@@ -139,7 +141,7 @@ const immutable: Record<string, { metadata: object; message: string }> = {
 
 test.each(Object.entries(immutable))("metadata.%s cannot be changed", async (_, { metadata, message }) => {
   const { api, object } = await withWidget();
-  const error = await refusal(api.update({ ...object, metadata: { ...object.metadata, ...metadata } }));
+  const error = await rejectionOf(api.update({ ...object, metadata: { ...object.metadata, ...metadata } }));
   expect(error.message).toBe(`Widget.example.com "a" is invalid: ${message}`);
 });
 
@@ -159,12 +161,12 @@ test("ignores a changed creationTimestamp, and a changed deletionTimestamp on a 
 
 test("a different uid is a conflict in a PUT, and an immutable field in a patch", async () => {
   const { api, object } = await withWidget();
-  const put = await refusal(api.update({ ...object, metadata: { ...object.metadata, uid: "other" } }));
+  const put = await rejectionOf(api.update({ ...object, metadata: { ...object.metadata, uid: "other" } }));
   expect(put.status).toMatchObject({ code: 409, reason: "Conflict" });
   expect(put.message).toContain(
     `Precondition failed: UID in precondition: other, UID in object meta: ${object.metadata.uid}`,
   );
-  const patch = await refusal(api.patch(ref, { metadata: { uid: "other" } }));
+  const patch = await rejectionOf(api.patch(ref, { metadata: { uid: "other" } }));
   expect(patch.message).toBe(
     'Widget.example.com "a" is invalid: metadata.uid: Invalid value: "other": field is immutable',
   );
@@ -187,11 +189,11 @@ test("name and namespace must match the path", async () => {
   const { server } = await withWidget();
   const put = (metadata: object) =>
     server.handle({ method: "PUT", path, body: { apiVersion: "example.com/v1", kind: "Widget", metadata } });
-  expect((await refusal(put({ name: "b" }))).message).toBe(
+  expect((await rejectionOf(put({ name: "b" }))).message).toBe(
     "the name of the object (b) does not match the name on the URL (a)",
   );
-  expect((await refusal(put({}))).message).toContain("name must be provided");
-  expect((await refusal(put({ name: "a", namespace: "x" }))).message).toBe(
+  expect((await rejectionOf(put({}))).message).toContain("name must be provided");
+  expect((await rejectionOf(put({ name: "a", namespace: "x" }))).message).toBe(
     "the namespace of the object (x) does not match the namespace on the request (default)",
   );
 });
@@ -199,8 +201,8 @@ test("name and namespace must match the path", async () => {
 test("a missing object cannot be updated", async () => {
   const { api, object } = await withWidget();
   await api.delete(ref);
-  expect((await refusal(api.update(object))).message).toBe('widgets.example.com "a" not found');
-  expect((await refusal(api.patch(ref, {}))).code).toBe(404);
+  expect((await rejectionOf(api.update(object))).message).toBe('widgets.example.com "a" not found');
+  expect((await rejectionOf(api.patch(ref, {}))).code).toBe(404);
 });
 
 test("unchanged parts are stored once", async () => {

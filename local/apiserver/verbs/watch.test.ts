@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { WatchEvent } from "#api/meta.ts";
 import { namespaces } from "#kube/builtin.ts";
 import { TransportError } from "#kube/transport.ts";
-import { refusal, setup, take, type Widget, widget, widgets } from "../testing/setup.ts";
+import { rejectionOf, setup, take, type Widget, widget, widgets } from "../testing/setup.ts";
 import type { ServerEvent } from "../watcher.ts";
 
 const path = "/apis/example.com/v1/namespaces/default/widgets";
@@ -172,7 +172,7 @@ test("history is bounded", async () => {
 });
 
 test("a future version is rejected with a retry delay", async () => {
-  const error = await refusal(start().open({ resourceVersion: "999999" }));
+  const error = await rejectionOf(start().open({ resourceVersion: "999999" }));
   expect(error.status).toMatchObject({
     code: 504,
     reason: "Timeout",
@@ -208,7 +208,7 @@ test("a streamed list ends with a marked bookmark", async () => {
   const received = await take({ [Symbol.asyncIterator]: () => events }, 2);
   expect(received.map(describe)).toEqual(["ADDED a", "BOOKMARK"]);
   expect(received[1]?.object.metadata).toMatchObject({ annotations: { "k8s.io/initial-events-end": "true" } });
-  const error = await refusal(open({ sendInitialEvents: "true" }));
+  const error = await rejectionOf(open({ sendInitialEvents: "true" }));
   expect(error.message).toContain("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
 });
 
@@ -294,14 +294,16 @@ test("closing the server ends all watches, and later requests are lost", async (
 
 test("only a watch is opened as a stream", async () => {
   const { server, open } = start();
-  expect((await refusal(server.handle({ method: "GET", path, query: { watch: "true" } }))).message).toContain(
+  expect((await rejectionOf(server.handle({ method: "GET", path, query: { watch: "true" } }))).message).toContain(
     "must be opened as a stream",
   );
-  expect((await refusal(server.watch({ method: "DELETE", path }) as Promise<unknown>)).message).toContain(
+  expect((await rejectionOf(server.watch({ method: "DELETE", path }) as Promise<unknown>)).message).toContain(
     "only GET requests",
   );
-  expect((await refusal(open({ fieldSelector: "spec.size=1" }))).message).toBe("field label not supported: spec.size");
-  expect((await refusal(open({ timeoutSeconds: "x" }))).code).toBe(400);
+  expect((await rejectionOf(open({ fieldSelector: "spec.size=1" }))).message).toBe(
+    "field label not supported: spec.size",
+  );
+  expect((await rejectionOf(open({ timeoutSeconds: "x" }))).code).toBe(400);
 });
 
 test("events arrive through the client with their objects", async () => {

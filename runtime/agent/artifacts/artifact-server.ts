@@ -7,8 +7,8 @@ import { withArchive } from "#kube/archive-client.ts";
 import { readArtifactOwner } from "#kube/artifact-owner.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import {
@@ -148,7 +148,7 @@ async function recordedRef(
 ): Promise<ArtifactRef> {
   const { kind, name } = artifactRequest.holder;
   const stored = withArchive(createSummaryClient(deps.client.transport));
-  const listed = await orNothing(refsOf(deps, stored, artifactRequest, signal));
+  const listed = await ignoreNotFound(refsOf(deps, stored, artifactRequest, signal));
   if (listed === undefined) throw notFound(`${kind} "${name}" not found in namespace ${deps.namespace}`);
   const found = listed.refs.find((ref) => isRefOf(ref, artifactRequest));
   if (found === undefined)

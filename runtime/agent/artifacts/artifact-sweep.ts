@@ -10,8 +10,8 @@ import { workflowRuns } from "#api/resources.ts";
 import { snapshotSources } from "#api/sources/references.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { loadJobDetails } from "#kube/job-details.ts";
-import { orNothing } from "#kube/or-nothing.ts";
 import type { Client, ListOptions, ResourceType } from "#kube/resource.ts";
 import { isSourceEntry, runUidOf } from "#stores/location.ts";
 import type { ArtifactStore, CacheStore } from "#stores/port.ts";
@@ -129,7 +129,7 @@ async function keepSourcesOfSnapshots(
     }
     if (!snapshotsWorkflows(run)) continue;
     const name = snapshotName(metadata.name, metadata.uid);
-    const snapshot = await orNothing(client.of(controllerRevisions).get({ name, namespace }, signal));
+    const snapshot = await ignoreNotFound(client.of(controllerRevisions).get({ name, namespace }, signal));
     if (snapshot === undefined && isStarting(run, clock.now())) {
       // The controller may have read any earlier version of a Workflow, and be about to store it.
       logger.info("keeping all sources until the next sweep, because a run is starting", {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
-import { lastTermination } from "../attempts/last-end.ts";
+import { lastTermination } from "../attempts/last-termination.ts";
 import type { AgentDeps, Collections } from "../deps.ts";
 
 const prefix = "kruntimes-collecting-";

@@ -1,6 +1,6 @@
 /** Decides what happens to the artifacts of an attempt that did not succeed. */
 
-import { isRetried, modeOf, withExcused } from "#api/runs/spec.ts";
+import { isRetried, modeOf, withUncountedAttempts } from "#api/runs/spec.ts";
 import type { RunFailureReason } from "#api/status/reasons.ts";
 import { hasNoResults } from "#files/runs.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
@@ -17,7 +17,7 @@ export function leavesResults(attempt: Pick<Attempt, "run" | "forbidsRetry">, ou
   const { spec, status } = attempt.run;
   if (modeOf(spec) !== "task" || status === undefined) return false;
   if (outcome.kind !== "Failed") return true;
-  const retry = withExcused(retryOfAttempt(attempt), status, outcome.reason);
+  const retry = withUncountedAttempts(retryOfAttempt(attempt), status, outcome.reason);
   return !isRetried(retry, status.attempt ?? 0, outcome.reason, outcome.exitCode);
 }
 

@@ -2,7 +2,7 @@ import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { secondsPerDay } from "#api/artifacts/retention.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { deadlineOf, silenceMs } from "#api/runs/spec.ts";
+import { agentLostAfterMs, deadlineOf } from "#api/runs/spec.ts";
 import type { RunLayout } from "#files/layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import type { AttemptOutcome } from "#machines/attempt/outcome.ts";
@@ -88,7 +88,7 @@ function stagingOwner({ metadata, spec }: Run): string {
  * How long a Run may keep storing artifacts after its timeout, in milliseconds. Its result must be written before the
  * controller takes the Run away.
  */
-const afterLimitMs = silenceMs - 10_000;
+const afterLimitMs = agentLostAfterMs - 10_000;
 /** An agent that restarts after that deadline still tries for this long. */
 const minUploadMs = 5000;
 /** A store that is down delays the report of a failed program only for this long. */

@@ -17,7 +17,7 @@ import {
   type ExecutorClient,
   InvalidExecuteRequestError,
 } from "#runtime/executor-client.ts";
-import { OutputTracker } from "#runtime/logs/printed.ts";
+import { OutputTracker } from "#runtime/logs/output-tracker.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { sleep } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -25,7 +25,7 @@ import { parseTime } from "#util/time.ts";
 import { type AgentDeps, killGraceMs } from "../deps.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import type { Attempt } from "./attempt.ts";
-import { lastTermination } from "./last-end.ts";
+import { lastTermination } from "./last-termination.ts";
 import type { PreparedAttempt } from "./prepare.ts";
 
 /** Builds the request that starts an attempt's program. */

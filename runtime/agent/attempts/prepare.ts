@@ -10,7 +10,7 @@ import { type RunLayout, runLayout, type WorkspaceLayout } from "#files/layout.t
 import { prepareRun } from "#files/runs.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
 import { prepareSharedTmp, prepareWorkspace, WorkspaceLostError } from "#files/workspaces.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import { SharedFileError } from "#runtime/agent/sharing/shared-files.ts";
@@ -136,7 +136,7 @@ async function findWorkspace(
   name: string,
 ): Promise<PersistentWorkspace | undefined> {
   const { namespace } = self;
-  return workspaces.get(name) ?? orNothing(client.of(persistentWorkspaces).get({ name, namespace }));
+  return workspaces.get(name) ?? ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace }));
 }
 
 const hasHandler = ({ spec: { mode } }: Run): boolean => (mode?.function ?? mode?.task?.chunk)?.handler !== undefined;

@@ -3,7 +3,7 @@ import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { withKstatus } from "#api/status/kstatus.ts";
 import { withStatus } from "#api/status/with-status.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isConflict, isNotFound, StatusError, TransportError } from "#kube/transport.ts";
 import { withHistory } from "#machines/lib/history.ts";
 import { step } from "#machines/lib/settle.ts";
@@ -82,6 +82,6 @@ export async function writeTransition(
 }
 
 async function readLive(deps: AgentDeps, first: Run): Promise<Run | undefined> {
-  const live = await orNothing(deps.client.of(runs).get(first.metadata));
+  const live = await ignoreNotFound(deps.client.of(runs).get(first.metadata));
   return live?.metadata.uid === first.metadata.uid ? live : undefined;
 }

@@ -60,7 +60,7 @@ export interface InstallPlan {
   /** The installer writes into the project or links to its files, so it runs in `project`, a copy that outlives the Run. */
   readonly needsCopy?: boolean;
   /** A command that checks what only the container knows. If it fails, another plan applies. */
-  readonly precondition?: { readonly command: readonly string[]; otherwise(): InstallPlan };
+  readonly precondition?: { readonly command: readonly string[]; fallbackPlan(): InstallPlan };
   /** If the installer fails, the note is logged, and the installer runs with each of these lists of arguments. */
   readonly retry?: { readonly note: string; readonly steps: readonly (readonly string[])[] };
 }

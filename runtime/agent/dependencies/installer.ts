@@ -71,7 +71,7 @@ export async function runInstaller(preferred: InstallPlan, directory: string, de
   try {
     const { precondition } = preferred;
     if (precondition && !(await run(precondition.command, directory, { quiet: true })).isSuccess)
-      plan = precondition.otherwise();
+      plan = precondition.fallbackPlan();
     await commands.note(`Installing the dependencies in ${plan.from}.`);
     const project = plan.needsCopy ? `${directory}/project` : deps.directory;
     if (project !== deps.directory) {

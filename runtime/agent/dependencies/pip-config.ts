@@ -29,8 +29,8 @@ export function withPipConfig(plan: InstallPlan, files: DependencyFiles): Instal
   ];
   if (withoutPyPI(values("index-url")).length === 0) return { ...plan, args };
   // If pip already uses this index, its own URL may have credentials that the file lacks.
-  const otherwise = () => ({ ...plan, args: [...args, ...options("index-url")] });
-  return { ...plan, args, precondition: { command: pipUsesOnly(values("index-url")), otherwise } };
+  const fallbackPlan = () => ({ ...plan, args: [...args, ...options("index-url")] });
+  return { ...plan, args, precondition: { command: pipUsesOnly(values("index-url")), fallbackPlan } };
 }
 
 const plainUrl = (url: string): string => url.replace(/(?<=\/\/)[^/]*@|\/$/g, "");

@@ -85,7 +85,7 @@ export function planNode(files: DependencyFiles): InstallPlan | undefined {
     ...plan,
     precondition: {
       command: [name, "--version"],
-      otherwise: () => ({ ...plan, tool: ["npx", "--yes", `--package=${release}`, "--", ...plan.tool] }),
+      fallbackPlan: () => ({ ...plan, tool: ["npx", "--yes", `--package=${release}`, "--", ...plan.tool] }),
     },
   };
 }

@@ -28,7 +28,7 @@ export function planPython(files: DependencyFiles, directory: string): InstallPl
       directory,
     ),
     write: { "requirements.txt": dependencies.join("\n"), "constraints.txt": constraints.join("\n") },
-    precondition: { command: pipUsesOnly(manager.indexes), otherwise: managed },
+    precondition: { command: pipUsesOnly(manager.indexes), fallbackPlan: managed },
   };
 }
 
@@ -42,7 +42,7 @@ function planRequirements(text: string, files: DependencyFiles, directory: strin
   // Beside requirements.txt, pyproject.toml matters only if it configures one of the tools.
   const isRelevant = /\b(uv|poetry|pdm)\b/.test(files["pyproject.toml"] ?? "");
   const manager = managerOf(isRelevant ? files : { ...files, "pyproject.toml": "" });
-  function otherwise(): InstallPlan {
+  function fallbackPlan(): InstallPlan {
     const { indexes, lock, name, hasPins } = manager;
     const requirements = lines.filter((line) => /^[\w.-]+($|[\s[=<>~!;@])/.test(line) && isRequirement(line));
     // With hashes, pip accepts only the exported files, whichever index has them.
@@ -58,7 +58,7 @@ function planRequirements(text: string, files: DependencyFiles, directory: strin
     index: option(/^(?:-i|--index-url)[ =]*(\S+)/).at(-1),
     extra: option(/^--extra-index-url[ =]+(\S+)/),
   };
-  return { ...pip([]), precondition: { command: pipUsesOnly(manager.indexes, projectIndexes), otherwise } };
+  return { ...pip([]), precondition: { command: pipUsesOnly(manager.indexes, projectIndexes), fallbackPlan } };
 }
 
 function pipPlan(from: string, args: readonly string[], directory: string): InstallPlan {

@@ -68,7 +68,7 @@ const uvLock = `${locked}source = { registry = "${url}" }`;
 /** Returns the plan for a container whose pip uses PyPI. */
 function onPyPI(files: DependencyFiles) {
   const plan = planInstall("python", { "pyproject.toml": project, ...files }, "/d");
-  return plan?.precondition?.command.at(-1)?.includes(url) ? plan.precondition.otherwise() : plan;
+  return plan?.precondition?.command.at(-1)?.includes(url) ? plan.precondition.fallbackPlan() : plan;
 }
 
 test.each<[string, DependencyFiles]>([

@@ -2,8 +2,8 @@
 import { appCookiePrefix, appHeaders, isOriginWide, sandboxPolicy } from "#api/functions/api.ts";
 import { framingHeader } from "#api/functions/stream.ts";
 import type { Frame } from "#runtime/link/frames.ts";
-import { responseHead } from "./answer-head.ts";
 import { CallFailedError, type FunctionCall, type FunctionResponse } from "./call.ts";
+import { responseHead } from "./response-head.ts";
 
 export interface AppRequest {
   readonly method: string;

@@ -1,9 +1,9 @@
 import { encodeFrame, type Frame, FrameReader } from "#runtime/link/frames.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { responseHead } from "./answer-head.ts";
 import { AppLink } from "./app-link.ts";
 import { CallFailedError, type CallFailure, type FunctionCall, type FunctionResponse } from "./call.ts";
 import { utf8Body } from "./request-body.ts";
+import { responseHead } from "./response-head.ts";
 import type { Worker, WorkerConnection } from "./worker.ts";
 
 const bytesType = "application/octet-stream";

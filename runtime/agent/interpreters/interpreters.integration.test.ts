@@ -87,7 +87,7 @@ async function openSession(env: Record<string, string> = {}) {
   const sockets: MessageSocket[] = [];
   function connect() {
     const open = async () => sockets[sockets.push(socketTo(await agent)) - 1] as MessageSocket;
-    const deps = { clock: systemClock, random: systemRandom, open, whyOver: async () => undefined };
+    const deps = { clock: systemClock, random: systemRandom, open, getEndReason: async () => undefined };
     const client = new ConnectedSession(new SessionConnection(deps), systemRandom, async () => {});
     clients.push(client);
     return client;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { sessionMachine } from "#machines/session/machine.ts";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { type ObservedService, observeService, ServiceHost } from "./service-host.ts";
 
 const open = sessionMachine.resolveState({ value: "Open", context: {} });
@@ -32,7 +32,7 @@ test.each([
 });
 
 async function hosted(limits = {}) {
-  const fixture = new SessionStage();
+  const fixture = new SessionFixture();
   const reported: unknown[] = [];
   const notify = async (description: unknown) => reported.push(description) > 0;
   const host = new ServiceHost((changed) => fixture.create(changed), {

@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
 import { type SessionOperation, sessionChunkBytes } from "#api/sessions/api.ts";
-import { SessionStage } from "#runtime/testing/session-stage.ts";
+import { SessionFixture } from "#runtime/testing/session-fixture.ts";
 
-let fixture: SessionStage;
-let client: ReturnType<SessionStage["connect"]>;
+let fixture: SessionFixture;
+let client: ReturnType<SessionFixture["connect"]>;
 let count = 0;
 beforeEach(async () => {
-  fixture = new SessionStage();
+  fixture = new SessionFixture();
   client = fixture.connect(await fixture.open());
   await done({ writeFile: { path: "d/a", mode: 0o4755 } }, "hello");
 });

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 
 test("input is delivered to a command that starts to read it after several minutes", async () => {
-  const fixture = new SessionStage();
+  const fixture = new SessionFixture();
   const { clock, executor } = fixture;
   const accept = executor.input.bind(executor);
   executor.input = (request) =>

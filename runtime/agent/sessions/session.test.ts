@@ -1,12 +1,12 @@
 import { beforeEach, expect, test } from "vitest";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import type { Session } from "./session.ts";
 
-let fixture: SessionStage;
+let fixture: SessionFixture;
 let session: Session;
-let client: ReturnType<SessionStage["connect"]>;
+let client: ReturnType<SessionFixture["connect"]>;
 beforeEach(async () => {
-  fixture = new SessionStage();
+  fixture = new SessionFixture();
   session = await fixture.open();
   client = fixture.connect(session);
 });

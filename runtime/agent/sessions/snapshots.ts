@@ -4,7 +4,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { sessionSnapshots } from "#api/resources.ts";
 import type { RunLayout } from "#files/layout.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { loadSnapshot, storeSnapshot } from "#runtime/snapshots/transfer.ts";
 import { ArtifactInvalidError, type ArtifactStore, StoreUnavailableError } from "#stores/port.ts";
@@ -72,7 +72,7 @@ export async function restoreSession(
 }
 
 async function findSnapshot({ client, clock, random, self }: AgentDeps, name: string, signal: AbortSignal) {
-  const get = () => orNothing(client.of(sessionSnapshots).get({ name, namespace: self.namespace }, signal));
+  const get = () => ignoreNotFound(client.of(sessionSnapshots).get({ name, namespace: self.namespace }, signal));
   const snapshot = await retryTransient(get, { clock, random, signal, isTransient: isTransientApiError });
   if (snapshot === undefined) throw new ArtifactInvalidError("the SessionSnapshot was deleted");
   return snapshot.spec.ref;

@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import type { SessionOperation } from "#api/sessions/api.ts";
 import type { FileEvent } from "#api/sessions/files.ts";
-import { SessionStage } from "#runtime/testing/session-stage.ts";
+import { SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { maxTreeEntries } from "./file-tree.ts";
 
 const bytes = (text: string) => Buffer.from(text);
 
 async function watching(
   request: Partial<SessionOperation["watch"]>,
-  prepare?: (fixture: SessionStage) => Promise<void>,
+  prepare?: (fixture: SessionFixture) => Promise<void>,
 ) {
-  const fixture = new SessionStage();
+  const fixture = new SessionFixture();
   await fixture.files.makeDirectory("/w/d/sub");
   await prepare?.(fixture);
   const session = await fixture.open();
@@ -112,7 +112,7 @@ test("a watch does not delay a drain, and ends only when its client has been awa
 });
 
 test("a watcher reports each change once to any client, regardless of the time between reads", async () => {
-  const fixture = new SessionStage();
+  const fixture = new SessionFixture();
   await fixture.files.makeDirectory("/w/d");
   const session = await fixture.open();
   const request = async (id: string, operation: SessionOperation) => {

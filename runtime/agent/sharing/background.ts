@@ -6,7 +6,7 @@ import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type Controller, createController } from "#kube/controller.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { done } from "#kube/outcome.ts";
 import { type AgentDeps, killGraceMs } from "#runtime/agent/deps.ts";
 
@@ -35,7 +35,7 @@ export function createBackgroundCleaner(
   async function reconcile(name: string) {
     const workspace =
       workspaces.get(name) ??
-      (await orNothing(client.of(persistentWorkspaces).get({ name, namespace: self.namespace })));
+      (await ignoreNotFound(client.of(persistentWorkspaces).get({ name, namespace: self.namespace })));
     if (workspace !== undefined && !hasEnded(workspace)) return done;
     await endBackground(deps, name);
     if (workspace !== undefined && !workspace.metadata.deletionTimestamp) await workspaces.removeTmp(workspace);

@@ -5,7 +5,7 @@ import { MemoryFiles } from "#files/testing/memory-files.ts";
 import { leases, pods } from "#kube/builtin.ts";
 import type { ExecutorHealth } from "#runtime/executor-client.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { namespace } from "#test/support/action-world.ts";
+import { namespace } from "#test/support/action-fixture.ts";
 import { Installations } from "../dependencies/cache.ts";
 import type { AgentDeps } from "../deps.ts";
 import { DiskReporter } from "./disk-reporter.ts";

@@ -2,7 +2,7 @@ import { annotations, labels } from "#api/labels.ts";
 import type { New } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { apiVersionOf, type Lease, leases } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isAlreadyExists, isConflict, isNotFound } from "#kube/transport.ts";
 import type { CacheStore } from "#stores/port.ts";
 import { type Random, sleep } from "#system/ports.ts";
@@ -93,7 +93,7 @@ async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
 async function maySweep(deps: SweeperDeps, signal: AbortSignal): Promise<boolean> {
   const { client, clock, namespace, runtime, intervalMs } = deps;
   // A Pod that was restored from a backup has the UID of its original cluster, but would find none of that cluster's Runs.
-  const live = await orNothing(client.of(runtimes).get({ namespace, name: runtime.name }, signal));
+  const live = await ignoreNotFound(client.of(runtimes).get({ namespace, name: runtime.name }, signal));
   if (live?.metadata.uid !== runtime.uid) {
     deps.logger.info("not sweeping artifacts, because the Runtime that created this Pod does not exist");
     return false;

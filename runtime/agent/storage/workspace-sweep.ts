@@ -3,7 +3,7 @@ import { persistentWorkspaces } from "#api/resources.ts";
 import { workspaceLayout } from "#files/layout.ts";
 import { listWorkspaces, readBinding, removeOrphanedWorkspace } from "#files/orphaned-workspaces.ts";
 import { pods } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { sleep } from "#system/ports.ts";
 import { pages } from "../artifacts/artifact-sweep.ts";
 import type { AgentDeps } from "../deps.ts";
@@ -32,11 +32,11 @@ export async function sweepWorkspaces(deps: Deps, signal: AbortSignal): Promise<
   }
 
   async function isOrphaned(name: string): Promise<boolean> {
-    if (await orNothing(client.of(persistentWorkspaces).get({ namespace, name }, signal))) return false;
+    if (await ignoreNotFound(client.of(persistentWorkspaces).get({ namespace, name }, signal))) return false;
     const binding = await bindingToOtherPod(name);
     if (binding === undefined) return false;
     // A workspace is Lost as soon as its Pod is being deleted, but Runs can use the files until the Pod has ended.
-    const pod = await orNothing(client.of(pods).get({ namespace, name: binding.pod }, signal));
+    const pod = await ignoreNotFound(client.of(pods).get({ namespace, name: binding.pod }, signal));
     return pod?.metadata.uid !== binding.podUid || pod.status?.phase === "Failed" || pod.status?.phase === "Succeeded";
   }
 

@@ -9,7 +9,7 @@ import { workspaceLayout } from "#files/layout.ts";
 import { writeBinding } from "#files/orphaned-workspaces.ts";
 import { isFilesError } from "#files/port.ts";
 import { removeWorkspace, type WorkspaceOwner } from "#files/workspaces.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isNotFound } from "#kube/transport.ts";
 import { endBackground, hasEnded } from "#runtime/agent/sharing/background.ts";
 import { ExecutorUnavailableError } from "#runtime/executor-client.ts";
@@ -102,7 +102,7 @@ export class Workspaces {
       } catch (error) {
         if (!isFilesError(error)) throw error;
         // The cache may not show yet that the workspace is in use again, and that these files are new.
-        const live = await orNothing(client.of(persistentWorkspaces).get(metadata));
+        const live = await ignoreNotFound(client.of(persistentWorkspaces).get(metadata));
         if (live?.metadata.uid === metadata.uid && hasEnded(live)) await files.remove(tmp);
       }
     });
@@ -180,7 +180,7 @@ export class Workspaces {
         if (!(error instanceof ExecutorUnavailableError)) throw error;
       });
       // Removal is permanent, and on a shared volume another workspace with the same name may have taken its place.
-      const live = await orNothing(client.of(persistentWorkspaces).get(cached.metadata));
+      const live = await ignoreNotFound(client.of(persistentWorkspaces).get(cached.metadata));
       if (live === undefined || live.metadata.uid !== uid || !this.#isOwned(live)) return;
       await removeWorkspace(files, workspaceLayout(files.root, name));
       this.#used.delete(uid);

@@ -3,8 +3,8 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { calmWorld } from "#test/simulation/calm-world.ts";
-import { resourceOf } from "#test/simulation/world.ts";
+import { resourceOf } from "#test/simulation/cluster.ts";
+import { createFaultFreeSimulation } from "#test/simulation/fault-free.ts";
 
 export const podStartMs = 5000;
 export const slotsPerPod = 4;
@@ -24,19 +24,22 @@ export interface Replay {
 
 export async function replayBursts(): Promise<Replay> {
   const autoscaling = { minReplicas: 0, maxReplicas: 50, spareSlots: 4, idleTimeout: "30s" };
-  using calm = await calmWorld({ autoscaling, capacity: { resources: { runs: slotsPerPod } } }, podStartMs);
-  const { world } = calm;
+  using simulation = await createFaultFreeSimulation(
+    { autoscaling, capacity: { resources: { runs: slotsPerPod } } },
+    podStartMs,
+  );
+  const { cluster } = simulation;
   const created = new Map<string, number>();
   const unfinished = new Set<string>();
   const waits: number[] = [];
-  world.addRules({
+  cluster.addRules({
     change({ resource, object, type }) {
       if (resource !== resourceOf(runs)) return;
       const { metadata, status } = object as unknown as Run;
-      if (type === "ADDED") created.set(metadata.uid, world.clock.monotonic());
+      if (type === "ADDED") created.set(metadata.uid, cluster.clock.monotonic());
       const since = created.get(metadata.uid);
       if (status?.phase === "Running" && since !== undefined) {
-        waits.push(world.clock.monotonic() - since);
+        waits.push(cluster.clock.monotonic() - since);
         created.delete(metadata.uid);
       }
       if (isTerminal(status?.phase)) unfinished.delete(metadata.uid);
@@ -51,14 +54,14 @@ export async function replayBursts(): Promise<Replay> {
   for (let tenth = 0; tenth < traceSeconds * 10; tenth++) {
     if (random.next() < rateAt(tenth / 10) / 10) {
       const ms = 5000 + Math.round(random.next() * 10_000);
-      await calm.submit(ms);
+      await simulation.submit(ms);
       ends = [...ends.filter((end) => end > tenth * 100), tenth * 100 + ms];
       peak = Math.max(peak, ends.length);
     }
-    await calm.elapse(100);
-    if (tenth % 10 === 0) samples.push({ pods: calm.pods().length, runs: unfinished.size });
+    await simulation.elapse(100);
+    if (tenth % 10 === 0) samples.push({ pods: simulation.pods().length, runs: unfinished.size });
   }
-  await calm.elapse(60_000);
+  await simulation.elapse(60_000);
   if (unfinished.size > 0) throw new Error(`${unfinished.size} Runs did not finish`);
   return { samples, waits, peakPods: Math.ceil(peak / slotsPerPod) };
 }

@@ -8,7 +8,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { runs, runtimes } from "#api/resources.ts";
 import { platformCrds } from "#apiserver/crds.ts";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
-import { jsonAnswer, statusAnswer } from "#apiserver/http/message.ts";
+import { jsonResponse, statusResponse } from "#apiserver/http/message.ts";
 import { portForward } from "#apiserver/http/port-forward.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
@@ -56,11 +56,11 @@ beforeEach(async () => {
   const layout = nodeLayout(directory);
   listener = await listen(
     async ({ method, path, query, signal }) => {
-      if (method === "PATCH") return statusAnswer(failure(403, "Forbidden", "this user only reads"));
+      if (method === "PATCH") return statusResponse(failure(403, "Forbidden", "this user only reads"));
       try {
-        return jsonAnswer(200, await api.handle({ method: method as ApiRequest["method"], path, query, signal }));
+        return jsonResponse(200, await api.handle({ method: method as ApiRequest["method"], path, query, signal }));
       } catch (error) {
-        if (error instanceof StatusError) return statusAnswer(error.status);
+        if (error instanceof StatusError) return statusResponse(error.status);
         throw error;
       }
     },

@@ -2,7 +2,7 @@ import { KubeConfig, type User } from "@kubernetes/client-node";
 import { expect, onTestFinished, test } from "vitest";
 import { configMaps } from "#kube/builtin.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
-import { RoughServer, sendStatus } from "#kube/testing/rough-server.ts";
+import { FaultyServer, sendStatus } from "#kube/testing/faulty-server.ts";
 import { type ConnectOptions, connect } from "./cluster.ts";
 
 const ca = makeCertificate("ca");
@@ -11,7 +11,7 @@ const identity = makeCertificate("client", ca);
 
 /** Starts a server that requires a client certificate, and returns a KubeConfig with the contexts `dev` and `prod` for it. */
 async function arrange(user: Partial<User>) {
-  const server = await new RoughServer({
+  const server = await new FaultyServer({
     key: serving.key,
     cert: serving.cert,
     ca: ca.cert,

@@ -2,7 +2,7 @@
 
 import { annotations } from "#api/labels.ts";
 import type { KubeObject, Unnamed } from "#api/meta.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isOverQuota, StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -61,7 +61,7 @@ export async function createOnce<T extends KubeObject & { spec: unknown }>(
   } catch (error) {
     // The API server checks the quota before the name, and the earlier request may have used up the quota.
     if (!(isAlreadyExists(error) || isOverQuota(error))) throw error;
-    const object = await orNothing(client.of(resource).get({ name, namespace }));
+    const object = await ignoreNotFound(client.of(resource).get({ name, namespace }));
     if (object?.metadata.annotations?.[annotations.requestDigest] === digest) return { object, isNew: false };
     if (object === undefined || isNamed) throw error;
     const message = `the Idempotency-Key was already used for a different request, which created ${resource.kind} ${name}; use a new key for each request`;

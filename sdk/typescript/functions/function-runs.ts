@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { New } from "#api/meta.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { failure, isAlreadyExists, isNotFound, isOverQuota, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
 import type { ClientContext } from "#sdk/context.ts";
@@ -41,7 +41,7 @@ export function requireFunctionRun(run: Run): void {
  */
 export async function deployFunctionRun(run: New<Run>, context: ClientContext, signal?: AbortSignal): Promise<Run> {
   const { name } = run.metadata;
-  const before = await orNothing(context.client.of(runs).get({ name, namespace: context.namespace }));
+  const before = await ignoreNotFound(context.client.of(runs).get({ name, namespace: context.namespace }));
   if (before !== undefined) {
     requireFunctionRun(before);
     await createRun(run, context, { dryRun: "All" }).catch((error: unknown) => {

@@ -4,7 +4,7 @@ import { locationHeader } from "#api/functions/api.ts";
 import { framingHeader, framingVersion } from "#api/functions/stream.ts";
 import { callIdHeader, callPath } from "#api/gateway/api.ts";
 import type { GatewayRequest, GatewayResponse } from "#sdk/gateway/gateway.ts";
-import { responseBody } from "./answer-body.ts";
+import { responseBody } from "./response-body.ts";
 
 export interface CallTarget {
   readonly namespace: string;

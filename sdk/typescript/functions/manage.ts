@@ -5,7 +5,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { pathOf } from "#kube/resource.ts";
 import { failure, isAlreadyExists, isForbidden, isNotFound, StatusError } from "#kube/transport.ts";
 import { DeletedError, watchObject } from "#kube/watch-object.ts";
@@ -38,7 +38,7 @@ type Scope = Pick<ClientContext, "client" | "namespace">;
 
 /** Returns undefined if the object or its kind does not exist, or if the user has no permission to read it. */
 export const ifVisible = <T>(reading: Promise<T>): Promise<T | undefined> =>
-  orNothing(reading).catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
+  ignoreNotFound(reading).catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error)));
 
 export const findFunction = (name: string, { client, namespace }: Scope): Promise<FunctionResource | undefined> =>
   ifVisible(client.of(functions).get({ name, namespace }));
@@ -75,7 +75,7 @@ export async function applyFunction(
   if (run !== undefined) requireFunctionRun(run);
   let previous = isTerminal(run?.status?.phase) ? undefined : run?.spec;
   async function write(): Promise<FunctionResource> {
-    const before = await orNothing(client.of(functions).get({ name, namespace }));
+    const before = await ignoreNotFound(client.of(functions).get({ name, namespace }));
     signal?.throwIfAborted();
     if (before !== undefined && before.metadata.deletionTimestamp === undefined) {
       previous ??= await deployedSpec(before, context);
@@ -222,7 +222,7 @@ export async function removeFunction(
   signal?: AbortSignal,
 ): Promise<void> {
   const { metadata } = found;
-  await orNothing(context.client.of(functions).delete(metadata, { preconditions: { uid: metadata.uid } }));
+  await ignoreNotFound(context.client.of(functions).delete(metadata, { preconditions: { uid: metadata.uid } }));
   await functionDeleted(found, context, signal);
 }
 

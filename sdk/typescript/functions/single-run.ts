@@ -4,7 +4,7 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { isTree } from "#api/sources/folder.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isForbidden, isOverQuota } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { createRun } from "#sdk/runs/runs.ts";
@@ -73,7 +73,7 @@ async function checkLoads(
   const generated = { generateName: `${name.slice(0, 50).replaceAll(".", "-")}-check-` };
   const { metadata: unused } = await createRun({ metadata: generated, spec }, context, { dryRun: "All" });
   // A Run that the user cannot read would occupy a slot in vain.
-  await orNothing(kind.get(unused));
+  await ignoreNotFound(kind.get(unused));
   // With these limits, the Run is also removed if this client is killed.
   const mode = spec.mode?.function && { function: { ...spec.mode.function, idleTimeoutSeconds: 60 } };
   const limited = { ...spec, ...(mode && { mode }), ttlSecondsAfterFinished: 600 };

@@ -1,6 +1,6 @@
 import { gatewayAddress } from "#api/gateway/api.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden } from "#kube/transport.ts";
 import type { GatewayAddress } from "./gateway.ts";
@@ -17,7 +17,7 @@ export class NoGatewayError extends Error {
 
 /** Returns the gateway address that the cluster publishes. @throws NoGatewayError */
 export async function findGateway(client: Client): Promise<GatewayAddress> {
-  const found = await orNothing(client.of(configMaps).get(gatewayAddress)).catch((error: unknown) => {
+  const found = await ignoreNotFound(client.of(configMaps).get(gatewayAddress)).catch((error: unknown) => {
     // The Role that lets users read the ConfigMap exists only while the gateway is enabled.
     if (isForbidden(error)) return undefined;
     throw error;

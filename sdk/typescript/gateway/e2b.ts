@@ -1,7 +1,7 @@
 /** Finds what E2B's SDKs need to use the gateway of a cluster. */
 import { gatewayAddress } from "#api/gateway/api.ts";
 import { configMaps } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { isForbidden } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { systemCas } from "./system-cas.ts";
@@ -17,7 +17,7 @@ export interface E2bAddress {
 /** Returns undefined if the cluster does not publish an E2B-compatible API. */
 export async function findE2b({ client }: Pick<ClientContext, "client">): Promise<E2bAddress | undefined> {
   // The Role that lets users read the ConfigMap exists only while the gateway is enabled.
-  const found = await orNothing(client.of(configMaps).get(gatewayAddress)).catch((error: unknown) =>
+  const found = await ignoreNotFound(client.of(configMaps).get(gatewayAddress)).catch((error: unknown) =>
     isForbidden(error) ? undefined : Promise.reject(error),
   );
   const { "e2b.url": url, "e2b.domain": domain, "e2b.caKey": caKey = "" } = found?.data ?? {};

@@ -3,7 +3,7 @@ import { afterEach, expect, test } from "vitest";
 import { groupedStreamType } from "#api/logs/api.ts";
 import { encodeRecords } from "#api/logs/lines.ts";
 import { type HttpListener, listen } from "#apiserver/http/listener.ts";
-import { type HttpAnswer, type HttpRequest, jsonAnswer, statusAnswer } from "#apiserver/http/message.ts";
+import { type HttpRequest, type HttpResponse, jsonResponse, statusResponse } from "#apiserver/http/message.ts";
 import { createLogRoute } from "#extension-api/logs/route.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { failure, StatusError, type Transport } from "#kube/transport.ts";
@@ -11,7 +11,7 @@ import { systemClock } from "#system/adapters.ts";
 import type { Clock } from "#system/ports.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { LogWorld, namespace } from "#test/support/log-world.ts";
+import { LogFixture, namespace } from "#test/support/log-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { createLogs, fromStart, type LogItem, type RunLogOptions } from "./logs.ts";
 
@@ -28,11 +28,11 @@ afterEach(async () => {
 const fastClock: Clock = { ...systemClock, after: (ms, fn) => systemClock.after(ms > 10_000 ? ms : ms / 100, fn) };
 
 /** Intercepts a request before the service sees it. Returns undefined to let it through. */
-type Fault = (request: HttpRequest, n: number) => HttpAnswer | "cut" | undefined;
+type Fault = (request: HttpRequest, n: number) => HttpResponse | "cut" | undefined;
 
 /** Serves a fixture's logs over real HTTP, and cuts streams after `cutAfter` records. */
 async function serve(
-  fixture: LogWorld,
+  fixture: LogFixture,
   options: { fault?: Fault; cutAfter?: number; grouped?: boolean; onRepeatedFailure?: (error: Error) => void } = {},
 ) {
   const { fault = () => undefined, cutAfter = Number.POSITIVE_INFINITY, onRepeatedFailure } = options;
@@ -52,11 +52,11 @@ async function serve(
         signal,
         ...(options.grouped && { accept: groupedStreamType }),
       };
-      if (query.follow === undefined) return jsonAnswer(200, await route.handle(logRequest));
+      if (query.follow === undefined) return jsonResponse(200, await route.handle(logRequest));
       const items = (await route.watch(logRequest)) as AsyncIterable<LogItem>;
       return { code: 200, headers: { "content-type": "application/x-ndjson" }, body: cut(items, cutAfter) };
     } catch (error) {
-      if (error instanceof StatusError) return statusAnswer(error.status, error.retryAfterMs);
+      if (error instanceof StatusError) return statusResponse(error.status, error.retryAfterMs);
       throw error;
     }
   });
@@ -90,8 +90,8 @@ async function messages(items: AsyncIterable<LogItem>): Promise<string[]> {
   return found;
 }
 
-function finishedLog(lines: number): LogWorld {
-  const fixture = new LogWorld();
+function finishedLog(lines: number): LogFixture {
+  const fixture = new LogFixture();
   fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
   for (let n = 1; n <= lines; n++) fixture.pod("p1").print(fixture.line("a", n, `line ${n}`));
   return fixture;
@@ -119,7 +119,7 @@ test("reading from the start returns every page", async () => {
 });
 
 test("batches contain the stream's records, and the last cursors are enough to resume", async () => {
-  const fixture = new LogWorld();
+  const fixture = new LogFixture();
   fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
   const head = { run: "run-a", attempt: 1, time: timestamp(fixture.clock.now()), stream: "stdout" as const };
   for (let n = 0; n < 3; n++) {
@@ -139,7 +139,7 @@ test("batches contain the stream's records, and the last cursors are enough to r
 });
 
 test("a stream that keeps breaking resumes without losing or repeating records", async () => {
-  const fixture = new LogWorld();
+  const fixture = new LogFixture();
   fixture.run("a", fixture.on("p1"));
   const reported: string[] = [];
   const { get, requests } = await serve(fixture, {
@@ -147,8 +147,8 @@ test("a stream that keeps breaking resumes without losing or repeating records",
     cutAfter: 7,
     fault: (_, n) => {
       if (n === 3) return "cut";
-      if (n === 5) return statusAnswer(failure(503, "ServiceUnavailable", "restarting"));
-      if (n === 6) return statusAnswer(failure(429, "TooManyRequests", "busy"), 10);
+      if (n === 5) return statusResponse(failure(503, "ServiceUnavailable", "restarting"));
+      if (n === 6) return statusResponse(failure(429, "TooManyRequests", "busy"), 10);
       return undefined;
     },
   });
@@ -167,7 +167,7 @@ test("a stream that keeps breaking resumes without losing or repeating records",
 });
 
 test("reconnects after a service error in a stream, but throws an error that concerns the Run", async () => {
-  const fixture = new LogWorld();
+  const fixture = new LogFixture();
   fixture.run("a", fixture.on("p1"));
   const { get, requests } = await serve(fixture);
   const stream = (await get("a", { follow: true }).stream())[Symbol.asyncIterator]();
@@ -188,7 +188,7 @@ test("reconnects after a service error in a stream, but throws an error that con
 
 test("a broken stream keeps reconnecting for as long as the service is at capacity", async () => {
   const throttled = failure(429, "TooManyRequests", "too many log streams");
-  const fault: Fault = (_, n) => (n > 1 && n < 15 ? statusAnswer(throttled, 10) : undefined);
+  const fault: Fault = (_, n) => (n > 1 && n < 15 ? statusResponse(throttled, 10) : undefined);
   const { get, requests } = await serve(finishedLog(2), { fault, cutAfter: 1 });
   expect(await messages(await get("a", { follow: true }).stream())).toEqual(numbered(1, 2));
   expect(requests.length).toBeGreaterThanOrEqual(15);
@@ -196,7 +196,7 @@ test("a broken stream keeps reconnecting for as long as the service is at capaci
 
 test.each([
   ["a broken connection", "cut"],
-  ["a service at capacity", statusAnswer(failure(429, "TooManyRequests", "too many log streams"), 10)],
+  ["a service at capacity", statusResponse(failure(429, "TooManyRequests", "too many log streams"), 10)],
 ] as const)("with retryOpen, a followed log is opened despite %s", async (_, response) => {
   const { get } = await serve(finishedLog(2), { fault: (_, n) => (n < 12 ? response : undefined) });
   const options = { follow: true, cursor: fromStart };
@@ -222,7 +222,7 @@ test.each(Object.entries(rejections))(
 );
 
 test("a caller that leaves ends the stream on both client and server", async () => {
-  const fixture = new LogWorld();
+  const fixture = new LogFixture();
   fixture.run("a", fixture.on("p1"));
   const { get } = await serve(fixture);
   const abortController = new AbortController();

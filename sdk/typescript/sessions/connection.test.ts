@@ -2,7 +2,7 @@ import { getEventListeners } from "node:events";
 import { PassThrough } from "node:stream";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { failure, type MessageSocket, StatusError, TransportError } from "#kube/transport.ts";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 import { sleep } from "#system/ports.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
@@ -10,7 +10,7 @@ import { ConnectedSession } from "./connected.ts";
 import { SessionConnection } from "./connection.ts";
 import type { Content } from "./sandbox.ts";
 
-let fixture: SessionStage;
+let fixture: SessionFixture;
 let connection: SessionConnection;
 /** If set, connection attempts fail with this error. */
 let rejection: Error | undefined;
@@ -19,7 +19,7 @@ let tries: number;
 let dropConnection: (reason?: Error) => void;
 
 beforeEach(async () => {
-  fixture = new SessionStage();
+  fixture = new SessionFixture();
   rejection = undefined;
   endReason = undefined;
   tries = 0;
@@ -33,7 +33,7 @@ beforeEach(async () => {
   connection = new SessionConnection({
     clock: fixture.clock,
     random: seededRandom(1),
-    whyOver: async () => endReason,
+    getEndReason: async () => endReason,
     async open() {
       // A client that retried without a delay would hang the test.
       if (++tries > 1000) throw new Error("too many tries");

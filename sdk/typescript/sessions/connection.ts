@@ -25,7 +25,7 @@ export interface ConnectionDeps {
   readonly random: Random;
   open(signal: AbortSignal): Promise<MessageSocket>;
   /** Returns why the Run no longer accepts connections, or undefined if it still does. */
-  whyOver(): Promise<string | undefined>;
+  getEndReason(): Promise<string | undefined>;
 }
 
 /**
@@ -177,7 +177,7 @@ export class SessionConnection {
     if (error instanceof StatusError) {
       if (error.code === 409) {
         // While the Pod's agent restarts, the session is unreachable but has not ended.
-        const reason = await this.#deps.whyOver().catch(() => undefined);
+        const reason = await this.#deps.getEndReason().catch(() => undefined);
         return reason === undefined ? undefined : new SessionEndedError(reason);
       }
       if (error.code !== 429 && error.code < 500) return error;

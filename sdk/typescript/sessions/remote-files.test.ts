@@ -5,7 +5,7 @@ import { PassThrough } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
 import type { SessionFile } from "#api/sessions/api.ts";
 import { type MessageSocket, TransportError } from "#kube/transport.ts";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { ConnectedSession } from "./connected.ts";
 import { SessionConnection } from "./connection.ts";
@@ -14,7 +14,7 @@ import { downloadFolder } from "./folders.ts";
 
 /** Connects a client to an agent that the test can restart. */
 async function connected() {
-  const fixture = new SessionStage();
+  const fixture = new SessionFixture();
   let agent = await fixture.open();
   let cut = () => {};
   const socket = (from: PassThrough, to: PassThrough): MessageSocket => ({
@@ -27,7 +27,7 @@ async function connected() {
   const connection = new SessionConnection({
     clock: fixture.clock,
     random,
-    whyOver: async () => undefined,
+    getEndReason: async () => undefined,
     async open() {
       const up = new PassThrough({ objectMode: true });
       const down = new PassThrough({ objectMode: true });

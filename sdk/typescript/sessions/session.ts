@@ -61,7 +61,7 @@ async function connect(name: string, route: SessionRoute, signal: AbortSignal | 
     clock,
     random,
     open: (signal) => route.openSocket(name, sessionProtocol, signal),
-    async whyOver() {
+    async getEndReason() {
       const status = await route.status(name);
       return acceptsConnections(status) ? undefined : describeStatus(name, status);
     },

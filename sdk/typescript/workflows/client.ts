@@ -8,7 +8,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { waitForArchival, withArchive } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { artifactsOfWorkflowRun } from "#sdk/artifacts/artifact-refs.ts";
 import { findArtifact } from "#sdk/artifacts/find-artifact.ts";
 import type { ClientDeps } from "#sdk/client-deps.ts";
@@ -192,7 +192,7 @@ export function workflowClient(deps: ClientDeps): WorkflowClient {
     if (run.gates.length > 0) return run.gates[0];
     for (const name of activeChildren(run)) {
       // The status names a child before the child is created.
-      const child = await orNothing(live.client.of(workflowRuns).get({ name, namespace }).then(workflowRunInfoOf));
+      const child = await ignoreNotFound(live.client.of(workflowRuns).get({ name, namespace }).then(workflowRunInfoOf));
       const gate = child && (await firstGate(child));
       if (gate !== undefined) return gate;
     }

@@ -1,6 +1,6 @@
 /** Finds out why a WorkflowRun failed. The console and `krt` both lead with the result. */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { shownStepName } from "#api/workflows/step-title.ts";
+import { displayStepName } from "#api/workflows/step-title.ts";
 import { stepMessage } from "#api/workflows/summary.ts";
 import { parseTime } from "#util/time.ts";
 import { errorsIn, type LogReport } from "./log-report.ts";
@@ -76,7 +76,7 @@ function failure(
   const log = runName === undefined ? undefined : { runName, attempt };
   const { reason, completionTime } = cause;
   const steps = path.map(({ name }) => name);
-  const titles = path.map(shownStepName);
+  const titles = path.map(displayStepName);
   return { jobs, steps, titles, matrix, reason, message: stepMessage(cause) ?? "", log, completionTime };
 }
 

@@ -4,16 +4,16 @@ import { createClient } from "#kube/client.ts";
 import type { Transport } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
-import { ActionWorld, job, namespace } from "#test/support/action-world.ts";
+import { ActionFixture, job, namespace } from "#test/support/action-fixture.ts";
 import { hasEarlierAttempts } from "./step-runs.ts";
 import { StepStreams } from "./step-streams.ts";
 import { readUsedRuns, UsedRunsWatch } from "./used-runs-watch.ts";
 
-let fixture: ActionWorld;
+let fixture: ActionFixture;
 let context: ClientContext;
 let watch: UsedRunsWatch;
 beforeEach(async () => {
-  fixture = await new ActionWorld().start();
+  fixture = await new ActionFixture().start();
   context = { client: fixture.plane.client, clock: fixture.plane.clock, random: seededRandom(1), namespace };
   watch = new UsedRunsWatch(context, () => {});
   const jobs = { a: job(["one", "two"]), b: job(["one"]) };

@@ -3,7 +3,7 @@
 import { describeStore } from "#api/artifacts/store-location.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isForbidden, StatusError } from "#kube/transport.ts";
 import { isObject } from "#util/json.ts";
@@ -30,7 +30,7 @@ export async function chooseSourceRuntime(workflow: string, jobs: unknown, scope
   for (const name of names) {
     let runtime: Runtime | undefined;
     try {
-      runtime = await orNothing(client.of(runtimes).get({ name, namespace }));
+      runtime = await ignoreNotFound(client.of(runtimes).get({ name, namespace }));
     } catch (error) {
       // Uploading does not require permission to read Runtimes.
       if (isForbidden(error)) return name;

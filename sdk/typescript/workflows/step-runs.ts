@@ -3,7 +3,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded, isUnconfirmed } from "#api/workflows/phases.ts";
-import { shownStepName } from "#api/workflows/step-title.ts";
+import { displayStepName } from "#api/workflows/step-title.ts";
 import { isChildOf } from "#workflows/child-meta.ts";
 import { maxLevels } from "#workflows/uses.ts";
 import { printable } from "../text.ts";
@@ -99,7 +99,7 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
   const status = run.status?.jobs?.[id];
   const current = status === undefined ? undefined : (status.attempt ?? 1);
   const titled = status?.steps?.filter(({ title }) => title !== undefined);
-  const titles = new Map(titled?.map((step) => [step.name, printable(shownStepName(step))]));
+  const titles = new Map(titled?.map((step) => [step.name, printable(displayStepName(step))]));
   // After a Retry from the failed step, the current attempt includes Runs of earlier attempts.
   const listed = new Set<string>();
   if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));

@@ -2,7 +2,7 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { OwnerReference } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { submittedSpec } from "#workflows/submitted.ts";
 import { maxLevels } from "#workflows/uses.ts";
@@ -22,7 +22,7 @@ export async function topLevelRun(client: Client, run: WorkflowRun): Promise<Wor
       ({ kind }) => kind === workflowRuns.kind,
     );
     if (owner === undefined) return root;
-    root = await orNothing(client.of(workflowRuns).get({ name: owner.name, namespace }));
+    root = await ignoreNotFound(client.of(workflowRuns).get({ name: owner.name, namespace }));
     if (root?.metadata.uid !== owner.uid) break;
   }
   return undefined;

@@ -10,9 +10,9 @@ import type {
   WorkflowRunPhase,
 } from "#api/kinds/workflow-run.ts";
 import type { Condition } from "#api/meta.ts";
-import { isInQueue, queuedMsOf, runningMsOf, shownPhase } from "#api/workflows/job-times.ts";
+import { displayPhase, isInQueue, queuedMsOf, runningMsOf } from "#api/workflows/job-times.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import { shownStepName } from "#api/workflows/step-title.ts";
+import { displayStepName } from "#api/workflows/step-title.ts";
 import { jobCountsWithSkipsOf, stepMessage, waitOf } from "#api/workflows/summary.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { formatDuration } from "#util/duration.ts";
@@ -63,7 +63,7 @@ export function treeOf(run: WorkflowRun, now: number, order?: readonly string[],
       ...(status?.commit === undefined ? [] : [`commit ${status.commit.slice(0, 7)}`]),
       ...(status?.displayName === undefined ? [] : [printable(status.displayName)]),
     ],
-    message: reasonText(status ?? {}, status?.phase ?? "Pending") ?? reasonText(lackOf(run) ?? {}, ""),
+    message: reasonText(status ?? {}, status?.phase ?? "Pending") ?? reasonText(blockingCondition(run) ?? {}, ""),
     outputs: sorted(status?.outputs),
     artifacts: [],
     children: jobNodes(run, { now, used, level: 1, lifetime: ownLifetimeOf(run) }, order),
@@ -141,7 +141,7 @@ export function runNode(run: Run, now: number): TreeNode {
 function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
   const { now, used, level } = branch;
   const child = usedBy(job, used, level);
-  const phase = shownPhase(job);
+  const phase = displayPhase(job);
   return {
     name: jobName(id, job),
     phase,
@@ -153,7 +153,7 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
       ...(job.workflowRunName === undefined ? [] : [`as ${job.workflowRunName}`]),
       ...(job.batchName === undefined ? [] : [`as Batch ${job.batchName}`]),
     ],
-    message: reasonText(job, job.phase) ?? (child && reasonText(lackOf(child) ?? {}, "")),
+    message: reasonText(job, job.phase) ?? (child && reasonText(blockingCondition(child) ?? {}, "")),
     outputs: sorted(job.outputs),
     artifacts: sorted(job.artifacts).map(([, ref]) => withState(ref, branch.lifetime, now)),
     children: [
@@ -165,9 +165,9 @@ function jobNode(id: string, job: JobStatus, branch: Branch): TreeNode {
 
 function stepNode(job: JobStatus, step: StepStatus, now: number): TreeNode {
   const { exitCode, gate } = step;
-  const phase = shownPhase(job, step);
+  const phase = displayPhase(job, step);
   return {
-    name: shownStepName(step),
+    name: displayStepName(step),
     phase,
     durationMs: phase === "Queued" ? undefined : runningMsOf(step, now),
     remarks: [
@@ -183,7 +183,7 @@ function stepNode(job: JobStatus, step: StepStatus, now: number): TreeNode {
 }
 
 /** Returns what an unfinished run is waiting for. Runs of earlier releases have no `status.waiting`. */
-export function lackOf({ status }: WorkflowRun): Pick<Condition, "reason" | "message"> | undefined {
+export function blockingCondition({ status }: WorkflowRun): Pick<Condition, "reason" | "message"> | undefined {
   return status === undefined || hasEnded(status.phase) ? undefined : (status.waiting ?? waitOf(status));
 }
 

@@ -2,7 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { formatDuration } from "#util/duration.ts";
 import { cut, type Paint, paint, printable, size } from "../text.ts";
-import { condensed, withFoldedMatrices, withoutRepeatedMessages } from "./tree-brevity.ts";
+import { condensed, withFoldedMatrices, withoutRepeatedMessages } from "./condense-tree.ts";
 import { type DisplayArtifact, runNode, type TreeNode, treeOf } from "./tree-model.ts";
 import type { UsedRuns } from "./used-runs.ts";
 

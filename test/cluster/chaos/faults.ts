@@ -7,7 +7,7 @@ import { expect, vi } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { crash as crashContainer, evict, type PodRef } from "../inside.ts";
 import { crash, crashControlPlane, leaderOf } from "../leader.ts";
@@ -52,7 +52,7 @@ export function faultsOf(client: Client, { namespace, store, isLong }: Target): 
   /** Keeps a dedicated Run going until `look` finishes. */
   const withRun = async (script: string, look: (run: Run) => Promise<void>) => {
     const run = await client.of(runs).create(bashRun(namespace, `fault-${randomInt(1e9)}`, script));
-    await look(run).finally(() => vi.waitFor(() => orNothing(client.of(runs).delete(run.metadata)), 120_000));
+    await look(run).finally(() => vi.waitFor(() => ignoreNotFound(client.of(runs).delete(run.metadata)), 120_000));
   };
   const slow = {
     "etcd killed": () => crashControlPlane("etcd"),

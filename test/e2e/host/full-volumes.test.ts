@@ -7,8 +7,8 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { orNothing } from "#kube/or-nothing.ts";
-import { AgentFixture } from "#test/integration/support/agent-world.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 import { canMount, mountTmpfs, unmount } from "#test/support/mounts.ts";
 
 const kib = 1024;
@@ -93,7 +93,7 @@ test.runIf(canMount)(
     // Removing files needs no free space.
     const api = fixture.client.of(persistentWorkspaces);
     await api.delete({ name: "other", namespace });
-    await fixture.until(async () => (await orNothing(api.get({ name: "other", namespace }))) === undefined);
+    await fixture.until(async () => (await ignoreNotFound(api.get({ name: "other", namespace }))) === undefined);
     expect(await files.stat(`${files.root}/persistent/other`)).toBeUndefined();
 
     await freeSpace();

@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { installPlatform, platformNamespace, release } from "#test/cluster/platform.ts";
 import { kubectl } from "#test/cluster/support.ts";
-import { removeLeftovers } from "./remains.ts";
+import { removeLeftovers } from "./leftovers.ts";
 
 test("Helm installs the chart, and every component works", { timeout: 400_000 }, async () => {
   await removeLeftovers();

@@ -44,7 +44,7 @@ export const dependencyFiles = (plan: typeof planInstall = planInstall) =>
       try {
         const planned = plan(language, files, "/d");
         if (planned === undefined) return "nothing";
-        planned.precondition?.otherwise();
+        planned.precondition?.fallbackPlan();
         // These are the line breaks at which pip splits a file.
         const lines = Object.values(planned.write).flatMap((file) => file.split(/[\p{Cc}\p{Zl}\p{Zp}]/u));
         for (const line of lines) assert.doesNotMatch(line, /^\s*-/);

@@ -12,7 +12,7 @@ import { silentLogger } from "#system/silent-logger.ts";
 import { mutatedBytes } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";
-import { namespace, sandboxId, signingKey, startE2b, token } from "./e2b-stage.ts";
+import { namespace, sandboxId, signingKey, startE2b, token } from "./e2b-fixture.ts";
 import { mostly, oneOf } from "./gateway.ts";
 
 const envd = { "e2b-sandbox-id": sandboxId };

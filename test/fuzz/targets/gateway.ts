@@ -118,7 +118,7 @@ async function start(change: Partial<ServeGatewayOptions>) {
   });
   const callers = new Callers(() => memoryTransport(api, clock), clock);
   // With an aborted signal, waits and event streams end at once.
-  const deps = { access, callers, clock, random, ending: AbortSignal.abort() };
+  const deps = { access, callers, clock, random, shutdownSignal: AbortSignal.abort() };
   const pair = makeCertificate("localhost");
   const gateway = await serveGateway({
     port: 0,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type ClientMessage, sessionCloseCodes } from "#api/sessions/api.ts";
 import type { Session } from "#runtime/agent/sessions/session.ts";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { mutatedText } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";
 import { defineTarget } from "../target.ts";
@@ -52,7 +52,7 @@ export const sessionMessages = (through: Connect = (session) => session) =>
     inputs: fc.array(message, { minLength: 1, maxLength: 8 }),
     sliceRuns: 150,
     async check(messages) {
-      const fixture = new SessionStage();
+      const fixture = new SessionFixture();
       const session = await fixture.open();
       const client = fixture.connect(through(session));
       for (const one of messages) await client.sendMessage(one);

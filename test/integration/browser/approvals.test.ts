@@ -7,9 +7,9 @@ import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from "vi
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 import { png, store, summarize } from "./sample-artifacts.ts";
 import { job } from "./sample-workflows.ts";
-import { ConsoleFixture } from "./world.ts";
 
 let fixture: ConsoleFixture;
 beforeAll(async () => {

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { createRelease, leaveCluster, runRelease } from "#test/support/archived-runs.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 
 test("runs that have left the cluster keep their links, and appear in searches and in the grid", async () => {
   await using cleanup = new AsyncDisposableStack();

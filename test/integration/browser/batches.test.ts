@@ -7,8 +7,8 @@ import { batches, workflowRuns } from "#api/resources.ts";
 import { intentHeader } from "#console/protocol.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { workflowRun } from "#test/integration/support/cluster.ts";
-import { consoleForMany, type Tokens } from "./many.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
+import { startSharedConsole, type Tokens } from "./shared-console.ts";
 
 let fixture: ConsoleFixture;
 let sdk: Cluster;
@@ -68,7 +68,7 @@ test("the page of a Batch shows its failures in the progress bar, groups their e
 test("a Batch is cancelled after a confirmation, and only with the user's permission", async () => {
   await sdk.submitBatch(1, { script: "sleep 600" }, { name: "slow" });
   const tokens: Tokens = new Map([["eve", []]]);
-  const shared = await consoleForMany(fixture.cluster.transport, tokens);
+  const shared = await startSharedConsole(fixture.cluster.transport, tokens);
   onTestFinished(() => shared.close());
   const context = await fixture.browser.newContext({ ignoreHTTPSErrors: true });
   onTestFinished(() => context.close());

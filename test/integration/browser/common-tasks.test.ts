@@ -12,15 +12,15 @@ import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { page as pageFiles } from "#console/assets/page.ts";
 import { intentHeader } from "#console/protocol.ts";
 import { assetsOf } from "#console/server/assets.ts";
-import { ownConsole } from "#console/server/own-console.ts";
 import type { Console } from "#console/server/server.ts";
+import { serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { type Connection, currentSearchContext, openConnection } from "#sdk/cluster/connection.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
 import { performAction } from "#sdk/workflows/action-request.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
-import { certificate, consoleForMany, SkippingClock, type Tokens } from "./many.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
+import { certificate, SkippingClock, startSharedConsole, type Tokens } from "./shared-console.ts";
 
 let fixture: ConsoleFixture;
 let connection: Connection;
@@ -61,8 +61,11 @@ beforeAll(async () => {
   connection = openConnection({ kubeconfig }, currentSearchContext());
   sdk = await connect({ kubeconfig });
   await fixture.console.close();
-  fixture.console = await ownConsole({ ...connection, clock, random }, 0, false);
-  shared = await consoleForMany(cluster.transport, tokens, { assets: assetsOf(await pageFiles()), clock: sharedClock });
+  fixture.console = await serveSingleUserConsole({ ...connection, clock, random }, 0, false);
+  shared = await startSharedConsole(cluster.transport, tokens, {
+    assets: assetsOf(await pageFiles()),
+    clock: sharedClock,
+  });
 
   for (const [name, spec] of Object.entries(definitions)) {
     await cluster.create(workflows, { metadata: { name, namespace }, spec });

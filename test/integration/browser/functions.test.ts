@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { functions } from "#api/resources.ts";
 import { isSettled } from "#sdk/functions/rollout.ts";
 import { type Cluster, connect } from "#sdk/index.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 
 let fixture: ConsoleFixture;
 let sdk: Cluster;

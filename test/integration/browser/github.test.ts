@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { krt, workDirectory } from "../support/krt.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 
 const workflow = `name: CI
 on:

@@ -5,8 +5,8 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { generateKeyPair, SignJWT } from "jose";
+import { fetchWithCa } from "#console/server/fetch-with-ca.ts";
 import { SingleSignOn } from "#console/server/single-sign-on.ts";
-import { trustingFetch } from "#console/server/trusting-fetch.ts";
 import { makeCertificate } from "#kube/testing/certificates.ts";
 import type { Clock } from "#system/ports.ts";
 
@@ -63,7 +63,7 @@ export class Issuer {
       clientId: "console",
       ...(this.accepted !== "none" && { clientSecret: "secret" }),
       scopes: ["openid"],
-      fetch: trustingFetch(certificate.cert),
+      fetch: fetchWithCa(certificate.cert),
     });
   }
 

@@ -6,8 +6,8 @@ import { annotations, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { bashRun, bashRuntime, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 import { expression, job } from "./sample-workflows.ts";
-import { ConsoleFixture } from "./world.ts";
 
 let fixture: ConsoleFixture;
 beforeAll(async () => {

@@ -5,8 +5,8 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import { annotations } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { namespace, workflowRun } from "#test/integration/support/cluster.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 import { job } from "./sample-workflows.ts";
-import { ConsoleFixture } from "./world.ts";
 
 const gate = (...needs: string[]) => job(needs, { name: "ask", suspend: { message: "Deploy?" } });
 const shards = Array.from({ length: 62 }, (_, index) => `shard-${index}`);

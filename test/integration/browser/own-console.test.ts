@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 
 let fixture: ConsoleFixture;
 beforeAll(async () => {

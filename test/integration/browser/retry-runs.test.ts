@@ -2,12 +2,12 @@ import type { Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { isArchived } from "#api/archive/state.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
-import { orNothing } from "#kube/or-nothing.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { leaveCluster } from "#test/support/archived-runs.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 import { expression, job } from "./sample-workflows.ts";
-import { ConsoleFixture } from "./world.ts";
 
 let fixture: ConsoleFixture;
 
@@ -117,7 +117,7 @@ test("the dialog shows dates and exceptions, leaves out superseded runs, and war
   const liveRuns = cluster.client.of(workflowRuns);
   for (const name of ["sales-fixed", "sales-archived"]) {
     await liveRuns.delete({ name, namespace });
-    await expect.poll(() => orNothing(liveRuns.get({ name, namespace }))).toBeUndefined();
+    await expect.poll(() => ignoreNotFound(liveRuns.get({ name, namespace }))).toBeUndefined();
   }
 
   // The filter hides the run that succeeded.

@@ -7,7 +7,7 @@ import { withExtensions } from "#apiserver/extensions.ts";
 import { createApiServer } from "#apiserver/index.ts";
 import { sqliteArchive } from "#archive/sqlite.ts";
 import { archiveRecord } from "#archive/testing/records.ts";
-import { type OwnConsole, ownConsole } from "#console/server/own-console.ts";
+import { type SingleUserConsole, serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { writeStatus } from "#controllers/workflow-run/status/write.ts";
 import { ArchiveReader } from "#extension-api/archive/reader.ts";
 import { namespaces } from "#kube/builtin.ts";
@@ -23,7 +23,7 @@ export type Jobs = Record<string, JobStatus>;
 
 export interface SeededHistory {
   readonly client: Client;
-  readonly console: OwnConsole;
+  readonly console: SingleUserConsole;
   /** Stores a run in the cluster. A large run gets pages, as the controller would write them. */
   addLive(name: string, spec: WorkflowRunSpec, status: WorkflowRunStatus): Promise<WorkflowRun>;
   addArchived(name: string, spec: WorkflowRunSpec, status: WorkflowRunStatus): Promise<WorkflowRun>;
@@ -41,7 +41,11 @@ export async function startSeededHistory(cleanup: AsyncDisposableStack): Promise
   });
   const client = createClient(memoryTransport(withExtensions(api, localArchiveApi(reader, clock)), clock));
   const scope = (await client.of(namespaces).get({ name: namespace })).metadata.uid;
-  const running = await ownConsole({ client, server: "https://localhost", namespace, clock, random }, 0, false);
+  const running = await serveSingleUserConsole(
+    { client, server: "https://localhost", namespace, clock, random },
+    0,
+    false,
+  );
   cleanup.defer(() => running.close());
   let created = Date.parse("2020-01-01T00:00:00Z");
   return {

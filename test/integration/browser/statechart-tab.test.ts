@@ -2,7 +2,7 @@ import type { Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { bashRun, workflowRun } from "#test/integration/support/cluster.ts";
-import { ConsoleFixture } from "./world.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 
 let fixture: ConsoleFixture;
 beforeAll(async () => {

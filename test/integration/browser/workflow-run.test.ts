@@ -4,16 +4,16 @@ import type { Locator, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { actions, runs, workflowRuns, workflows } from "#api/resources.ts";
-import { ownConsole } from "#console/server/own-console.ts";
+import { serveSingleUserConsole } from "#console/server/single-user-console.ts";
 import { createClient } from "#kube/client.ts";
 import { httpTransport } from "#kube/http-transport.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { bashRun, namespace, workflowRun } from "#test/integration/support/cluster.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
+import { ConsoleFixture } from "./console-fixture.ts";
 import { proxyTo } from "./proxy.ts";
 import { ci, deploy, expression, job } from "./sample-workflows.ts";
-import { ConsoleFixture } from "./world.ts";
 
 let fixture: ConsoleFixture;
 beforeAll(async () => {
@@ -381,7 +381,7 @@ test("while the cluster is unreachable, the page does not claim that a run is ru
   const ports = { clock: systemClock, random: systemRandom };
   const credentials = async () => ({ headers: { authorization: `Bearer ${await fixture.cluster.token()}` } });
   const transport = httpTransport({ ...ports, server: proxy.url, credentials, logger: silentLogger });
-  const served = await ownConsole(
+  const served = await serveSingleUserConsole(
     { ...ports, client: createClient(transport), server: proxy.url, namespace },
     0,
     false,

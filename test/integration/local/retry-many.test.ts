@@ -8,7 +8,7 @@ import { isTerminal } from "#api/runs/spec.ts";
 import { executingAfterMs } from "#controllers/workflow-run/job/backlog.ts";
 import { timestamp } from "#util/time.ts";
 import { ControlPlane } from "../support/control-plane.ts";
-import { ControllerProcess } from "../support/life.ts";
+import { ControllerProcess } from "../support/controller-process.ts";
 
 const namespace = "default";
 const count = 300;

@@ -6,8 +6,8 @@ import { afterEach, expect, test, vi } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
 import { openSystemFiles } from "#files/system-files.ts";
-import { orNothing } from "#kube/or-nothing.ts";
-import { AgentFixture } from "../support/agent-world.ts";
+import { ignoreNotFound } from "#kube/ignore-not-found.ts";
+import { AgentFixture } from "../support/agent-fixture.ts";
 
 /** Called before and after each system call with which the agent changes or opens something. */
 const system = vi.hoisted(() => ({ watcher: (_name: string, _when: "before" | "after") => {} }));
@@ -80,7 +80,7 @@ async function arrange(depth: number): Promise<{ fixture: AgentFixture; root: st
 }
 
 const workspace = (name: string): Promise<PersistentWorkspace | undefined> =>
-  orNothing((fixture as AgentFixture).client.of(persistentWorkspaces).get({ name, namespace }));
+  ignoreNotFound((fixture as AgentFixture).client.of(persistentWorkspaces).get({ name, namespace }));
 
 /** Lists the path, type, mode and content of everything under a directory, except the doomed workspace. */
 async function contentOf(directory: string, from = directory): Promise<string[]> {

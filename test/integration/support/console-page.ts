@@ -2,10 +2,10 @@ import { Agent, fetch } from "undici";
 import { WebSocket } from "ws";
 import type { LogItem } from "#api/logs/api.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { type Ask, intentHeader, type ServerMessage } from "#console/protocol.ts";
+import { intentHeader, type ServerMessage, type TopicRequest } from "#console/protocol.ts";
 
 /** A topic to follow, without the id that the page assigns. */
-type Topic = Ask extends infer One ? (One extends Ask ? Omit<One, "id"> : never) : never;
+type Topic = TopicRequest extends infer One ? (One extends TopicRequest ? Omit<One, "id"> : never) : never;
 
 /** Simulates a browser that shows the console. */
 export class ConsolePage {

@@ -3,7 +3,7 @@ import { tarGz } from "#runtime/artifacts/testing/archives.ts";
 import { isPip, simulatedInstaller } from "#runtime/testing/simulated-installer.ts";
 import { only } from "#stores/streams.ts";
 import { SimulationClock } from "#test/simulation/clock.ts";
-import type { AgentFixture } from "./agent-world.ts";
+import type { AgentFixture } from "./agent-fixture.ts";
 
 /** Stores a project, lets pip take this long, and returns the fields of a Run that installs the project. */
 export async function simulateInstall(fixture: AgentFixture, durationMs: number) {

@@ -7,7 +7,7 @@ import { runLayout } from "#files/layout.ts";
 import { pods } from "#kube/builtin.ts";
 import { type AttemptEvent, newAttempt } from "#machines/attempt/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { AgentFixture } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 import { timestamp } from "#util/time.ts";
 import { artifact } from "../samples/samples.ts";
 import { arranged, type Fixture, type Scenario } from "./arranged.ts";

@@ -6,7 +6,7 @@ import { timestamp } from "#util/time.ts";
 import { afterDeletion, alone, behind, behindQueue, inCycle, pending, queued } from "../samples/concurrency.ts";
 import { arranged, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { job, step, WorkflowStage } from "./workflow-stage.ts";
+import { job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const message = "text for people";
 const replaced = { ...alone, newer: [pending("later", { cancelInProgress: true })] };
@@ -16,7 +16,7 @@ const inGroup = (cancels: boolean) => ({
 });
 
 /** Creates another run in the group, a second later. */
-async function other(fixture: WorkflowStage, name: string, cancels = false): Promise<void> {
+async function other(fixture: WorkflowFixture, name: string, cancels = false): Promise<void> {
   const { plane } = fixture;
   const later = plane.clock.now() + 1000;
   plane.clock.after(1000, () => {});
@@ -24,7 +24,7 @@ async function other(fixture: WorkflowStage, name: string, cancels = false): Pro
   await plane.create(workflowRuns, { metadata: { name, namespace }, spec: inGroup(cancels) });
 }
 
-async function finishBefore({ plane }: WorkflowStage): Promise<void> {
+async function finishBefore({ plane }: WorkflowFixture): Promise<void> {
   const name = (await plane.find(workflowRuns, "before"))?.status?.jobs?.build?.steps?.[0]?.runName ?? "";
   await plane.client.of(runs).patch({ name, namespace }, { status: { phase: "Cancelled" } }, { subresource: "status" });
 }
@@ -35,7 +35,7 @@ function rejected(
   event: ConcurrencyEvent,
   concurrency: unknown,
   members: ConcurrencyStatus[] = [],
-): Scenario<WorkflowStage, ConcurrencyEvent> {
+): Scenario<WorkflowFixture, ConcurrencyEvent> {
   return {
     name,
     start: queued,
@@ -43,7 +43,7 @@ function rejected(
     events: ({ value }) => (value === "Pending" ? [event] : []),
     async build() {
       const ci = { concurrency: "parent", jobs: { build: job([step("test")], { concurrency }) } };
-      const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, ({ status }) =>
+      const fixture = new WorkflowFixture({ spec: { workflowRef: { name: "ci" } }, workflows: { ci } }, ({ status }) =>
         status?.phase === "Failed" ? "Cancelled" : "Pending",
       );
       await fixture.plane.create(
@@ -62,7 +62,7 @@ function rejected(
 }
 
 /** Two runs whose jobs each need the group of the other run. */
-const deadlocked: Scenario<WorkflowStage, ConcurrencyEvent> = {
+const deadlocked: Scenario<WorkflowFixture, ConcurrencyEvent> = {
   name: "a job that closes a cycle",
   start: queued,
   hasNeighbours: true,
@@ -76,7 +76,7 @@ const deadlocked: Scenario<WorkflowStage, ConcurrencyEvent> = {
       },
     });
     const workflows = { ci: nested("a", "b", "2s"), other: nested("b", "a", "1s") };
-    const fixture = new WorkflowStage({ spec: { workflowRef: { name: "ci" } }, workflows }, ({ status }) =>
+    const fixture = new WorkflowFixture({ spec: { workflowRef: { name: "ci" } }, workflows }, ({ status }) =>
       status?.reason === "ConcurrencyDeadlock" ? "Cancelled" : "Pending",
     );
     await fixture.start();
@@ -88,7 +88,7 @@ const deadlocked: Scenario<WorkflowStage, ConcurrencyEvent> = {
   },
 };
 
-export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>({
+export const concurrencyArrangements = arranged<WorkflowFixture, ConcurrencyEvent>({
   scenarios: [
     {
       name: "a job behind another one of its group",
@@ -102,7 +102,7 @@ export const concurrencyArrangements = arranged<WorkflowStage, ConcurrencyEvent>
       },
       follows: (_, event) => (event === afterDeletion ? { ...afterDeletion } : undefined),
       async build() {
-        const fixture = new WorkflowStage({ spec: inGroup(false) }, ({ status }) =>
+        const fixture = new WorkflowFixture({ spec: inGroup(false) }, ({ status }) =>
           status?.reason === "Superseded" ? "Cancelled" : (status?.concurrency?.[0]?.phase ?? "Pending"),
         );
         await fixture.start();

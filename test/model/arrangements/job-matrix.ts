@@ -2,8 +2,8 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { type JobMatrixEvent, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import { instancesSeen, withFailFast } from "../samples/job-matrix.ts";
 import { arranged, type Scenario } from "./arranged.ts";
-import { arrangeNeeds, jobScenarios } from "./turns.ts";
-import { job, step, WorkflowStage } from "./workflow-stage.ts";
+import { arrangeNeeds, jobScenarios } from "./shared-scenarios.ts";
+import { job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -24,13 +24,13 @@ function scenario(
   spec: WorkflowRunSpec,
   waiting: readonly JobMatrixEvent[],
   started: readonly JobMatrixEvent[] = [running, succeeded, failed, cancelled],
-): Scenario<WorkflowStage, JobMatrixEvent> {
+): Scenario<WorkflowFixture, JobMatrixEvent> {
   return {
     name,
     start: restoreJobMatrix(undefined),
     events: ({ value }) => (value === "Waiting" ? waiting : value === "Running" ? started : []),
     async build() {
-      const fixture = new WorkflowStage({ spec }, ({ status }) => status?.jobs?.[subject]?.phase ?? "Waiting");
+      const fixture = new WorkflowFixture({ spec }, ({ status }) => status?.jobs?.[subject]?.phase ?? "Waiting");
       await fixture.start();
       return fixture;
     },
@@ -40,9 +40,9 @@ function scenario(
 const first = job([step("test")], { outputs: { none: "[]" } });
 const matrix = (values: unknown) => ({ matrix: { n: values }, "fail-fast": false });
 
-export const jobMatrixArrangements = arranged<WorkflowStage, JobMatrixEvent>({
+export const jobMatrixArrangements = arranged<WorkflowFixture, JobMatrixEvent>({
   scenarios: [
-    ...jobScenarios(WorkflowStage, restoreJobMatrix, job([step("test")], { strategy: matrix([1, 2]) })).needs,
+    ...jobScenarios(WorkflowFixture, restoreJobMatrix, job([step("test")], { strategy: matrix([1, 2]) })).needs,
     scenario(
       "a job with a matrix by itself",
       { jobs: { build: job([step("test")], { strategy: matrix([1, 2]) }) }, timeout },

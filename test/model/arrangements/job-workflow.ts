@@ -7,8 +7,8 @@ import { type JobWorkflowEvent, type JobWorkflowSnapshot, restoreJobWorkflow } f
 import { timestamp } from "#util/time.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeNeeds, arrangeQueue, jobScenarios } from "./turns.ts";
-import { job, step, WorkflowStage } from "./workflow-stage.ts";
+import { arrangeNeeds, arrangeQueue, jobScenarios } from "./shared-scenarios.ts";
+import { job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -56,7 +56,7 @@ interface ScenarioOptions {
 }
 
 /** A fixture that tracks the child WorkflowRun, whose job `inner` has one step, `test`. */
-class CallFixture extends WorkflowStage {
+class CallFixture extends WorkflowFixture {
   async childName(): Promise<string> {
     await this.until(async () => {
       const name = (await this.job(subject)).workflowRunName;
@@ -180,7 +180,7 @@ export const jobWorkflowArrangements = arranged<CallFixture, JobWorkflowEvent>({
       await fixture.exists();
       await fixture.setInner({ phase: "Failed", reason: "ExitNonZero", message });
       await fixture.until(async () => (await fixture.subject()).status?.phase === "Failed");
-      await fixture.ask("Retry");
+      await fixture.requestAction("Retry");
     },
     CHILD_SEEN: noAction, // after a while
     CHILD_SUCCEEDED: (fixture) => fixture.setInner({ phase: "Succeeded" }),

@@ -5,8 +5,8 @@ import { type JobEvent, restoreJob } from "#machines/job/machine.ts";
 import { archiveOf } from "../samples/samples.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenarios, suspensionEvents } from "./turns.ts";
-import { artifact, job, step, WorkflowStage } from "./workflow-stage.ts";
+import { arrangeNeeds, arrangeQueue, arrangeSuspension, jobScenarios, suspensionEvents } from "./shared-scenarios.ts";
+import { artifact, job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -106,7 +106,7 @@ interface ScenarioOptions {
   readonly follows?: (snapshot: AnyMachineSnapshot, event: JobEvent) => JobEvent | undefined;
 }
 
-function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, JobEvent> {
+function scenario(settings: ScenarioOptions): Scenario<WorkflowFixture, JobEvent> {
   const { name, spec, hasRuntime = true, namesExhausted, hasNeighbours } = settings;
   return {
     name,
@@ -115,9 +115,9 @@ function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, JobEvent> 
     events: settings.events,
     follows: settings.follows ?? follows,
     async build() {
-      const stateOf: ConstructorParameters<typeof WorkflowStage>[1] = ({ status }) =>
+      const stateOf: ConstructorParameters<typeof WorkflowFixture>[1] = ({ status }) =>
         status?.jobs?.[subject]?.phase ?? "Waiting";
-      const fixture = new WorkflowStage({ spec, hasRuntime }, stateOf);
+      const fixture = new WorkflowFixture({ spec, hasRuntime }, stateOf);
       await fixture.start();
       if (namesExhausted !== undefined) {
         await fixture.exists();
@@ -204,13 +204,13 @@ function followsTwice(snapshot: AnyMachineSnapshot, event: JobEvent): JobEvent |
   return isEnd ? { ...next, retry } : next;
 }
 
-const continued: Scenario<WorkflowStage, JobEvent> = {
+const continued: Scenario<WorkflowFixture, JobEvent> = {
   name: "a job that a Retry continues from its failed step",
   start: restoreJob({ phase: "Waiting", attempt: 2, steps: stepsAt(["Succeeded", "Waiting"]) }),
   events: ({ value }) => (value === "Waiting" ? [ready] : []),
   follows: (_, { type }) => (type === "INPUTS_RESOLVED" ? start : undefined),
   async build() {
-    const fixture = new WorkflowStage({ spec: alone }, ({ status }) => status?.jobs?.[subject]?.phase);
+    const fixture = new WorkflowFixture({ spec: alone }, ({ status }) => status?.jobs?.[subject]?.phase);
     await fixture.start();
     await fixture.exists();
     await fixture.setWorkspace(subject, { phase: "Bound", boundPod: "p", boundPodUID: "u" });
@@ -218,7 +218,10 @@ const continued: Scenario<WorkflowStage, JobEvent> = {
     await fixture.fail(subject, "package");
     await fixture.until(async () => (await fixture.state()) === "Failed");
     // The Suspend keeps the job in Waiting until its path begins.
-    await Promise.all([fixture.ask("Retry", { retry: { fromFailedStep: true } }), fixture.ask("Suspend")]);
+    await Promise.all([
+      fixture.requestAction("Retry", { retry: { fromFailedStep: true } }),
+      fixture.requestAction("Suspend"),
+    ]);
     await fixture.until(async () => (await fixture.subject()).status?.phase === "Suspended");
     return fixture;
   },
@@ -256,9 +259,9 @@ const behindOtherWork: ScenarioOptions = {
   },
 };
 
-const shared = jobScenarios(WorkflowStage, restoreJob, build);
+const shared = jobScenarios(WorkflowFixture, restoreJob, build);
 
-export const jobArrangements = arranged<WorkflowStage, JobEvent>({
+export const jobArrangements = arranged<WorkflowFixture, JobEvent>({
   scenarios: [
     ...shared.needs,
     ...shared.queue(),
@@ -435,7 +438,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
     STEPS_FINISHED: noAction,
     async INPUTS_RESOLVED(fixture) {
       await fixture.exists();
-      if ((await fixture.subject()).status?.suspended) await fixture.ask("Resume");
+      if ((await fixture.subject()).status?.suspended) await fixture.requestAction("Resume");
       if (hasFirst(fixture) && fixture.options.spec.parallelism === undefined) {
         await fixture.succeed("first", "test", { artifactRefs: [artifact("dist")] });
       }
@@ -448,7 +451,7 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
       if (fixture.options.spec.parallelism !== undefined) await fixture.succeed("first", "test");
     },
     async STEPS(fixture, event) {
-      if (event === resumed) return fixture.ask("Resume");
+      if (event === resumed) return fixture.requestAction("Resume");
       if (fixture.options.spec.jobs?.build?.steps?.[0]?.suspend !== undefined) return; // follows automatically
       switch (event.steps.map(({ phase }) => phase).join(" ")) {
         case "Succeeded Running":
@@ -509,4 +512,4 @@ export const jobArrangements = arranged<WorkflowStage, JobEvent>({
   },
 });
 
-const hasFirst = ({ options }: WorkflowStage): boolean => options.spec.jobs?.first !== undefined;
+const hasFirst = ({ options }: WorkflowFixture): boolean => options.spec.jobs?.first !== undefined;

@@ -10,7 +10,7 @@ import { isNotFound } from "#kube/transport.ts";
 import { type RunEvent, restoreRun } from "#machines/run/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { silentLogger } from "#system/silent-logger.ts";
-import { AgentFixture } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 import { simulateInstall } from "#test/integration/support/simulated-install.ts";
 import { itemWorker } from "#test/simulation/item-worker.ts";
 import { chunk } from "../samples/run.ts";

@@ -1,6 +1,6 @@
 import { encodeMessage } from "#api/sessions/api.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
-import type { AgentFixture } from "#test/integration/support/agent-world.ts";
+import type { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 
 /** Sends a command to a Run's session from a client that then disconnects. */
 export function beginCommand({ agent }: AgentFixture, runUid: string): Service {

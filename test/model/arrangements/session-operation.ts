@@ -1,7 +1,7 @@
 import type { SessionOperation } from "#api/sessions/api.ts";
 import { newSessionOperation, type SessionOperationEvent } from "#machines/session-operation/machine.ts";
 import { InvalidExecuteRequestError } from "#runtime/executor-client.ts";
-import { commandOf, SessionStage } from "#runtime/testing/session-stage.ts";
+import { commandOf, SessionFixture } from "#runtime/testing/session-fixture.ts";
 import { arranged, type Fixture, type Scenario } from "./arranged.ts";
 import { Gates } from "./gates.ts";
 import { until } from "./until.ts";
@@ -13,7 +13,7 @@ const program = { durationMs: 10_000 };
 
 /** A session with one client. The executor's calls wait at gates, so that the operation can stay in every state. */
 class OperationFixture implements Fixture {
-  readonly pod = new SessionStage();
+  readonly pod = new SessionFixture();
   readonly gates = new Gates();
   readonly request: SessionOperation;
   session = this.pod.create();

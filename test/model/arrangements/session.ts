@@ -2,7 +2,7 @@ import type { RunEndpoint } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { newSession, type SessionEvent } from "#machines/session/machine.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
-import { AgentFixture } from "#test/integration/support/agent-world.ts";
+import { AgentFixture } from "#test/integration/support/agent-fixture.ts";
 import { artifact } from "../samples/samples.ts";
 import { arranged, type Fixture, noAction } from "./arranged.ts";
 import { Gates } from "./gates.ts";

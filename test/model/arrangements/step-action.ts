@@ -5,8 +5,14 @@ import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { restoreStepAction, type StepActionEvent, type StepActionSnapshot } from "#machines/step-action/machine.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
-import { arrangeSuspension, arrangeTurn, lateCleanupScenario, stepScenarios, suspensionEvents } from "./turns.ts";
-import { step, WorkflowStage } from "./workflow-stage.ts";
+import {
+  arrangeSuspension,
+  arrangeTurn,
+  lateCleanupScenario,
+  stepScenarios,
+  suspensionEvents,
+} from "./shared-scenarios.ts";
+import { step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -70,7 +76,7 @@ interface ScenarioOptions {
   readonly follows?: (snapshot: AnyMachineSnapshot, event: StepActionEvent) => StepActionEvent | undefined;
 }
 
-function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, StepActionEvent> {
+function scenario(settings: ScenarioOptions): Scenario<WorkflowFixture, StepActionEvent> {
   const action: ActionSpec = { steps: [step("test"), step("package")], ...settings.action };
   const use = { name: subject, uses: "build", ...settings.step };
   const spec: WorkflowRunSpec = { jobs: { build: { "runs-on": "bash", steps: [use] } }, ...settings.run };
@@ -85,7 +91,7 @@ function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, StepAction
         actions: { build: action },
         ...(settings.hasRuntime === false && { hasRuntime: false }),
       };
-      const fixture = new WorkflowStage(options, ({ status }) => {
+      const fixture = new WorkflowFixture(options, ({ status }) => {
         const found = status?.jobs?.build?.steps?.find(({ name }) => name === subject);
         return found?.phase ?? "Waiting";
       });
@@ -95,10 +101,10 @@ function scenario(settings: ScenarioOptions): Scenario<WorkflowStage, StepAction
   };
 }
 
-export const stepActionArrangements = arranged<WorkflowStage, StepActionEvent>({
+export const stepActionArrangements = arranged<WorkflowFixture, StepActionEvent>({
   scenarios: [
-    ...stepScenarios(WorkflowStage, restoreStepAction, { uses: "build" }),
-    lateCleanupScenario(WorkflowStage, restoreStepAction, { uses: "build" }),
+    ...stepScenarios(WorkflowFixture, restoreStepAction, { uses: "build" }),
+    lateCleanupScenario(WorkflowFixture, restoreStepAction, { uses: "build" }),
     scenario({ name: "a step that uses an Action" }),
     scenario({
       name: "a step with an output that has no value",

@@ -2,8 +2,8 @@ import type { StepSpec } from "#api/kinds/job.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { restoreStepGate, type StepGateEvent } from "#machines/step-gate/machine.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
-import { arrangeTurn, stepScenarios } from "./turns.ts";
-import { job, step, WorkflowStage } from "./workflow-stage.ts";
+import { arrangeTurn, stepScenarios } from "./shared-scenarios.ts";
+import { job, step, WorkflowFixture } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -16,14 +16,14 @@ function scenario(
   name: string,
   gate: Partial<StepSpec>,
   events: Readonly<Record<string, readonly StepGateEvent[]>>,
-): Scenario<WorkflowStage, StepGateEvent> {
+): Scenario<WorkflowFixture, StepGateEvent> {
   return {
     name,
     start: restoreStepGate(newStep("test")),
     events: ({ value }) => events[String(value)] ?? [],
     async build() {
       const build = job([{ name: "test", suspend: {}, ...gate }, step("package")]);
-      const fixture = new WorkflowStage({ spec: { jobs: { build }, timeout: "1m" } }, ({ status }) => {
+      const fixture = new WorkflowFixture({ spec: { jobs: { build }, timeout: "1m" } }, ({ status }) => {
         return status?.jobs?.build?.steps?.[0]?.phase ?? "Waiting";
       });
       await fixture.start();
@@ -32,9 +32,9 @@ function scenario(
   };
 }
 
-export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
+export const stepGateArrangements = arranged<WorkflowFixture, StepGateEvent>({
   scenarios: [
-    ...stepScenarios(WorkflowStage, restoreStepGate, { suspend: {} }),
+    ...stepScenarios(WorkflowFixture, restoreStepGate, { suspend: {} }),
     scenario(
       "a gate",
       { suspend: { outputs: { ok: { default: "yes" } } } },
@@ -80,10 +80,10 @@ export const stepGateArrangements = arranged<WorkflowStage, StepGateEvent>({
     JOB_RETRIED: (fixture) => fixture.fail("build", "first"),
     TURN_SEEN: arrangeTurn,
     DEADLINE_PASSED: noAction,
-    FAIL: (fixture) => fixture.ask("Stop", { stop: { nodeFieldSelector: "name=build/test" } }),
+    FAIL: (fixture) => fixture.requestAction("Stop", { stop: { nodeFieldSelector: "name=build/test" } }),
     DUE: (fixture) => fixture.exists(),
     CANNOT_START: (fixture) => fixture.exists(),
-    RESUME: (fixture) => fixture.ask("Resume"),
+    RESUME: (fixture) => fixture.requestAction("Resume"),
     CANCEL: noAction,
   },
 });

@@ -5,8 +5,8 @@ import { newStep, restoreStep, type StepEvent } from "#machines/step/machine.ts"
 import { resultOutput } from "#workflows/runner-protocol.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { arrangeTurn, lateCleanupScenario, stepScenarios } from "./turns.ts";
-import { job, step, type WorkflowFixtureOptions, WorkflowStage } from "./workflow-stage.ts";
+import { arrangeTurn, lateCleanupScenario, stepScenarios } from "./shared-scenarios.ts";
+import { job, step, WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -58,7 +58,7 @@ interface ScenarioOptions extends WorkflowFixtureOptions {
   readonly follows?: (snapshot: AnyMachineSnapshot, event: StepEvent) => StepEvent | undefined;
 }
 
-class StepFixture extends WorkflowStage {
+class StepFixture extends WorkflowFixture {
   subjectStep = "subject";
 
   /** Name of the child Run of the subject, once it exists. */

@@ -13,7 +13,7 @@ import { timestamp } from "#util/time.ts";
 import { ownerReferences } from "../situations/action-requests.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
-import { job, step, type WorkflowFixtureOptions, WorkflowStage } from "./workflow-stage.ts";
+import { job, step, WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
 
 const now = 1_751_803_200_000;
 const message = "text for people";
@@ -176,15 +176,15 @@ function scenario(
   name: string,
   first: readonly WorkflowRunEvent[],
   options: WorkflowFixtureOptions,
-  change: Partial<Scenario<WorkflowStage, WorkflowRunEvent>> = {},
-): Scenario<WorkflowStage, WorkflowRunEvent> {
+  change: Partial<Scenario<WorkflowFixture, WorkflowRunEvent>> = {},
+): Scenario<WorkflowFixture, WorkflowRunEvent> {
   return {
     name,
     start: restoreWorkflowRun(undefined),
     events: (snapshot) => events(first, snapshot),
     follows,
     async build() {
-      const fixture = new WorkflowStage(options, ({ status }) => status?.phase ?? "Pending");
+      const fixture = new WorkflowFixture(options, ({ status }) => status?.phase ?? "Pending");
       await fixture.start();
       return fixture;
     },
@@ -204,14 +204,17 @@ const parentTerminated: WorkflowRunEvent = {
 const superseded: WorkflowRunEvent = { type: "SUPERSEDED", message, now };
 
 /** A nested run that is interrupted in the given status. The snapshot cannot be read, so the jobs of both runs stay as they are. */
-function nested(status: WorkflowRunStatus, ...offered: WorkflowRunEvent[]): Scenario<WorkflowStage, WorkflowRunEvent> {
+function nested(
+  status: WorkflowRunStatus,
+  ...offered: WorkflowRunEvent[]
+): Scenario<WorkflowFixture, WorkflowRunEvent> {
   const begin = restoreWorkflowRun(status);
   return {
     name: `a nested run with ${status.jobs?.build?.phase ?? "no"} jobs`,
     start: begin,
     events: (snapshot) => (snapshot === begin ? offered : []),
     async build() {
-      const fixture = new WorkflowStage(
+      const fixture = new WorkflowFixture(
         {
           spec: referring,
           loses: ({ verb, resource }) => verb === "get" && resource.startsWith("controllerrevisions"),
@@ -242,11 +245,11 @@ const running = (phase: JobStatus["phase"]): WorkflowRunStatus => ({
 const suspended = (phase: JobStatus["phase"]): WorkflowRunStatus =>
   workflowRunStatus(send(workflowRunMachine, restoreWorkflowRun(running(phase)), suspend).snapshot);
 
-async function patchStatus({ plane }: WorkflowStage, name: string, status: object): Promise<void> {
+async function patchStatus({ plane }: WorkflowFixture, name: string, status: object): Promise<void> {
   await plane.client.of(workflowRuns).patch({ name, namespace }, { status }, { subresource: "status" });
 }
 
-export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>({
+export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEvent>({
   scenarios: [
     scenario("jobs of its own", [start], { spec: inline }),
     scenario("a Workflow that is referred to", [freeze, invalid("WorkflowNotFound")], { spec: referring }),
@@ -382,19 +385,19 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
     INVALID: (fixture) => fixture.exists(),
     async STOP(fixture) {
       await fixture.exists();
-      await fixture.ask("Stop");
+      await fixture.requestAction("Stop");
     },
     async TERMINATE(fixture) {
       await fixture.exists();
-      await fixture.ask("Terminate");
+      await fixture.requestAction("Terminate");
     },
     async SUSPEND(fixture) {
       await fixture.exists();
-      await fixture.ask("Suspend");
+      await fixture.requestAction("Suspend");
     },
     async RESUME(fixture) {
       await fixture.exists();
-      await fixture.ask("Resume");
+      await fixture.requestAction("Resume");
     },
     async SPEC_SUSPEND(fixture) {
       await fixture.exists();
@@ -403,7 +406,8 @@ export const workflowRunArrangements = arranged<WorkflowStage, WorkflowRunEvent>
     async SPEC_RESUME(fixture) {
       await fixture.setSuspend(false);
     },
-    RETRY: (fixture) => fixture.ask("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
+    RETRY: (fixture) =>
+      fixture.requestAction("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
     RECORD_ACTIONS: noAction,
     FORGET_ACTIONS: noAction,
     async JOBS(fixture, event) {

@@ -2,12 +2,12 @@ import type { Run } from "#api/kinds/run.ts";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
+import type { SimulatedCluster } from "#test/simulation/cluster.ts";
 import { resultRules } from "#test/simulation/guarantees/results.ts";
 import { actionRules } from "#test/simulation/rules/actions.ts";
 import { phaseRules } from "#test/simulation/rules/phases.ts";
 import type { Report } from "#test/simulation/rules/rule.ts";
 import { workflowRules } from "#test/simulation/rules/workflows.ts";
-import type { SimulatedCluster } from "#test/simulation/world.ts";
 import {
   all,
   applyWrite,

@@ -3,7 +3,7 @@ import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { retryOf } from "#api/runs/spec.ts";
 import { agentVersions } from "#api/runtimes/agent-version.ts";
-import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
+import { type ObservedState, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { nextEvent } from "#machines/lib/observe.ts";
@@ -45,7 +45,7 @@ export function reconcileWorkspace(
   const pod = isPodLost ? replacement : (departingPods[podStateOf(workspace) ?? ""] ?? original);
   // The ID of a save contains the resourceVersion, which every report of the agent changes.
   const resourceVersion = hash8(workspace.metadata.annotations?.[annotations.transferReport] ?? "");
-  const observed: Seen = {
+  const observed: ObservedState = {
     workspace: { ...workspace, metadata: { ...workspace.metadata, resourceVersion } },
     runtimeExists: true,
     candidates: [pod],

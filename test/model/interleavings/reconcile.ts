@@ -38,7 +38,7 @@ const apiError = (code: number, reason: string): StatusError =>
 const wiring: EffectsOptions = {
   workspaceTtlSeconds: 60,
   freeze: async () => {},
-  onRefused: ignore,
+  onRejected: ignore,
   waitingActions: () => [],
   requeue: ignore,
 };
@@ -117,7 +117,7 @@ export async function reconcile(
     children: new Map(),
     waitingBelow: () => [],
     runtimeOf: () => runtime,
-    refused: new Map(),
+    rejections: new Map(),
     firstSeenTimes: new Map(),
   };
   const pass = step(observed, now);

@@ -1,6 +1,6 @@
 import { jsonEqual } from "#util/json.ts";
 import { always, claims, common, field, has, type Oracle } from "./oracle.ts";
-import { deciding, resettable, stepDecisions } from "./turns.ts";
+import { deciding, resettable, stepDecisions } from "./shared-decisions.ts";
 
 const terminal = ["Succeeded", "Failed", "Cancelled", "Skipped"];
 

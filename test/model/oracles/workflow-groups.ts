@@ -23,7 +23,7 @@ import {
   stepDecisions,
   stepsFinished,
   suspensionSeen,
-} from "./turns.ts";
+} from "./shared-decisions.ts";
 
 const ends = ["Succeeded", "Failed", "Cancelled", "Skipped"];
 const hasEnded = (member: Status) => ends.includes(member.phase);

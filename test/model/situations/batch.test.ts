@@ -5,7 +5,7 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type Accounted, account } from "#controllers/batch/account.ts";
 import { batchObservers } from "#controllers/batch/observe.ts";
-import type { Seen } from "#controllers/batch/seen.ts";
+import type { ObservedState } from "#controllers/batch/observed-state.ts";
 import { type BatchEvent, batchMachine } from "#machines/batch/machine.ts";
 import { span } from "#util/index-set.ts";
 import { at } from "../samples/samples.ts";
@@ -43,7 +43,7 @@ const chunkFailed = (failure: object, backoffLimit = 6): BatchEvent[] => [
   },
 ];
 
-interface Overrides extends Partial<Seen> {
+interface Overrides extends Partial<ObservedState> {
   readonly spec?: Partial<BatchSpec>;
   readonly ledger?: Partial<Ledger>;
   readonly run?: RunStatus;
@@ -53,10 +53,10 @@ interface Overrides extends Partial<Seen> {
 function situation(
   { spec, ledger, run = { phase: "Running" }, ...rest }: Overrides,
   ...reports: BatchEvent[]
-): Situation<typeof batchMachine, Seen & Accounted & { now: number }> {
+): Situation<typeof batchMachine, ObservedState & Accounted & { now: number }> {
   const batch = object("Batch", "squares", { runtime: "bash", completions: 3, ...spec });
   const runs = new Map<number, Run>([[0, { ...object("Run", "chunk", { runtime: "bash" }), status: run }]]);
-  const observed: Seen = { batch, runtime, runs, absent: new Map(), ...rest };
+  const observed: ObservedState = { batch, runtime, runs, absent: new Map(), ...rest };
   const before = { ...readLedger(undefined, 0), chunks: [{ number: 0, indexes: span(0, 3) }], ...ledger };
   return () => ({
     observed: { ...observed, ...account(observed, before, now), now },

@@ -3,8 +3,8 @@ import type { Run, RunStatus } from "#api/kinds/run.ts";
 import { functionFinalizer, labels } from "#api/labels.ts";
 import { revisionName } from "#api/names.ts";
 import { functionObservers } from "#controllers/function/observe.ts";
+import type { ObservedState } from "#controllers/function/observed-state.ts";
 import { replicaOf } from "#controllers/function/replicas.ts";
-import type { Seen } from "#controllers/function/seen.ts";
 import { functionMachine } from "#machines/function/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { at } from "../samples/samples.ts";
@@ -27,7 +27,7 @@ const run = (hash: string, index: number, phase?: RunStatus["phase"], spec = {})
 function situation(
   overrides: { hash?: string; source?: object; meta?: object; runs?: Run[] },
   expected: { upload?: string; ready?: number[]; oldServing?: number; deleted?: true; unfinished?: number } = {},
-): Situation<typeof functionMachine, Seen & { now: number }> {
+): Situation<typeof functionMachine, ObservedState & { now: number }> {
   const { hash = "a", source, meta, runs = [] } = overrides;
   const { ready = [], oldServing = 0, deleted, unfinished, ...template } = expected;
   const spec = { template: { spec: { runtime: "bash", ...(source && { source }) } } };

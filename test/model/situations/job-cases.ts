@@ -4,7 +4,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { ConcurrencyStatus, JobStatus } from "#api/kinds/workflow-run.ts";
 import type { CommonJobEvent, QueueEvent, Slots } from "#machines/job/start.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { leavingOut } from "../arrangements/turns.ts";
+import { leavingOut } from "../arrangements/shared-scenarios.ts";
 import {
   type Case,
   compiled,

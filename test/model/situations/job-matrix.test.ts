@@ -2,7 +2,7 @@ import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import { jobMatrixObservers } from "#controllers/workflow-run/job/observe-matrix.ts";
 import { type JobMatrixEvent, jobMatrixMachine } from "#machines/job-matrix/machine.ts";
-import { job, step } from "../arrangements/workflow-stage.ts";
+import { job, step } from "../arrangements/workflow-fixture.ts";
 import { satisfied, sentByRetry, waitingCases } from "./job-cases.ts";
 import {
   type Case,

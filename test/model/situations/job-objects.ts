@@ -9,15 +9,15 @@ import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
 import { freeBytes } from "#controllers/workflow-run/status/budget.ts";
 import { reconcileTime } from "#kube/reconcile-time.ts";
-import { seenOf } from "#test/support/large-workflows.ts";
+import { observedStateOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { finish } from "#util/work.ts";
 import { childWorkspaceName } from "#workflows/child-workspace.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { planOf } from "#workflows/matrix.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
-import { calledWorkflows } from "../arrangements/turns.ts";
-import { job, step } from "../arrangements/workflow-stage.ts";
+import { calledWorkflows } from "../arrangements/shared-scenarios.ts";
+import { job, step } from "../arrangements/workflow-fixture.ts";
 
 export const now = 1_751_803_201_000;
 export const owner = { metadata: { name: "ci", namespace: "default", uid: "uid" }, spec: {} };
@@ -99,7 +99,7 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
             ],
           ],
     ),
-    refused: new Map(workspace === "refused" ? [[name, "no quota"]] : []),
+    rejections: new Map(workspace === "refused" ? [[name, "no quota"]] : []),
     ...objects.observed,
   };
   const subject = plan.ok && planOf(plan.plan, id);
@@ -115,7 +115,7 @@ export function jobContextOf(status: JobStatus, objects: Objects): JobContext {
   };
 }
 
-const empty = seenOf(owner);
+const empty = observedStateOf(owner);
 
 /** Objects, and the events that the observers must report for them. */
 export type Case<Input, Event> = readonly [Input, ...(Event | false)[]];

@@ -92,7 +92,7 @@ testObservers("job-workflow", {
       "the child is missing": [{ plan }, missing],
       "the run is ending": [{ plan, ...terminatedRun }, missing, cancel],
       "the child is rejected": ({ workflowRunName = "" }) => [
-        { plan, observed: { refused: new Map([[workflowRunName, "no quota"]]) } },
+        { plan, observed: { rejections: new Map([[workflowRunName, "no quota"]]) } },
         missing,
         { type: "CHILD_REFUSED", message: "no quota", now },
       ],

@@ -8,7 +8,7 @@ import { jobObservers } from "#controllers/workflow-run/job/observe-steps.ts";
 import { cancelFacts } from "#controllers/workflow-run/job/observe-stop.ts";
 import { type JobEvent, jobMachine } from "#machines/job/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { artifact, job, step } from "../arrangements/workflow-stage.ts";
+import { artifact, job, step } from "../arrangements/workflow-fixture.ts";
 import { archiveOf } from "../samples/samples.ts";
 import {
   cancel,

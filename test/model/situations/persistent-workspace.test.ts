@@ -7,8 +7,8 @@ import type {
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import type { RetryReport, TransferReport } from "#api/workspaces/save.ts";
-import type { SeenPod } from "#controllers/persistent-workspace/dedicated-pod.ts";
-import { type Seen, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
+import type { ObservedPod } from "#controllers/persistent-workspace/dedicated-pod.ts";
+import { type ObservedState, workspaceObservers } from "#controllers/persistent-workspace/observe.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus, Pod } from "#kube/builtin.ts";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
@@ -30,10 +30,10 @@ const pod = (meta: Partial<ObjectMeta> = {}, phase: "Running" | "Pending" | "Fai
   status: { phase, conditions: [{ type: "Ready", status: phase === "Running" ? "True" : "False" }] },
 });
 
-type Case = Situation<typeof persistentWorkspaceMachine, Seen & ReconcileTime>;
+type Case = Situation<typeof persistentWorkspaceMachine, ObservedState & ReconcileTime>;
 type Status = Parameters<Case>[0];
 type Expected = { readonly [Type in Event["type"]]?: Omit<Extract<Event, { type: Type }>, "type"> | false };
-interface Overrides extends Partial<Seen> {
+interface Overrides extends Partial<ObservedState> {
   readonly meta?: Partial<ObjectMeta>;
   readonly spec?: Partial<PersistentWorkspaceSpec>;
 }
@@ -126,13 +126,13 @@ const eviction = { evictionRequest: "disk is full", meta: { annotations: { [anno
 const evicted = { message: "disk is full", activeRuns: 0, now };
 
 const runtime = makeRuntime();
-const withService = (image: string, ageMs = 2000): SeenPod["workspace"] => ({
+const withService = (image: string, ageMs = 2000): ObservedPod["workspace"] => ({
   metadata: { name: "w", uid: "w-uid", creationTimestamp: ago(ageMs) },
   spec: { runtime: "bash", mode: "DedicatedPod", pod: { services: [{ name: "db", image }] } },
 });
 
 /** By default, the workspace has the service `db`, and its ReplicaSet has no Pod yet. */
-function dedicated(objects: Partial<SeenPod>, expected: Expected, ...problems: PodProblem[]): Case {
+function dedicated(objects: Partial<ObservedPod>, expected: Expected, ...problems: PodProblem[]): Case {
   const defaults = {
     workspace: withService("redis"),
     runtime: { ...runtime, spec: { ...runtime.spec, isolatedPods: { allowedImages: ["redis"], max: 3 } } },
@@ -146,7 +146,8 @@ function dedicated(objects: Partial<SeenPod>, expected: Expected, ...problems: P
   );
 }
 
-const blocked = (objects: Partial<SeenPod>, problem: PodProblem) => dedicated(objects, waits(problem.message), problem);
+const blocked = (objects: Partial<ObservedPod>, problem: PodProblem) =>
+  dedicated(objects, waits(problem.message), problem);
 const starting = waits("the isolated Pod is starting");
 const runningFor = (ms: number) => ({ running: { startedAt: ago(ms) } });
 const exit = { terminated: { exitCode: 3, message: "no password\n" } };
@@ -160,7 +161,7 @@ const unhealthy = {
 } as const;
 
 /** The agent's container is never ready, which the observers must ignore. */
-function container(status: Partial<ContainerStatus>, ageMs = 0): Partial<SeenPod> {
+function container(status: Partial<ContainerStatus>, ageMs = 0): Partial<ObservedPod> {
   const unready = { image: "redis", ready: false, restartCount: 0 };
   const conditions = [{ type: "Initialized", status: "True" as const, lastTransitionTime: ago(ageMs) }];
   const containerStatuses = [
@@ -238,7 +239,7 @@ testObservers("persistent-workspace", {
       { kind: "NotAllowedByRuntime", message: expect.stringContaining("mysql") },
     ),
     "its ReplicaSet is rejected": blocked(
-      { set: undefined, refusal: "denied" },
+      { set: undefined, replicaSetRejection: "denied" },
       { kind: "ReplicaSetRejected", response: "denied", message: "Kubernetes rejected the isolated Pod: denied" },
     ),
     "its Pod with a service is rejected": podRejected(true),

@@ -1,6 +1,6 @@
 import type { Run, RunSpec } from "#api/kinds/run.ts";
-import { recoveryObservers, type Seen } from "#controllers/run-recovery/observe.ts";
-import { type Seen as Decision, type Intent, schedulerObservers } from "#controllers/scheduler/observe.ts";
+import { type ObservedState, recoveryObservers } from "#controllers/run-recovery/observe.ts";
+import { type ObservedState as Decision, type Intent, schedulerObservers } from "#controllers/scheduler/observe.ts";
 import type { Pod } from "#kube/builtin.ts";
 import { type ReconcileTime, reconcileTime } from "#kube/reconcile-time.ts";
 import { outcomeEvent } from "#machines/attempt/outcome.ts";
@@ -85,14 +85,14 @@ const scheduling: Record<string, Scheduling> = {
   "an earlier assignment was not claimed": firstAttempt(decided(runOf(), { kind: "takeBack", epoch: 0 })),
 };
 
-type Recovery = Situation<typeof runMachine, Seen & ReconcileTime>;
+type Recovery = Situation<typeof runMachine, ObservedState & ReconcileTime>;
 const pod = (status: Pod["status"] = {}, meta = {}): Pod => ({
   metadata: { name: "pod-a", uid: "uid-a", ...meta },
   spec: { containers: [] },
   status,
 });
 const found =
-  ({ spec, ...observedPod }: Partial<Seen> & { spec?: Partial<RunSpec> }, ...reports: RunEvent[]): Recovery =>
+  ({ spec, ...observedPod }: Partial<ObservedState> & { spec?: Partial<RunSpec> }, ...reports: RunEvent[]): Recovery =>
   ({ completionTime }) => {
     const run = runOf({ paused: true, ...spec });
     const observed = {

@@ -4,7 +4,7 @@ import { findStep, type StepContext } from "#controllers/workflow-run/step/conte
 import type { StepStartEvent } from "#machines/step/start.ts";
 import { timestamp } from "#util/time.ts";
 import type { StepPlan } from "#workflows/plan.ts";
-import { job, step } from "../arrangements/workflow-stage.ts";
+import { job, step } from "../arrangements/workflow-fixture.ts";
 import {
   type Case,
   containing,

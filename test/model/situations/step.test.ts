@@ -6,7 +6,7 @@ import { type StepEvent, stepMachine } from "#machines/step/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { childRunNameOf } from "#workflows/child-run.ts";
 import { resultOutput } from "#workflows/runner-protocol.ts";
-import { artifact, job } from "../arrangements/workflow-stage.ts";
+import { artifact, job } from "../arrangements/workflow-fixture.ts";
 import { type Case, compiled, containing, inPhases, invalid, now, ownedRun, owner, podLost } from "./job-objects.ts";
 import { observerSituations, testObservers } from "./situations.ts";
 import {
@@ -92,7 +92,7 @@ testObservers("step", {
         status.startTime === undefined && lost,
       ],
       "the Run is rejected": ({ runName = "" }) => [
-        { plan, observed: { refused: new Map([[runName, "no quota"]]) } },
+        { plan, observed: { rejections: new Map([[runName, "no quota"]]) } },
         missing,
         { type: "CHILD_REFUSED", message: "no quota", now },
       ],

@@ -147,8 +147,8 @@ testObservers("workflow-action", {
     ARCHIVE_UNAVAILABLE: "the workflow-restore controller, after a request",
     RUN_RECREATED: "the same",
     RUN_REFUSED: "the same",
-    APPLY: "answer.ts, from the recorded result",
-    REFUSE: "answer.ts, from the recorded result",
+    APPLY: "result-writer.ts, from the recorded result",
+    REFUSE: "result-writer.ts, from the recorded result",
   },
 });
 

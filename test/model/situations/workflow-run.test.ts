@@ -13,7 +13,7 @@ import {
 import { reconcileTime } from "#kube/reconcile-time.ts";
 import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
-import { seenOf } from "#test/support/large-workflows.ts";
+import { observedStateOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 import { at } from "../samples/samples.ts";
@@ -37,7 +37,7 @@ const runWith = (spec: WorkflowRunSpec) => ({
   spec,
 });
 const plain: RunContext = {
-  ...seenOf(runWith({})),
+  ...observedStateOf(runWith({})),
   source: graph(),
   ...reconcileTime(now),
 };

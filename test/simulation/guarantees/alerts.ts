@@ -6,9 +6,9 @@ import { labels } from "#api/labels.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { workflowMetrics } from "#controllers/workflow-metrics.ts";
+import { maxSkewMs, resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
 import { entriesOf } from "../workloads/schedules.ts";
-import { maxSkewMs, resourceOf, type SimulatedCluster } from "../world.ts";
 
 /** The highest value of each gauge that raises no alert, according to charts/kruntimes/monitoring/alerts.yaml. */
 const thresholds = new Map([

@@ -5,8 +5,8 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { holdsRuns } from "#api/workspaces/save.ts";
 import type { Change } from "#apiserver/index.ts";
 import { parseTime } from "#util/time.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
 import { conditionValue } from "./conditions.ts";
 import { timeoutMsOf, toleranceMs } from "./timeouts.ts";
 import {

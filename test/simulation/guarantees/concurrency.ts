@@ -4,8 +4,8 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { batches, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { PodFacts, Rule } from "../rules/rule.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { isInProgress, onRunUpdate, ownerOf } from "./views.ts";
 
 interface Member {

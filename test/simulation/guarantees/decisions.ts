@@ -2,8 +2,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { allStepsOf, appliedBy, attemptOf, type JobView, jobsOf, onRunUpdate, selects } from "./views.ts";
 
 export function decisionRules(cluster: SimulatedCluster): Rule {

@@ -4,8 +4,8 @@ import { runs } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { workspaceNameOf } from "#controllers/workflow-run/job/workspace.ts";
 import { runUidOf } from "#stores/location.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { allStepsOf, attemptOf, ignoresCleanup, type JobView, jobsOf, jobsWithNewPhase, onRunUpdate } from "./views.ts";
 
 export function discardedAttemptRules(cluster: SimulatedCluster): Rule {

@@ -1,7 +1,8 @@
 /** Guarantee 1: a controller with nothing to do is idle, and needs no resync to notice anything. */
+
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
 import { describeChange } from "../summary.ts";
-import type { SimulatedCluster } from "../world.ts";
 
 /** More reconciles than this between two writes are a busy loop. A restart or the back-offs of an outage need fewer. */
 const maxReconcilesWithoutWrite = 2000;

@@ -7,8 +7,8 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isTerminal, requestsOf } from "#api/runs/spec.ts";
 import { conditionOf, type Pod, pods, replicaSets } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { isSuspended, ownerOf } from "./views.ts";
 
 /** How long a job may wait beside free capacity, in milliseconds. */

@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { batches, persistentWorkspaces, runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
-import type { SimulatedCluster } from "../world.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import { holdersOf } from "./concurrency.ts";
 import { deadlinesOf } from "./timeouts.ts";
 import { allStepsOf, isInProgress, isSuspended, type JobView, jobsOf, needsOf, ownerOf } from "./views.ts";

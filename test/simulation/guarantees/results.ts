@@ -2,8 +2,8 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { conditionValue } from "./conditions.ts";
 import {
   allStepsOf,

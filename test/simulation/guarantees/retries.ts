@@ -7,8 +7,8 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { jsonEqual } from "#util/json.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { canBeCleanupJob, conditionValue, hasStatusFunction } from "./conditions.ts";
 import {
   allStepsOf,

@@ -5,8 +5,8 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
+import { maxSkewMs, type SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import { maxSkewMs, type SimulatedCluster } from "../world.ts";
 import {
   allStepsOf,
   attemptOf,

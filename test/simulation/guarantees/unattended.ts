@@ -1,8 +1,8 @@
 /** Guarantee 8: a run keeps its scheduled time, and its Workflow reports how it ended. */
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { maxSkewMs, type SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "../rules/rule.ts";
-import { maxSkewMs, type SimulatedCluster } from "../world.ts";
 import { onRunUpdate, ownerOf } from "./views.ts";
 
 export const scheduledTimeRule = (cluster: SimulatedCluster): Rule => ({

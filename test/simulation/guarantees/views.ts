@@ -6,7 +6,7 @@ import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run
 import type { KubeObject } from "#api/meta.ts";
 import { actions, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 
 export interface JobView {
   /** The key in `status.jobs`, which is `JOB.INDEX` for an instance of a matrix. */

@@ -6,8 +6,8 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import { retryOfCaller } from "../guarantees/views.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** Verbs that succeed without effect if they were already applied. */

@@ -8,8 +8,8 @@ import { deletionTimeoutMs } from "#controllers/archive/controller.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { isPlaceholder } from "#workflows/restored-run.ts";
+import { resourceOf } from "../cluster.ts";
 import type { SimArchive } from "../sim-archive.ts";
-import { resourceOf } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /**

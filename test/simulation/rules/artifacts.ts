@@ -3,7 +3,7 @@ import { batchEntry } from "#api/batches/children.ts";
 import { batches, runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { runUidOf } from "#stores/location.ts";
-import type { SimulatedCluster } from "../world.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** Stored data is deleted only after its Run is deleted and nothing can read it any more. */

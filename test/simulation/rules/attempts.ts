@@ -5,8 +5,8 @@ import type { Change } from "#apiserver/index.ts";
 import { type ExecutionExit, type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Script } from "../script.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
 /** Reasons that the controller writes when the Pod was deleted or the state of its agent is unknown. */

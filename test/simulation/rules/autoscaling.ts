@@ -3,7 +3,7 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { capacityOf } from "#api/runtimes/spec.ts";
 import { type Pod, pods, type ReplicaSet, replicaSets } from "#kube/builtin.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** Returns the names of the unfinished Runs and the Bound workspaces on a Pod. */

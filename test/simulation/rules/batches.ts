@@ -7,8 +7,8 @@ import { conditionOf } from "#kube/builtin.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { indexesOf, sizeOf, span, subtract } from "#util/index-set.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import { failsAlways } from "../item-worker.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 const ledgerOf = (batch: Batch) => readLedger(batch.status?.ledger, completionsOf(listedSpec(batch)));

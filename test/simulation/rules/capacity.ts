@@ -5,7 +5,7 @@ import { runs } from "#api/resources.ts";
 import { requestsOf } from "#api/runs/spec.ts";
 import type { Change } from "#apiserver/index.ts";
 import { type Pod, pods } from "#kube/builtin.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Report, Rule, Start } from "./rule.ts";
 
 /** No Pod ever exceeds its capacity, either in the API server's records or on the Pod itself. */

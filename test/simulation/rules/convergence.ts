@@ -23,9 +23,9 @@ import { conditionOf, controllerRevisions, type Pod, pods, replicaSets } from "#
 import type { ResourceType } from "#kube/resource.ts";
 import { executionKey } from "#runtime/executor-client.ts";
 import { parseTime } from "#util/time.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import { actionTtlSeconds } from "../components.ts";
 import { ownerOf } from "../guarantees/views.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { workOn } from "./autoscaling.ts";
 import type { PodFacts } from "./rule.ts";
 

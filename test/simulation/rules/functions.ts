@@ -6,7 +6,7 @@ import { functions, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { findCondition } from "#api/status/conditions.ts";
 import { controllerRevisions, pods } from "#kube/builtin.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Report, Rule } from "./rule.ts";
 
 export const replicasOf = (cluster: SimulatedCluster, owner: FunctionResource): Run[] =>

@@ -5,7 +5,7 @@ import { kindLifecycles } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
-import { maxSkewMs, type SimulatedCluster } from "../world.ts";
+import { maxSkewMs, type SimulatedCluster } from "../cluster.ts";
 import type { Report, Rule } from "./rule.ts";
 
 const models = new Map<string, ReturnType<typeof describe>>(

@@ -7,8 +7,8 @@ import { lifecycle } from "#machines/index.ts";
 import { describe } from "#machines/lib/describe.ts";
 import { type TransitionTable, transitionTable } from "#machines/lib/transition-table.ts";
 import { jsonEqual } from "#util/json.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import { type JobView, jobsOf, type StepView, stepsOf } from "../guarantees/views.ts";
-import type { SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 interface StatechartRules {

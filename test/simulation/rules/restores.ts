@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import { persistentWorkspaces } from "#api/resources.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** A program in a restored workspace finds every file that programs wrote to the original, on any Pod. */

@@ -2,7 +2,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#util/time.ts";
-import { maxSkewMs, resourceOf, type SimulatedCluster } from "../world.ts";
+import { maxSkewMs, resourceOf, type SimulatedCluster } from "../cluster.ts";
 import type { Rule } from "./rule.ts";
 
 /** Short enough that the retention competes with Retries. */

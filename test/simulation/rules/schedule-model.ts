@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from "node:util";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
+import { maxSkewMs } from "../cluster.ts";
 import { entriesOf, entryKey, horizonMinutes } from "../workloads/schedules.ts";
-import { maxSkewMs } from "../world.ts";
 
 export const minute = 60_000;
 

@@ -6,8 +6,8 @@ import { annotations, labels } from "#api/labels.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
+import { maxSkewMs, resourceOf, type SimulatedCluster } from "../cluster.ts";
 import { entryKey } from "../workloads/schedules.ts";
-import { maxSkewMs, resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 import { currentVersion, type Entry, minute, type ScheduledRun, trackEdits } from "./schedule-model.ts";
 

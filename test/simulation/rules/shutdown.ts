@@ -4,7 +4,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
-import { resourceOf } from "../world.ts";
+import { resourceOf } from "../cluster.ts";
 import type { Report, Rule } from "./rule.ts";
 
 const severity = { none: 0, Stop: 1, Terminate: 2 } as const;

@@ -4,11 +4,11 @@ import { runs, workflowRuns } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Change } from "#apiserver/index.ts";
-import { isActive, isBad } from "#machines/work/derive.ts";
+import { isActive, isUnsuccessful } from "#machines/work/derive.ts";
 import { jsonEqual } from "#util/json.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import { hasStatusFunction } from "../guarantees/conditions.ts";
 import { attemptOf, hasPassed, type JobView, jobsOf, needsOf, type StepView, stepsOf } from "../guarantees/views.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /** A group's status matches its members, each child is named in a stored status, and a step's status matches its Run. */
@@ -61,7 +61,7 @@ export function workflowRules(cluster: SimulatedCluster, report: Report): Rule {
       const { subject, spec, status } = step;
       const earlier = isActive(status) || status.phase === "Succeeded" ? steps.slice(0, index) : [];
       if (earlier.some((each) => !hasEnded(each.phase))) fail("steps of a job follow one another");
-      if (earlier.some(isBad) && !hasStatusFunction(spec.if))
+      if (earlier.some(isUnsuccessful) && !hasStatusFunction(spec.if))
         fail("a step starts after those before it have succeeded");
       const before = old?.[index];
       if (spec.uses !== undefined) checkSteps(step, before?.steps);
@@ -82,7 +82,7 @@ export function workflowRules(cluster: SimulatedCluster, report: Report): Rule {
     if (!jsonEqual(step.outputs ?? {}, reported) || (Object.keys(reported).length > 0 && run === undefined))
       report("a step's outputs match its Run's outputs", subject, description);
     if (
-      isBad(step) &&
+      isUnsuccessful(step) &&
       run !== undefined &&
       !isTerminal(run.status?.phase) &&
       cluster.object(runs, run.metadata.name) !== undefined

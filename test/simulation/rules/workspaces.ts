@@ -4,8 +4,8 @@ import { workspaceFinalizer } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import type { Change } from "#apiserver/index.ts";
 import { runLayout, workspaceLayout } from "#files/layout.ts";
+import { resourceOf, type SimulatedCluster } from "../cluster.ts";
 import { artifactContent } from "../script.ts";
-import { resourceOf, type SimulatedCluster } from "../world.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
 /**

@@ -5,9 +5,9 @@ import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { generateRetry, generateSkip } from "#test/workflows/generator/retry.ts";
 import { outputNames } from "#test/workflows/interpreter/skip.ts";
-import type { RandomStream } from "../dice.ts";
 import { allStepsOf, jobsOf } from "../guarantees/views.ts";
-import type { SimulatedUser } from "./person.ts";
+import type { RandomStream } from "../random-stream.ts";
+import type { SimulatedUser } from "./user.ts";
 
 /** A UID that no object has. */
 const foreignUid = "00000000-0000-4000-8000-00000000abcd";

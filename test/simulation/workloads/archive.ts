@@ -1,8 +1,8 @@
 import { workflowActions, workflowRuns } from "#api/resources.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { SimArchive } from "../sim-archive.ts";
-import type { SimulatedCluster } from "../world.ts";
 import { randomRecovery } from "./actions.ts";
-import { SimulatedUser } from "./person.ts";
+import { SimulatedUser } from "./user.ts";
 
 /** Retries archived runs, reuses their names and restarts the database, until the faults end. */
 export function useArchive(cluster: SimulatedCluster, archive: SimArchive): void {

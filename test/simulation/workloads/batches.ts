@@ -1,7 +1,7 @@
 import { batches, runs, runtimes } from "#api/resources.ts";
-import type { SimulatedCluster } from "../world.ts";
-import { SimulatedUser } from "./person.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import { changePool, changeStore, createClaim, createPool, otherClaimName, scalePool } from "./pools.ts";
+import { SimulatedUser } from "./user.ts";
 
 const runtime = "large";
 const meanPauseMs = 4000;

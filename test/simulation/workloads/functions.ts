@@ -5,9 +5,9 @@ import { functions, runs, runtimes } from "#api/resources.ts";
 import { configMaps } from "#kube/builtin.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { timestamp } from "#util/time.ts";
-import type { SimulatedCluster } from "../world.ts";
-import { SimulatedUser } from "./person.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import { changePool, createClaim, createPool, scalePool } from "./pools.ts";
+import { SimulatedUser } from "./user.ts";
 
 const runtime = "large";
 const names = ["alpha", "beta"];

@@ -2,10 +2,10 @@
 import { runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { pods } from "#kube/builtin.ts";
 import { sleep } from "#system/ports.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import type { Nodes } from "../nodes.ts";
-import type { SimulatedCluster } from "../world.ts";
-import { SimulatedUser } from "./person.ts";
 import { poolNames, pools } from "./pools.ts";
+import { SimulatedUser } from "./user.ts";
 
 /** Turns on saving, and keeps deleting Pods with notice and draining their nodes. */
 export async function useSaving(cluster: SimulatedCluster, nodes: Nodes): Promise<void> {

@@ -1,4 +1,4 @@
-import type { SimulatedCluster } from "../world.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import {
   answerGate,
   changeSpec,
@@ -8,7 +8,7 @@ import {
   resumeAll,
   retryRun,
 } from "./actions.ts";
-import { SimulatedUser } from "./person.ts";
+import { SimulatedUser } from "./user.ts";
 
 /** Mean milliseconds between two user actions. */
 const meanPauseMs = 2000;

@@ -1,7 +1,7 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import type { SimulatedUser } from "./person.ts";
+import type { SimulatedUser } from "./user.ts";
 
 /** The pools of the simulation: two that share an artifact store, and one without. */
 export const pools = {

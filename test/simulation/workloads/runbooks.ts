@@ -1,6 +1,6 @@
 import { workflowActions, workflowRuns } from "#api/resources.ts";
-import type { SimulatedCluster } from "../world.ts";
-import { SimulatedUser } from "./person.ts";
+import type { SimulatedCluster } from "../cluster.ts";
+import { SimulatedUser } from "./user.ts";
 
 const steps = [
   { id: "reboot", run: "sim file reboot.txt was here\nsim lasts 2000" },

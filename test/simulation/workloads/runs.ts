@@ -2,8 +2,8 @@ import type { RunSpec } from "#api/kinds/run.ts";
 import { runtimePodTopology } from "#api/labels.ts";
 import { persistentWorkspaces, runs } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
-import type { RandomStream } from "../dice.ts";
-import type { SimulatedUser } from "./person.ts";
+import type { RandomStream } from "../random-stream.ts";
+import type { SimulatedUser } from "./user.ts";
 
 /** Values of the Runs' `app` label, for affinity. */
 const apps = ["web", "db", "lab"];

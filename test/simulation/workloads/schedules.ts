@@ -2,9 +2,9 @@ import type { Workflow } from "#api/kinds/workflow.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
-import type { RandomStream } from "../dice.ts";
-import type { SimulatedCluster } from "../world.ts";
-import { SimulatedUser } from "./person.ts";
+import type { SimulatedCluster } from "../cluster.ts";
+import type { RandomStream } from "../random-stream.ts";
+import { SimulatedUser } from "./user.ts";
 
 const minute = 60_000;
 

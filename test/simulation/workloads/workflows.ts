@@ -5,9 +5,9 @@ import { actions, batches, persistentWorkspaces, runs, workflowRuns, workflows }
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { generateWithCleanup } from "#test/workflows/generator/pipeline.ts";
-import type { RandomStream } from "../dice.ts";
 import { needsOf, ownerOf } from "../guarantees/views.ts";
-import type { SimulatedUser } from "./person.ts";
+import type { RandomStream } from "../random-stream.ts";
+import type { SimulatedUser } from "./user.ts";
 
 const cleanupStep = { id: "cleanup", if: "always()", run: "sim lasts 500" };
 const approvalStep = { id: "approval", suspend: { duration: "2s" } };

@@ -1,6 +1,5 @@
 import { runs } from "#api/resources.ts";
-import type { SimulatedCluster } from "../world.ts";
-import { SimulatedUser } from "./person.ts";
+import type { SimulatedCluster } from "../cluster.ts";
 import {
   changePool,
   createClaim,
@@ -12,6 +11,7 @@ import {
   togglePool,
 } from "./pools.ts";
 import { cancelRun, createRun, createWorkspace, deleteRun, deleteWorkspace } from "./runs.ts";
+import { SimulatedUser } from "./user.ts";
 import { createWorkflowRun, deleteChild, deleteTemplate, deleteWorkflowRun, repeatWorkflowRun } from "./workflows.ts";
 
 /** Mean milliseconds between two user actions. */

@@ -31,7 +31,7 @@ const xml = (name: string, members: object, inner = "") =>
 const hash = (algorithm: string, bytes: Buffer, as: "hex" | "base64") => createHash(algorithm).update(bytes).digest(as);
 const etagOf = (bytes: Buffer) => `"${hash("md5", bytes, "hex")}"`;
 
-export const refusal = (code: number, name: string, message = name): S3Response => ({
+export const errorResponse = (code: number, name: string, message = name): S3Response => ({
   code,
   body: xml("Error", { Code: name, Message: message }),
 });
@@ -57,7 +57,7 @@ export class S3Objects {
       headers["x-amz-checksum-crc32"] ===
         Buffer.from(crc32(body).toString(16).padStart(8, "0"), "hex").toString("base64") ||
       headers["content-md5"] === hash("md5", body, "base64");
-    if (!isWhole) return refusal(400, "BadDigest");
+    if (!isWhole) return errorResponse(400, "BadDigest");
     if (/Multipart|UploadPart/.test(operation)) return this.#inParts(request);
     switch (operation) {
       case "PutObject":
@@ -67,9 +67,9 @@ export class S3Objects {
         this.objects.delete(key);
         return { code: 204 };
       case "DeleteObjects": {
-        if (headers["content-md5"] !== hash("md5", body, "base64")) return refusal(400, "MissingContentMD5");
+        if (headers["content-md5"] !== hash("md5", body, "base64")) return errorResponse(400, "MissingContentMD5");
         const keys = [...body.toString().matchAll(/<Key>(.*?)<\/Key>/g)];
-        if (keys.length > 1000) return refusal(400, "MalformedXML");
+        if (keys.length > 1000) return errorResponse(400, "MalformedXML");
         for (const [, one = ""] of keys) this.objects.delete(plain(one));
         return { code: 200, body: xml("DeleteResult", {}) };
       }
@@ -82,9 +82,9 @@ export class S3Objects {
 
   #get({ key, headers }: S3Request): S3Response {
     const object = this.objects.get(key);
-    if (object === undefined) return refusal(404, "NoSuchKey");
+    if (object === undefined) return errorResponse(404, "NoSuchKey");
     const etag = etagOf(object);
-    if ((headers["if-match"] ?? etag) !== etag) return refusal(412, "PreconditionFailed");
+    if ((headers["if-match"] ?? etag) !== etag) return errorResponse(412, "PreconditionFailed");
     const [, first, last] = /^bytes=(\d+)-(\d+)$/.exec(headers.range ?? "") ?? [];
     if (first === undefined) return { code: 200, headers: { etag }, body: object };
     return { code: 206, headers: { etag }, body: object.subarray(Number(first), Number(last) + 1) };
@@ -116,7 +116,7 @@ export class S3Objects {
       return { code: 200, body: xml("InitiateMultipartUploadResult", { UploadId: id }) };
     }
     const upload = this.uploads.get(id);
-    if (upload === undefined) return refusal(404, "NoSuchUpload");
+    if (upload === undefined) return errorResponse(404, "NoSuchUpload");
     if (operation === "UploadPart") {
       upload.parts[Number(query.get("partNumber")) - 1] = body;
       return { code: 200, headers: { etag: etagOf(body) } };

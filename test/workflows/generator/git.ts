@@ -1,4 +1,4 @@
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import type { Program } from "./program.ts";
 import { embed } from "./scope.ts";
 

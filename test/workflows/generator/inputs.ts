@@ -1,5 +1,5 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import type { Scope } from "./scope.ts";
 
 /** Every generated Workflow and Action declares these inputs. */

@@ -1,5 +1,5 @@
 import type { JobSpec } from "#api/kinds/job.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { generateInputs, inputScope } from "./inputs.ts";
 import {
   embed,

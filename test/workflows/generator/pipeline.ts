@@ -4,7 +4,7 @@
  */
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { generateProgram, type Program, type ProgramOptions } from "./program.ts";
 import { embed } from "./scope.ts";
 import { plainGateSuffix } from "./steps.ts";

@@ -1,6 +1,6 @@
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { declaredInputs, generateInputs, inputScope } from "./inputs.ts";
 import { type GeneratedJob, generateJobs, type JobOwner, singleFilesOf } from "./jobs.ts";
 import { embed, type Feature, type GeneratorContext, generateConcurrency, generateEnv } from "./scope.ts";

@@ -1,5 +1,5 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { generateInputs } from "./inputs.ts";
 
 export type RetrySpec = NonNullable<WorkflowActionSpec["retry"]>;

@@ -1,4 +1,4 @@
-import { RandomStream } from "#test/simulation/dice.ts";
+import { RandomStream } from "#test/simulation/random-stream.ts";
 import { interpret } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
 import type { Attempt, Scenario, TimedAction } from "../scenario.ts";

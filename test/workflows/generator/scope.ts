@@ -1,5 +1,5 @@
 import type { JobSpec } from "#api/kinds/job.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 
 /** Features that not every test environment can run. Long steps outlast the five minutes for cleanup. */
 export type Feature = "isolation" | "batch" | "artifacts" | "concurrency" | "longSteps";

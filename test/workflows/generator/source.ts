@@ -1,5 +1,5 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { sourceFile } from "../facts.ts";
 import type { Program } from "./program.ts";
 

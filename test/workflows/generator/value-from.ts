@@ -1,4 +1,4 @@
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { simulatedObjects } from "#test/simulation/references.ts";
 import type { Program } from "./program.ts";
 

@@ -1,6 +1,6 @@
 /** A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions. */
 
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
 import type { Attempt, Scenario } from "../scenario.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";

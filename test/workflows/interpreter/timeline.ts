@@ -1,4 +1,4 @@
-import type { RandomStream } from "#test/simulation/dice.ts";
+import type { RandomStream } from "#test/simulation/random-stream.ts";
 
 export type Predicate = () => boolean;
 

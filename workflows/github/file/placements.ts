@@ -5,7 +5,7 @@ import { under } from "../../field-error.ts";
 import { expandMatrix } from "../../matrix.ts";
 import { expressionsIn } from "../expression.ts";
 import { evaluateEarly } from "../plan/early.ts";
-import { excludedByFilter, noMachine, placementOf } from "../plan/placement.ts";
+import { excludedByFilter, noRunnerMessage, placementOf } from "../plan/placement.ts";
 import { type GithubJob, type Problem, warning } from "./model.ts";
 import { otherSystemWarnings, type PlacedInstance } from "./other-systems.ts";
 
@@ -44,7 +44,7 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
       ? [
           warning(
             at,
-            `the job is left out: ${noMachine(labels)}`,
+            `the job is left out: ${noRunnerMessage(labels)}`,
             `To run it here anyway, add --platform ${labels[0]}=this-machine.`,
           ),
         ]

@@ -3,7 +3,7 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { type ArtifactQuery, mayMatch } from "../../artifact-uses.ts";
-import { type StoreOwner, unreadable } from "../../artifacts.ts";
+import { type StoreOwner, whyUnreadable } from "../../artifacts.ts";
 import { maxDownloads } from "../../run-size.ts";
 import type { AvailableArtifact } from "../../runner-protocol.ts";
 
@@ -30,7 +30,7 @@ export function stageArtifacts(
   const trimmed = { name: query?.name?.trim(), pattern: query?.pattern?.trim() };
   const wanted = artifacts.filter(({ name }) => mayMatch(name, trimmed));
   for (const ref of query === undefined ? [] : wanted) {
-    const why = unreadable(ref, runtime);
+    const why = whyUnreadable(ref, runtime);
     if (why !== undefined)
       return {
         ok: false,
@@ -39,7 +39,7 @@ export function stageArtifacts(
       };
   }
   const inputs = wanted
-    .filter((ref) => unreadable(ref, runtime) === undefined)
+    .filter((ref) => whyUnreadable(ref, runtime) === undefined)
     .slice(0, query === undefined ? maxSpeculativeDownloads : maxDownloads)
     .map((ref, index) => ({ ref, path: `.krt-artifacts/${index}` }));
   const available = artifacts.map(({ name }) => {

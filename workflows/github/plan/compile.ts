@@ -17,11 +17,11 @@ import { hasForm } from "../../plain/model.ts";
 import { plainTriggers } from "../../plain/triggers.ts";
 import {
   type Compiled,
+  type CompileOptions,
   type ConcurrencyPlan,
   hasGate,
   type JobPlan,
   type StepPlan,
-  type Where,
   type WorkflowPlan,
 } from "../../plan.ts";
 import { scheduleErrors } from "../../scheduled-run.ts";
@@ -41,7 +41,7 @@ type Errors = FieldError[];
 export function* compileGithub(
   spec: WorkflowSpec,
   github: WorkflowGithub,
-  { path }: Where,
+  { path }: CompileOptions,
   uses: Uses,
 ): Work<Compiled<WorkflowPlan>> {
   const errors = unusedFields(spec, ["env", "defaults", "concurrency", "run-name"], path, "github.workflow");

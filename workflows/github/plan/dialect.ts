@@ -7,7 +7,7 @@ import type { ContextValues } from "../../expressions/evaluate.ts";
 import { chainOf, type Dialect, type JobPlan, type RunValues, runsOnOf } from "../../plan.ts";
 import { checkRuntimeName } from "../../runtime-name.ts";
 import { callArguments } from "./call.ts";
-import { excludedByFilter, noMachine, type Placement, placementOf } from "./placement.ts";
+import { excludedByFilter, noRunnerMessage, type Placement, placementOf } from "./placement.ts";
 import type { GithubValues } from "./run-values.ts";
 import { limitsOf, timeoutOf } from "./strategy.ts";
 
@@ -23,7 +23,7 @@ export function withDialect(run: WorkflowRun, values: GithubValues): RunValues &
       const placement = chainOf(job) && placementIn(job, settings, contexts);
       return (
         excludedByFilter(isObject(contexts.matrix) ? contexts.matrix : {}, settings) ??
-        (placement?.ok && placement.runtime === undefined ? noMachine(placement.labels) : undefined)
+        (placement?.ok && placement.runtime === undefined ? noRunnerMessage(placement.labels) : undefined)
       );
     },
     runtimeName(job, contexts) {

@@ -67,7 +67,7 @@ function architectureOf(labels: readonly string[]): string | undefined {
   return labels.some((label) => /^(ubuntu|windows)-|^x64$/i.test(label)) ? "x64" : undefined;
 }
 
-export const noMachine = (labels: readonly string[]): string =>
+export const noRunnerMessage = (labels: readonly string[]): string =>
   `this machine does not match runs-on: ${labels.join(", ")}`;
 
 /** Returns why `--matrix` excludes an instance. A matrix that does not have the key is not affected. */

@@ -3,7 +3,7 @@ import type { Expr } from "@actions/expressions";
 import type { Condition, Expression, Template } from "../../expressions/compile.ts";
 import { isTruthy } from "../../expressions/evaluate.ts";
 import type { Span } from "../../expressions/template.ts";
-import { asksStatus } from "../../expressions/usage.ts";
+import { callsStatusFunction } from "../../expressions/usage.ts";
 import type { Flag } from "../../plan.ts";
 import type { Scalar } from "../../runner-protocol.ts";
 import { conditionSource, type EvaluationScope, evaluateTree, parseSource, spansOf } from "../expression.ts";
@@ -27,7 +27,7 @@ export function templateOf(value: Scalar): Template {
 export function conditionOf(value: Scalar, test = isTrue): Condition {
   const source = conditionSource(value);
   const expression = expressionAt({ start: 0, end: source.length, source, sourceStart: 0 }, test);
-  return { text: source, expression, asksStatus: asksStatus(expression.tree) };
+  return { text: source, expression, asksStatus: callsStatusFunction(expression.tree) };
 }
 
 /** Compiles a boolean field. The value of `vars.NAME` or of an output is a string, so `'true'` counts as true. */
