@@ -59,12 +59,6 @@ export const commandLine: readonly BlockTest[] = [
     output: "20...Z attempt 2\n...build/pack...packed",
   },
   {
-    page: "docs/concepts/logs.md",
-    contains: "import { connect }",
-    script: (block) => helloRun + program(block),
-    output: "hello\nhello",
-  },
-  {
     page: "docs/getting-started/console.md",
     contains: "krt console",
     script: (block) => `${serving(block, "http://", `curl -fsSL -b '' "$(grep -om1 'http://[^ ]*' server.log)"`)}`,

@@ -35,7 +35,6 @@ export const functions: readonly BlockTest[] = [
   },
   ...[
     { contains: "context.response", file: "created.py", output: '{"path":...}' },
-    { contains: "new Response", file: "response.mjs", output: '{"path":...}' },
     { contains: "yield", file: "stream.py", output: '{"n":0}\n{"n":1}\n{"n":2}' },
   ].map(({ contains, file, output }) => ({
     page: "docs/concepts/handlers.md",

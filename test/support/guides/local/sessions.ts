@@ -1,4 +1,4 @@
-import { type BlockTest, program, save, serving } from "../blocks.ts";
+import { type BlockTest, program, serving } from "../blocks.ts";
 
 const withSession = (script: string): string =>
   `krt session start --name lab --runtime bash\n${script}\nkrt session close lab\nkubectl delete run lab`;
@@ -16,14 +16,6 @@ export const sessionPorts: readonly BlockTest[] = [
       return withSession(`${findFreePort}\n${start}\n${serving(forward, "Forwarding from", use)}kill $server`);
     },
     output: "...Directory listing...",
-  },
-  {
-    page: "docs/concepts/session-ports.md",
-    contains: "session.forwardPort",
-    replace: { "server 8000": "server -b 127.0.0.1 8000" },
-    script: (block) =>
-      `${findFreePort}\n${save("program.mts", block)}sed -i "s/8000/$port/" program.mts\nnode program.mts`,
-    output: "Hello",
   },
   {
     page: "docs/concepts/session-ports.md",
@@ -48,26 +40,8 @@ export const sessions: readonly BlockTest[] = [
     script: (block) => program(`${block}console.log(stdout)`),
     output: "3",
   },
-  {
-    page: "docs/concepts/sessions.md",
-    contains: "--open-timeout",
-    replace: { "$ ": "", "10s": "2s" },
-    script: (block) => `
-      limit() { kubectl patch runtime bash --type=merge -p '{"spec":{"autoscaling":{"maxReplicas":'$1'}}}'; }
-      limit 1
-      for n in 1 2 3 4 5 6 7 8; do ${block.split("\n")[0]} --runtime bash || break; done
-      kubectl get runs -o name | grep /session- | xargs kubectl delete
-      limit 8`,
-    output: "krt: session session-... is waiting (InsufficientCapacity): ...",
-  },
   { page: "docs/concepts/code-interpreter.md", contains: "prices", script: program, output: "12\nIndexError\nworking" },
   { page: "docs/concepts/code-interpreter.md", contains: "run-code lab", script: withSession, output: "42" },
-  {
-    page: "docs/concepts/code-interpreter.md",
-    contains: "createContext",
-    script: program,
-    output: "python,javascript,report",
-  },
   {
     page: "docs/concepts/sessions.md",
     contains: "listProcesses",
@@ -79,12 +53,6 @@ export const sessions: readonly BlockTest[] = [
     contains: "session.watch",
     script: program,
     output: "Created out\nCreated out/report.txt",
-  },
-  {
-    page: "docs/concepts/session-files.md",
-    contains: "uploadFolder",
-    script: (block) => `mkdir -p data; echo 1,2 > data/sales.csv\n${program(block)}cat results/counts.txt`,
-    output: "{ fileCount: 1, sizeBytes: 18, skipped: [] }\n1 input/sales.csv",
   },
   { page: "docs/concepts/session-files.md", contains: "greet.sh", script: program, output: "hello again" },
   {

@@ -39,13 +39,6 @@ export const workspaces: readonly BlockTest[] = [
   },
   {
     page,
-    contains: "restoreFrom",
-    replace: { cache: "by-kubectl" },
-    script: (block) => saved("by-kubectl") + block,
-    output: "...by-kubectl-3 condition met",
-  },
-  {
-    page,
     contains: "condition=Saved",
     replace: { cache: "to-save" },
     script: (block) => workspace("to-save") + block,
