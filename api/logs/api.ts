@@ -2,7 +2,7 @@ import type { LogItem } from "../gateway/logs.ts";
 
 export type { LogItem, LogSnapshot } from "../gateway/logs.ts";
 
-/** The aggregated API group for logs (`../extension-api`), shared by its servers and clients. */
+/** The aggregated API group for logs (`extension-api/`), shared by its servers and clients. */
 export const logsGroup = "logs.kruntimes.io";
 export const logsVersion = "v1alpha1";
 export const logsRoot = `/apis/${logsGroup}`;

@@ -27,7 +27,7 @@ export interface LogRecord {
   readonly encoding?: "base64";
   /**
    * The number of bytes that the program had written to the stream at the end of this record. A restarted agent reprints anything
-   * that it may not have printed, and readers use this offset to drop duplicates (`log-repeats.ts`). Absent in `system` records.
+   * that it may not have printed, and readers use this offset to drop duplicates (`repeats.ts`). Absent in `system` records.
    */
   readonly end?: number;
   /** Marks the end of the attempt's output. Set on a `system` record that has no message. */

@@ -92,7 +92,7 @@ export const equivalents: readonly Equivalent[] = [
   {
     file: "controllers/scheduler/reports.ts",
     line: "for (; budget > 0; budget--) {",
-    replacements: ["looks >= 0"],
+    replacements: ["budget >= 0"],
     why: "whether 1,000 or 1,001 Runs are looked at in one go, the same are reported",
   },
   {
