@@ -6,11 +6,11 @@ import { workflowActions, workflowRuns } from "#api/resources.ts";
 import { withStatus } from "#api/status/with-status.ts";
 import type { Client } from "#kube/resource.ts";
 import { isNotFound } from "#kube/transport.ts";
-import type { Site } from "./site.ts";
+import type { BenchContext } from "./site.ts";
 import type { Table } from "./table.ts";
 import { median, repeat, timed } from "./timing.ts";
 
-type Target = Pick<Site, "client" | "namespace">;
+type Target = Pick<BenchContext, "client" | "namespace">;
 
 interface Settings {
   readonly samples: number;
@@ -36,7 +36,7 @@ export async function actions(target: Target, table: Table, { samples, sizes, is
 }
 
 /** The number of concurrent creations. */
-const lanes = 16;
+const concurrency = 16;
 
 /** Keeps a run that is being deleted, which controllers then ignore. */
 const finalizer = "kruntimes.io/measured";
@@ -46,10 +46,10 @@ class ActionBench {
   readonly #client: Client;
   readonly #namespace: string;
   readonly #samples: number;
-  readonly #answers = new Map<string, (at: number) => void>();
-  readonly #ending = new AbortController();
+  readonly #resultListeners = new Map<string, (at: number) => void>();
+  readonly #abort = new AbortController();
   #running = 0;
-  #asked = 0;
+  #actionCount = 0;
 
   constructor({ client, namespace }: Target, samples: number) {
     this.#client = client;
@@ -60,16 +60,18 @@ class ActionBench {
   async start(): Promise<this> {
     const { resourceVersion } = (await this.#client.of(workflowActions).list({ namespace: this.#namespace })).metadata;
     void this.#watch(resourceVersion);
-    const held = this.#run("held");
-    await this.#client.of(workflowRuns).create({ ...held, metadata: { ...held.metadata, finalizers: [finalizer] } });
+    const baselineRun = this.#run("held");
+    await this.#client
+      .of(workflowRuns)
+      .create({ ...baselineRun, metadata: { ...baselineRun.metadata, finalizers: [finalizer] } });
     await this.#untilRunning(["held"]);
-    await this.#client.of(workflowRuns).delete(held.metadata);
+    await this.#client.of(workflowRuns).delete(baselineRun.metadata);
     return this;
   }
 
   /** Stops the benchmark's background work. The runs remain. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#ending.abort();
+    this.#abort.abort();
     const ref = { namespace: this.#namespace, name: "held" };
     await this.#client
       .of(workflowRuns)
@@ -85,7 +87,7 @@ class ActionBench {
     const fresh = Array.from({ length: running }, (_, index) => `run-${index}`).slice(this.#running);
     this.#running = running;
     const rest = [...fresh];
-    await repeat(rest.length, lanes, () => this.#client.of(workflowRuns).create(this.#run(rest.pop() ?? "")));
+    await repeat(rest.length, concurrency, () => this.#client.of(workflowRuns).create(this.#run(rest.pop() ?? "")));
     await this.#untilRunning(fresh);
   }
 
@@ -99,8 +101,8 @@ class ActionBench {
     for (let sample = -4; sample < this.#samples; sample++) {
       const name = `run-${(Math.abs(sample) * stride) % running}`;
       const bare = await this.#bareWrite();
-      const suspended = await this.#ask(name, "Suspend");
-      const resumed = await this.#ask(name, "Resume");
+      const suspended = await this.#timeAction(name, "Suspend");
+      const resumed = await this.#timeAction(name, "Resume");
       if (sample < 0) continue;
       floor.push(bare, await this.#bareWrite());
       times.push(suspended, resumed);
@@ -114,35 +116,35 @@ class ActionBench {
   }
 
   /** Returns the milliseconds until the action completes. */
-  async #ask(name: string, action: "Suspend" | "Resume"): Promise<number> {
-    const own = `ask-${++this.#asked}`;
-    const answered = new Promise<number>((resolve) => this.#answers.set(own, resolve));
-    const begun = performance.now();
+  async #timeAction(name: string, action: "Suspend" | "Resume"): Promise<number> {
+    const actionName = `ask-${++this.#actionCount}`;
+    const completedAt = new Promise<number>((resolve) => this.#resultListeners.set(actionName, resolve));
+    const startedAt = performance.now();
     await this.#client.of(workflowActions).create({
-      metadata: { name: own, namespace: this.#namespace },
+      metadata: { name: actionName, namespace: this.#namespace },
       spec: { workflowRef: { name }, action },
     });
-    return (await answered) - begun;
+    return (await completedAt) - startedAt;
   }
 
   /** Measures consecutive status writes, in milliseconds. */
   async #bareWrite(): Promise<number> {
-    const held = this.#client.of(workflowRuns);
-    const live = await held.get({ namespace: this.#namespace, name: "held" });
+    const api = this.#client.of(workflowRuns);
+    const live = await api.get({ namespace: this.#namespace, name: "held" });
     const status = { ...live.status, phase: "Running" as const, message: `${performance.now()}` };
-    return timed(() => held.update(withStatus(live, status), "status"));
+    return timed(() => api.update(withStatus(live, status), "status"));
   }
 
   async #watch(resourceVersion: string | undefined): Promise<void> {
-    const { signal } = this.#ending;
+    const { signal } = this.#abort;
     const scope = { namespace: this.#namespace, signal, ...(resourceVersion !== undefined && { resourceVersion }) };
     try {
       for await (const event of await this.#client.of(workflowActions).watch(scope)) {
         if (event.type !== "ADDED" && event.type !== "MODIFIED") continue;
         const { metadata, status } = event.object;
         if (status?.phase !== "Succeeded" && status?.phase !== "Failed") continue;
-        this.#answers.get(metadata.name)?.(performance.now());
-        this.#answers.delete(metadata.name);
+        this.#resultListeners.get(metadata.name)?.(performance.now());
+        this.#resultListeners.delete(metadata.name);
       }
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -151,20 +153,20 @@ class ActionBench {
 
   async #untilRunning(names: readonly string[]): Promise<void> {
     const open = new Set(names);
-    const look = ({ metadata, status }: WorkflowRun) => {
-      const waits = status?.conditions?.some(
-        ({ type, status: holds }) => type === "WorkspaceReady" && holds === "False",
+    const observe = ({ metadata, status }: WorkflowRun) => {
+      const isWaiting = status?.conditions?.some(
+        ({ type, status: condition }) => type === "WorkspaceReady" && condition === "False",
       );
-      if (status?.phase === "Running" && waits) open.delete(metadata.name);
+      if (status?.phase === "Running" && isWaiting) open.delete(metadata.name);
     };
     const signal = AbortSignal.timeout(300_000);
     const { items, metadata } = await this.#client.of(workflowRuns).list({ namespace: this.#namespace });
-    for (const item of items) look(item);
+    for (const item of items) observe(item);
     const { resourceVersion } = metadata;
     const scope = { namespace: this.#namespace, signal, ...(resourceVersion !== undefined && { resourceVersion }) };
     if (open.size === 0) return;
     for await (const event of await this.#client.of(workflowRuns).watch(scope)) {
-      if (event.type === "ADDED" || event.type === "MODIFIED") look(event.object);
+      if (event.type === "ADDED" || event.type === "MODIFIED") observe(event.object);
       if (open.size === 0) return;
     }
     throw new Error(`the watch ended, and ${open.size} runs are not running`);

@@ -10,7 +10,7 @@ import { systemClock as clock, silentLogger as logger, systemRandom as random } 
 import { componentEntry } from "#test/integration/support/entry.ts";
 import { startPostgres } from "#test/support/postgres.ts";
 import { countCpu } from "./cpu.ts";
-import { follower, poolOf } from "./pool.ts";
+import { createPool, createTracker } from "./pool.ts";
 import { tempDirectory } from "./setup.ts";
 import type { Table } from "./table.ts";
 import { median, poll, repeat, timed } from "./timing.ts";
@@ -43,9 +43,9 @@ async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<
       archiveDatabase,
     });
     cleanup.defer(stop);
-    const site = { client, namespace: "default", image: "bash" };
-    await poolOf(site, "bash", 8, 1);
-    const flows = cleanup.use(await follower(site, workflowRuns));
+    const context = { client, namespace: "default", image: "bash" };
+    await createPool(context, "bash", 8, 1);
+    const tracker = cleanup.use(await createTracker(context, workflowRuns));
     let finished = 0;
     const isArchived = async () =>
       !archiveDatabase || (await archiveDatabase.namespaceUids("default"))[0]?.runs === finished;
@@ -55,16 +55,16 @@ async function throughput(table: Table, cleanup: AsyncDisposableStack): Promise<
         pid === process.pid || command.includes(stateDirectory) || command.startsWith("postgres: ") ? "all" : undefined,
       );
       const ms = await timed(async () => {
-        await repeat(count, count, () => flows.create({ jobs: { a: { "runs-on": "bash", steps } } }));
+        await repeat(count, count, () => tracker.create({ jobs: { a: { "runs-on": "bash", steps } } }));
         await poll("the archive", isArchived, 10);
       });
       return { rate: (1000 * count) / ms, cpuMs: (cpu().get("all") ?? 0) / count };
     };
   }
-  const without = await prepare();
+  const withoutArchive = await prepare();
   const withArchive = await prepare((await openDatabase(cleanup)).archive);
   for (let round = -2; round < 11; round++) {
-    const floor = await without();
+    const floor = await withoutArchive();
     const value = await withArchive();
     if (round < 0) continue;
     table.add("archived workflows of ten steps, per second", value.rate, { floor: floor.rate, budget: "0.9 times" });
@@ -82,7 +82,7 @@ const queries: Record<string, Partial<ArchiveQuery>> = {
 };
 
 /** Stores sample runs, and multiplies them in SQL. The copies have no body, and only the index entries of the filtered fields. */
-async function filled(cleanup: AsyncDisposableStack, size: number): Promise<Archive> {
+async function populatedArchive(cleanup: AsyncDisposableStack, size: number): Promise<Archive> {
   const { postgres, archive } = await openDatabase(cleanup);
   const terms: Buffer[] = [];
   for (let index = 0; index < samples; index++) {
@@ -114,7 +114,7 @@ async function filled(cleanup: AsyncDisposableStack, size: number): Promise<Arch
 }
 
 async function search(table: Table, cleanup: AsyncDisposableStack): Promise<void> {
-  const [small, large] = await Promise.all([filled(cleanup, 10_000), filled(cleanup, 1_000_000)]);
+  const [small, large] = await Promise.all([populatedArchive(cleanup, 10_000), populatedArchive(cleanup, 1_000_000)]);
   for (const [name, query] of Object.entries(queries)) {
     const time = async (archive: Archive) =>
       median(await repeat(20, 1, () => timed(() => archive.list({ namespaceUid: "ns", limit: 50, ...query }))));

@@ -20,7 +20,7 @@ import {
   withPodForEachStep,
 } from "./argo/workflows.ts";
 import { countCpu, largestMemory } from "./cpu.ts";
-import { follower, type Phased } from "./pool.ts";
+import { createTracker, type PhasedObject } from "./pool.ts";
 import { connectTo } from "./setup.ts";
 import { componentOf } from "./site.ts";
 import type { Table } from "./table.ts";
@@ -74,13 +74,13 @@ const podsWith = async ({ client, namespace }: Target, labelSelector: string): P
   (await client.of(pods).list({ namespace, labelSelector })).items;
 
 /** Returns the seconds from creation to success. The run is then deleted, so that its cleanup cannot slow down the other engine. */
-async function secondsOf<T extends Phased>(
+async function secondsOf<T extends PhasedObject>(
   target: Target,
   resource: ResourceType<T>,
   spec: T["spec"],
 ): Promise<number> {
-  using all = await follower(target, resource);
-  const last = (await all.create(spec)).at(-1);
+  using tracker = await createTracker(target, resource);
+  const last = (await tracker.create(spec)).at(-1);
   if (last === undefined) throw new Error(`the ${resource.kind} was never seen`);
   await target.client.of(resource).delete(last.object.metadata);
   await poll("the deletion of Argo's Pods", async () => (await podsWith(target, argoPods)).length === 0, 1000);
@@ -109,9 +109,11 @@ async function addIdleCost(target: Target, table: Table): Promise<void> {
   const ms = await timed(() => setTimeout(20_000));
   const memory = largestMemory(nameOf);
   for (const [name, cpu] of [...used()].sort()) {
-    const [who, count] = /agent|executor/.test(name) ? [`each ${name}`, warmPods.length] : [name, 1];
-    table.add(`idle, % of a core, ${who}`, (100 * cpu) / ms / count);
-    table.add(`idle, resident MB, ${who}`, memory.get(name) ?? 0);
+    const isPerPod = /agent|executor/.test(name);
+    const component = isPerPod ? `each ${name}` : name;
+    const count = isPerPod ? warmPods.length : 1;
+    table.add(`idle, % of a core, ${component}`, (100 * cpu) / ms / count);
+    table.add(`idle, resident MB, ${component}`, memory.get(name) ?? 0);
   }
 }
 

@@ -6,7 +6,7 @@ import { runs } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
 import { countCpu } from "./cpu.ts";
-import { follower, poolOf } from "./pool.ts";
+import { createPool, createTracker } from "./pool.ts";
 import { connectTo, createNamespace, startLocalCluster } from "./setup.ts";
 import type { Table } from "./table.ts";
 import { repeat, timed } from "./timing.ts";
@@ -23,8 +23,8 @@ const contained = { confinement: "Required", defaultLimits: { memory: "1Gi", dis
 const source = { inlinePath: "main.py", inline: "def handle(item): return item * 2" };
 
 /** Returns functions that each measure one workload. */
-async function workloads(cleanup: AsyncDisposableStack, spec: Partial<RuntimeSpec>, given?: string) {
-  const kubeconfig = given ?? (await startLocalCluster(cleanup)).kubeconfig;
+async function workloads(cleanup: AsyncDisposableStack, spec: Partial<RuntimeSpec>, existingKubeconfig?: string) {
+  const kubeconfig = existingKubeconfig ?? (await startLocalCluster(cleanup)).kubeconfig;
   const { client } = connectTo(cleanup, kubeconfig);
   const namespace = `containment-${process.pid}`;
   await createNamespace(client, namespace, cleanup);
@@ -32,10 +32,13 @@ async function workloads(cleanup: AsyncDisposableStack, spec: Partial<RuntimeSpe
     metadata: { name: "results", namespace },
     spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
   });
-  const site = { client, namespace, image: "unused" };
+  const context = { client, namespace, image: "unused" };
   const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "results" } } as const;
-  await Promise.all([poolOf(site, "runs", 64, 1, spec), poolOf(site, "batches", 4, 1, { ...spec, artifactStore })]);
-  const all = cleanup.use(await follower(site, runs));
+  await Promise.all([
+    createPool(context, "runs", 64, 1, spec),
+    createPool(context, "batches", 4, 1, { ...spec, artifactStore }),
+  ]);
+  const tracker = cleanup.use(await createTracker(context, runs));
   const cluster = cleanup.use(await connect({ kubeconfig, namespace }));
   const map = (work: BatchWork) => async (count: number) => {
     for await (const { error } of cluster.map(count, work)) if (error) throw new Error(error.message);
@@ -45,7 +48,7 @@ async function workloads(cleanup: AsyncDisposableStack, spec: Partial<RuntimeSpe
     const ms = await timed(() => work(count));
     return { rate: (1000 * count) / ms, cpuMs: (used().get("cluster") ?? 0) / count };
   };
-  const run = () => all.create({ runtime: "runs", mode: { task: { args: ["true"] } } });
+  const run = () => tracker.create({ runtime: "runs", mode: { task: { args: ["true"] } } });
   return {
     Runs: measured(200, (count) => repeat(count, 25, run)),
     "Batch commands": measured(1500, map({ runtime: "batches", args: ["true"] })),
@@ -58,13 +61,13 @@ export async function measure(
   cleanup: AsyncDisposableStack,
   { rounds, baseline }: { readonly rounds: number; readonly baseline?: string },
 ): Promise<void> {
-  const sides = { floor: await workloads(cleanup, {}, baseline), value: await workloads(cleanup, contained) };
+  const variants = { floor: await workloads(cleanup, {}, baseline), value: await workloads(cleanup, contained) };
   // The first two rounds warm up the JIT compiler.
   for (let round = -2; round < rounds; round++) {
-    for (const name of Object.keys(sides.floor) as (keyof typeof sides.floor)[]) {
-      const early = round % 2 ? await sides.floor[name]() : undefined;
-      const { rate, cpuMs } = await sides.value[name]();
-      const floor = early ?? (await sides.floor[name]());
+    for (const name of Object.keys(variants.floor) as (keyof typeof variants.floor)[]) {
+      const earlyFloor = round % 2 ? await variants.floor[name]() : undefined;
+      const { rate, cpuMs } = await variants.value[name]();
+      const floor = earlyFloor ?? (await variants.floor[name]());
       if (round < 0) continue;
       table.add(`${name}/s`, rate, { floor: floor.rate, budget: "at least 0.95" });
       table.add(`${name}, CPU ms each, without the programs`, cpuMs, { floor: floor.cpuMs });

@@ -14,10 +14,10 @@ const msPerTick = 10;
  * @returns a function that reports the CPU time used so far
  */
 export function countCpu(nameOf: NameOf): () => CpuTimes {
-  const before = look(nameOf);
+  const before = readProcesses(nameOf);
   return () => {
     const times = new Map<string, number>();
-    for (const [pid, { name, ms }] of look(nameOf)) {
+    for (const [pid, { name, ms }] of readProcesses(nameOf)) {
       times.set(name, (times.get(name) ?? 0) + ms - (before.get(pid)?.ms ?? 0));
     }
     return times;
@@ -26,7 +26,7 @@ export function countCpu(nameOf: NameOf): () => CpuTimes {
 
 /** Resident memory of the largest process of each name, in MB. */
 export function largestMemory(nameOf: NameOf): ReadonlyMap<string, number> {
-  const ascending = [...look(nameOf).values()].sort((a, b) => a.pages - b.pages);
+  const ascending = [...readProcesses(nameOf).values()].sort((a, b) => a.pages - b.pages);
   return new Map(ascending.map(({ name, pages }) => [name, (pages * 4096) / 1e6]));
 }
 
@@ -34,7 +34,7 @@ export function largestMemory(nameOf: NameOf): ReadonlyMap<string, number> {
 export const ownPeakMB = (): number =>
   (Number(/VmHWM:\s*(\d+)/.exec(readFileSync("/proc/self/status", "latin1"))?.[1]) * 1024) / 1e6;
 
-function look(nameOf: NameOf) {
+function readProcesses(nameOf: NameOf) {
   const processes = new Map<number, { readonly name: string; readonly ms: number; readonly pages: number }>();
   for (const entry of readdirSync("/proc")) {
     const pid = Number(entry);

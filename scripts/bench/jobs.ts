@@ -17,7 +17,7 @@ import {
   slotsPerPod,
   type Workload,
 } from "./jobs/workloads.ts";
-import { poolOf } from "./pool.ts";
+import { createPool } from "./pool.ts";
 import { connectTo } from "./setup.ts";
 import type { Table } from "./table.ts";
 
@@ -48,23 +48,23 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   const image = installed?.spec.template.spec.containers[0]?.image;
   if (installed === undefined || image === undefined)
     throw new Error(`Namespace "${namespace}" has no Runtime "bash". Install it with scripts/install.sh.`);
-  const site = { client, namespace, image };
+  const context = { client, namespace, image };
   const { replicas: _replicas, autoscaling: _autoscaling, capacity: _capacity, ...spec } = installed.spec;
   const warmPool = `bench-${process.pid}`;
-  cleanup.use(await poolOf(site, warmPool, slotsPerPod, podCount, spec));
+  cleanup.use(await createPool(context, warmPool, slotsPerPod, podCount, spec));
 
   // The engines take turns, and each one's objects are deleted first, because the nodes of a test cluster share their cores.
   async function measureWorkflows(workload: Workload): Promise<number> {
     await using created = cleanup.use(new AsyncDisposableStack());
-    if (!workload.startsFromZero) return await runAsWorkflows(site, warmPool, workload, created);
+    if (!workload.startsFromZero) return await runAsWorkflows(context, warmPool, workload, created);
     const emptyPool = `${warmPool}-zero`;
     const autoscaling = { maxReplicas: podCount };
-    created.use(await poolOf(site, emptyPool, slotsPerPod, 0, { ...spec, autoscaling }));
-    return await runAsWorkflows(site, emptyPool, workload, created);
+    created.use(await createPool(context, emptyPool, slotsPerPod, 0, { ...spec, autoscaling }));
+    return await runAsWorkflows(context, emptyPool, workload, created);
   }
   async function measureKubernetesJobs(workload: Workload): Promise<number | undefined> {
     await using created = cleanup.use(new AsyncDisposableStack());
-    return options.kubernetesJobs ? await runAsKubernetesJobs(site, workload, created) : undefined;
+    return options.kubernetesJobs ? await runAsKubernetesJobs(context, workload, created) : undefined;
   }
 
   // The first run of each engine loads code and pulls images.

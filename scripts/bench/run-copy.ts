@@ -31,13 +31,13 @@ const forCopy = (object: object): object =>
   );
 
 /** Installs the Run CustomResourceDefinition in another group, with all admission policies and webhooks that select Runs. */
-export async function copyOfRuns(client: Client, ending: AsyncDisposableStack): Promise<ResourceClient<Run>> {
+export async function copyOfRuns(client: Client, cleanup: AsyncDisposableStack): Promise<ResourceClient<Run>> {
   const { transport } = client;
   const { group, plural, kind } = copy;
   const list = async <T>(path: string) => (await transport.request<{ items: T[] }>({ method: "GET", path })).items;
   async function install(path: string, name: string, fields: object): Promise<void> {
     await transport.request({ method: "POST", path, body: { metadata: { name }, ...fields } });
-    ending.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
+    cleanup.defer(() => transport.request({ method: "DELETE", path: `${path}/${name}` }));
   }
 
   const { spec } = await transport.request<{ spec: object }>({ method: "GET", path: `${crds}/runs.${runs.group}` });
@@ -50,8 +50,12 @@ export async function copyOfRuns(client: Client, ending: AsyncDisposableStack): 
     await install(`${admission}/validatingadmissionpolicybindings`, name, { spec: binding });
   }
   for (const path of [`${admission}/mutatingwebhookconfigurations`, `${admission}/validatingwebhookconfigurations`]) {
-    const all = (await list<{ webhooks?: { rules?: Rule[] }[] }>(path)).flatMap((item) => item.webhooks ?? []);
-    await install(path, `${plural}.${group}`, { webhooks: all.filter(({ rules }) => selectsRuns(rules)).map(forCopy) });
+    const installedWebhooks = (await list<{ webhooks?: { rules?: Rule[] }[] }>(path)).flatMap(
+      (item) => item.webhooks ?? [],
+    );
+    await install(path, `${plural}.${group}`, {
+      webhooks: installedWebhooks.filter(({ rules }) => selectsRuns(rules)).map(forCopy),
+    });
   }
   // The API server delays every creation for the first five seconds.
   await setTimeout(6000);

@@ -38,7 +38,7 @@ export async function measure(
   const plane = await startControlPlane(cleanup);
   const { client, until } = plane;
   const { add, phase, sizes } = createMeter(plane, table);
-  const { signal } = cleanup.adopt(new AbortController(), (life) => life.abort());
+  const { signal } = cleanup.adopt(new AbortController(), (abort) => abort.abort());
   setMaxListeners(0, signal);
   const podCache = createInformer(client, pods, { clock, random, logger });
   // Placing Pods does not involve kruntimes, so a round robin replaces kube-scheduler.
@@ -76,24 +76,24 @@ export async function measure(
     const before = await read();
     await phase(name, work);
     const after = await read();
-    for (const [what, count, seconds] of [
+    for (const [metric, count, seconds] of [
       ["scheduling decisions", /_decisions_total/, /_decision_seconds_total/],
       ["pool passes", /_passes_total.*runtime-pool/, /_pass_seconds_total.*runtime-pool/],
     ] as const) {
-      const grown = (series: RegExp) => sum(after, series) - sum(before, series);
-      add(`${name}: ${what}`, grown(count));
-      if (grown(count) > 0) add(`${name}: ${what}, mean ms`, (1000 * grown(seconds)) / grown(count));
+      const increase = (series: RegExp) => sum(after, series) - sum(before, series);
+      add(`${name}: ${metric}`, increase(count));
+      if (increase(count) > 0) add(`${name}: ${metric}, mean ms`, (1000 * increase(seconds)) / increase(count));
     }
   }
 
   async function oneAtATime(name: string): Promise<void> {
     await workPhase(name, async () => {
       const times = await repeat(samples, 1, async () => {
-        const begun = performance.now();
+        const startedAt = performance.now();
         const { uid } = (await submit()).metadata;
         await until("a Run to start", () => agents.running.length > 0, 2);
         await agents.finishOne();
-        return (agents.assigned.get(uid) ?? Number.NaN) - begun;
+        return (agents.assigned.get(uid) ?? Number.NaN) - startedAt;
       });
       for (const p of [50, 95]) add(`${name}: creation to Scheduled, p${p} ms`, percentile(times, p / 100));
     });

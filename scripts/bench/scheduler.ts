@@ -59,14 +59,14 @@ export async function scheduler(table: Table, isDetailed: boolean): Promise<void
     const totals = placed.slice(0, ends).map(({ run }) => {
       cluster.setStatus(run.key, { phase: "Succeeded" });
       const eventMs = timedSync(() => cluster.runs.deliver());
-      const following = decisionTimes(cluster, (task) => cluster.perform(task));
-      decisions.push(...following);
-      return following.reduce((sum, ms) => sum + ms, eventMs);
+      const followUpTimes = decisionTimes(cluster, (task) => cluster.perform(task));
+      decisions.push(...followUpTimes);
+      return followUpTimes.reduce((sum, ms) => sum + ms, eventMs);
     });
     table.addTimes(`decision after a Run ends, ${name}`, decisions);
     table.addTimes(`all work after a Run ends, ${name}`, totals);
   }
-  const ahead = aheadOfLatecomer();
+  const ahead = runsAheadOfLateRun();
   table.add("decisions for a namespace of 10,000 Runs before a later Run of another", ahead, { budget: "1" });
 }
 
@@ -74,24 +74,24 @@ export async function scheduler(table: Table, isDetailed: boolean): Promise<void
 function decisionTimes(cluster: FakeCluster, onTask: (task: Task) => void): number[] {
   const times: number[] = [];
   decideAll(cluster, onTask, () => {
-    const begun = performance.now();
+    const startedAt = performance.now();
     const task = cluster.engine.next(false);
-    times.push(performance.now() - begun);
+    times.push(performance.now() - startedAt);
     return task;
   });
   return times;
 }
 
-function aheadOfLatecomer(): number {
+function runsAheadOfLateRun(): number {
   const cluster = largeCluster(() => ({}), size);
-  const moved = <T extends KubeObject>(object: T): T => ({
+  const inOtherNamespace = <T extends KubeObject>(object: T): T => ({
     ...object,
     metadata: { ...object.metadata, namespace: "other" },
   });
-  cluster.runtimes.set(moved(makeRuntime()));
-  cluster.sets.set(moved(makeReplicaSet()));
-  cluster.pods.set(moved(makePod("only")));
-  cluster.runs.set(moved(makeRun("late", { created: 10_000 })));
+  cluster.runtimes.set(inOtherNamespace(makeRuntime()));
+  cluster.sets.set(inOtherNamespace(makeReplicaSet()));
+  cluster.pods.set(inOtherNamespace(makePod("only")));
+  cluster.runs.set(inOtherNamespace(makeRun("late", { created: 10_000 })));
   cluster.deliver();
   const order: string[] = [];
   decideAll(cluster, ({ run }) => order.push(run.key));

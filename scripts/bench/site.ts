@@ -10,7 +10,7 @@ import type { NameOf } from "./cpu.ts";
 import { copyOfRuns } from "./run-copy.ts";
 import { connectTo, createNamespace, startLocalCluster, tempDirectory } from "./setup.ts";
 
-export interface Site {
+export interface BenchContext {
   readonly client: Client;
   readonly kubeconfig: string | undefined;
   readonly namespace: string;
@@ -28,11 +28,15 @@ const components =
   /kruntimes\.mjs (agent|executor|scheduler|controller|webhook|run-extension-api) |\/(kube-apiserver|etcd) /;
 export const componentOf = (command: string): string | undefined => components.exec(command)?.slice(1).find(Boolean);
 
-export async function openSite(isLocal: boolean, image: string, ending: AsyncDisposableStack): Promise<Site> {
+export async function openBenchContext(
+  isLocal: boolean,
+  image: string,
+  cleanup: AsyncDisposableStack,
+): Promise<BenchContext> {
   const namespace = `kruntimes-bench-${process.pid}`;
   async function connect(kubeconfig: string | undefined): Promise<Client> {
-    const { client } = connectTo(ending, kubeconfig);
-    await createNamespace(client, namespace, isLocal ? undefined : ending);
+    const { client } = connectTo(cleanup, kubeconfig);
+    await createNamespace(client, namespace, isLocal ? undefined : cleanup);
     return client;
   }
   if (!isLocal) {
@@ -42,13 +46,13 @@ export async function openSite(isLocal: boolean, image: string, ending: AsyncDis
       kubeconfig: undefined,
       namespace,
       image,
-      bare: await copyOfRuns(client, ending),
+      bare: await copyOfRuns(client, cleanup),
       writes: () => countedWrites(client),
       nameOf: componentOf,
     };
   }
-  const { state, kubeconfig } = await startLocalCluster(ending);
-  const server = ending.use(fork(join(import.meta.dirname, "bare-server.ts"), [await tempDirectory(ending)]));
+  const { state, kubeconfig } = await startLocalCluster(cleanup);
+  const server = cleanup.use(fork(join(import.meta.dirname, "bare-server.ts"), [await tempDirectory(cleanup)]));
   const bare = (await connect(String((await once(server, "message"))[0]))).of(runs);
   const client = await connect(kubeconfig);
   return {

@@ -16,7 +16,7 @@ import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
 import { hugeRun, isolatedJob, matrices, stepLatency } from "./parts/steps.ts";
 import { scheduler } from "./scheduler.ts";
-import { openSite, type Site } from "./site.ts";
+import { type BenchContext, openBenchContext } from "./site.ts";
 import type { Table } from "./table.ts";
 import { repeat, timed } from "./timing.ts";
 
@@ -25,7 +25,10 @@ async function demo(table: Table, repeats: number): Promise<void> {
   for (const ms of times) table.add("`npm run demo`, s", ms / 1000, { budget: "10 s" });
 }
 
-const onCluster: Record<string, (site: Site, table: Table, repeats: number, options: Options) => Promise<void>> = {
+const onCluster: Record<
+  string,
+  (context: BenchContext, table: Table, repeats: number, options: Options) => Promise<void>
+> = {
   runs: taskRuns,
   backlog,
   workflows,
@@ -37,10 +40,10 @@ const onCluster: Record<string, (site: Site, table: Table, repeats: number, opti
   krt: krtStartup,
   sessions,
   "first-command": firstCommand,
-  actions: (site, table, repeats) => actions(site, table, { samples: 40, sizes: Array(repeats).fill(1) }),
+  actions: (context, table, repeats) => actions(context, table, { samples: 40, sizes: Array(repeats).fill(1) }),
   logs,
   "cold-start": coldStart,
-  idle: (site, table, _, options) => idle(site, table, options.idlePods),
+  idle: (context, table, _, options) => idle(context, table, options.idlePods),
 };
 const inProcess: Record<string, (table: Table, repeats: number, options: Options) => Promise<void>> = {
   scheduler: (table) => scheduler(table, false),
@@ -89,10 +92,10 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
     process.exit(2);
   }
   for (const [name, part] of Object.entries(inProcess)) if (isChosen(name)) await part(table, options.repeats, options);
-  let site: Site | undefined;
+  let context: BenchContext | undefined;
   for (const [name, part] of Object.entries(onCluster).filter(([name]) => isChosen(name))) {
     console.error(`measuring ${name}`);
-    site ??= await openSite(options.local ?? false, options.image, cleanup);
-    await part(site, table, options.repeats, options);
+    context ??= await openBenchContext(options.local ?? false, options.image, cleanup);
+    await part(context, table, options.repeats, options);
   }
 }

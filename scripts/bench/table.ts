@@ -32,7 +32,7 @@ export class Table {
 
   /** Records the percentiles of a metric that has only one repetition. @param times samples in milliseconds */
   addTimes(name: string, times: readonly number[], details?: Details): void {
-    const tail = [0.95, 0.99, 1].map((share) => percentile(times, share));
+    const tail = [0.95, 0.99, 1].map((quantile) => percentile(times, quantile));
     this.add(`${name}, p50 ms`, median(times), { ...details, tail });
   }
 
@@ -55,11 +55,13 @@ export class Table {
       const before = earlier?.find(({ name }) => name === row.name);
       return [
         row.name,
-        (row.values.length === 1 ? [0] : [0, 0.5, 1]).map((share) => shown(percentile(row.values, share))).join(" / "),
-        ...tails.map(() => row.tail?.map(shown).join(" / ") ?? ""),
-        ...(row.floors.length > 0 ? [shown(median(row.floors)), shown(comparable(row))] : ["", ""]),
+        (row.values.length === 1 ? [0] : [0, 0.5, 1])
+          .map((quantile) => formatNumber(percentile(row.values, quantile)))
+          .join(" / "),
+        ...tails.map(() => row.tail?.map(formatNumber).join(" / ") ?? ""),
+        ...(row.floors.length > 0 ? [formatNumber(median(row.floors)), formatNumber(comparable(row))] : ["", ""]),
         row.budget ?? "",
-        ...(earlier ? [before ? shown(comparable(before)) : ""] : []),
+        ...(earlier ? [before ? formatNumber(comparable(before)) : ""] : []),
       ];
     });
     return [head, head.map(() => "---"), ...lines].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
@@ -67,4 +69,4 @@ export class Table {
 }
 
 const comparable = ({ values, floors }: Row) => median(values.map((value, n) => value / (floors[n] ?? 1)));
-const shown = (value: number) => String(Number(value.toPrecision(3)));
+const formatNumber = (value: number) => String(Number(value.toPrecision(3)));

@@ -114,8 +114,8 @@ export function withContainerSets(jobs: Jobs, settings: ArgoSettings): object {
 
 /** Returns undefined if a Pod for each step is the same as a container set, or would need a shared volume. */
 export function withPodForEachStep(jobs: Jobs, settings: ArgoSettings): object | undefined {
-  const all = Object.values(jobs);
-  if (all.every(({ steps }) => steps.length === 1) || all.flatMap(downloadsOf).length > 0) return undefined;
+  const jobList = Object.values(jobs);
+  if (jobList.every(({ steps }) => steps.length === 1) || jobList.flatMap(downloadsOf).length > 0) return undefined;
   return specOf(jobs, settings, ({ steps }) => ({
     steps: steps.map((step) => [
       { name: step.name, inline: { container: { ...containerOf(step, settings.image), volumeMounts } } },

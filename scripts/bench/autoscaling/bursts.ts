@@ -49,14 +49,14 @@ export async function replayBursts(): Promise<Replay> {
 
   const random = seededRandom(1);
   const samples: Replay["samples"][number][] = [];
-  let ends: number[] = [];
+  let endTimes: number[] = [];
   let peak = 0;
   for (let tenth = 0; tenth < traceSeconds * 10; tenth++) {
     if (random.next() < rateAt(tenth / 10) / 10) {
       const ms = 5000 + Math.round(random.next() * 10_000);
       await simulation.submit(ms);
-      ends = [...ends.filter((end) => end > tenth * 100), tenth * 100 + ms];
-      peak = Math.max(peak, ends.length);
+      endTimes = [...endTimes.filter((end) => end > tenth * 100), tenth * 100 + ms];
+      peak = Math.max(peak, endTimes.length);
     }
     await simulation.elapse(100);
     if (tenth % 10 === 0) samples.push({ pods: simulation.pods().length, runs: unfinished.size });

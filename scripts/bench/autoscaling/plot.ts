@@ -2,13 +2,13 @@ import { type Replay, slotsPerPod } from "./bursts.ts";
 
 /** Draws the pool's slots and the unfinished Runs over time, as SVG. */
 export function plot({ samples, peakPods }: Replay): string {
-  const most = Math.max(peakPods * slotsPerPod, ...samples.flatMap(({ pods, runs }) => [pods * slotsPerPod, runs]));
-  const top = Math.ceil(most / 10) * 10;
+  const maxValue = Math.max(peakPods * slotsPerPod, ...samples.flatMap(({ pods, runs }) => [pods * slotsPerPod, runs]));
+  const top = Math.ceil(maxValue / 10) * 10;
   const x = (second: number) => (40 + (second * 700) / samples.length).toFixed(1);
   const y = (slots: number) => (230 - (slots * 190) / top).toFixed(1);
   const steps = (values: readonly number[]) => {
-    const turns = values.map((value, second) => (value === values[second - 1] ? "" : `H${x(second)}V${y(value)}`));
-    return `M${x(0)} ${y(0)}${turns.join("")}H${x(values.length)}V${y(0)}`;
+    const segments = values.map((value, second) => (value === values[second - 1] ? "" : `H${x(second)}V${y(value)}`));
+    return `M${x(0)} ${y(0)}${segments.join("")}H${x(values.length)}V${y(0)}`;
   };
   const multiples = (step: number, last: number) => Array.from({ length: last / step + 1 }, (_, n) => n * step);
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 770 260" font-family="sans-serif" font-size="12">

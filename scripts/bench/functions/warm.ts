@@ -56,7 +56,8 @@ async function deploy(client: Client): Promise<void> {
 
 /** Compares a Function with a plain function Run in short alternating rounds, so that a change in load affects both. */
 async function compare(table: Table, plain: Target, replicated: Target): Promise<void> {
-  const [latencies, rates]: [number[], number[]] = [[], []];
+  const latencies: number[] = [];
+  const rates: number[] = [];
   const both = async (target: Target) => ({
     latency: median((await measure(target, 80, 1)).times),
     rate: (await measure(target, 240, 8)).rate,
@@ -85,19 +86,19 @@ export async function measureWarmCalls(table: Table, cleanup: AsyncDisposableSta
   const [address] = await once(bare.stdout, "data");
 
   const baseline = (path: string): Target => ({ url: String(address).trim(), path, ca, token });
-  const calling = (name: string): Target => ({ url: data?.url ?? "", path: callPath(namespace, name), ca, token });
+  const targetOf = (name: string): Target => ({ url: data?.url ?? "", path: callPath(namespace, name), ca, token });
   // A call waits for a Function's replica, but not for a plain Run, so the Run is measured last.
   const rows: readonly (readonly [name: string, target: Target, calls: number])[] = [
     ["bare handler", baseline("/bare"), 5000],
-    ["Python Function", calling("python"), 5000],
-    ["Node Function", calling("node"), 5000],
-    ["bash Function", calling("bash"), 500],
-    ["Python function Run", calling("plain"), 5000],
+    ["Python Function", targetOf("python"), 5000],
+    ["Node Function", targetOf("node"), 5000],
+    ["bash Function", targetOf("bash"), 500],
+    ["Python function Run", targetOf("plain"), 5000],
     ["Python process per call", baseline("/process"), 100],
   ];
   for (const [name, target, count] of rows) {
     table.addTimes(`${name}, one caller`, (await measure(target, count, 1)).times);
     table.add(`${name}, eight callers, calls/s`, (await measure(target, count, 8)).rate);
   }
-  await compare(table, calling("plain"), calling("python"));
+  await compare(table, targetOf("plain"), targetOf("python"));
 }

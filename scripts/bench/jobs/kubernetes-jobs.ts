@@ -3,7 +3,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { pods } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { until } from "#test/integration/support/until.ts";
-import type { Site } from "../site.ts";
+import type { BenchContext } from "../site.ts";
 import { poll, timed } from "../timing.ts";
 import { freeSlots, type SleepingJob, type Workload } from "./workloads.ts";
 
@@ -47,7 +47,7 @@ function specOf(jobs: readonly SleepingJob[], parallelism: number, image: string
 
 /** Returns the seconds from the creation of the Job until it reports that all of its Pods have succeeded. */
 export async function runAsKubernetesJobs(
-  { client, namespace, image }: Pick<Site, "client" | "namespace" | "image">,
+  { client, namespace, image }: Pick<BenchContext, "client" | "namespace" | "image">,
   workload: Workload,
   cleanup: AsyncDisposableStack,
 ): Promise<number> {

@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { until } from "#test/integration/support/until.ts";
-import type { Site } from "../site.ts";
+import type { BenchContext } from "../site.ts";
 import { poll, timed } from "../timing.ts";
 import type { SleepingJob, Workload } from "./workloads.ts";
 
@@ -25,13 +25,13 @@ function hasStartedAllJobs({ status }: WorkflowRun): boolean {
 
 /** Returns the seconds from the creation of the first WorkflowRun until all of them have succeeded. */
 export async function runAsWorkflows(
-  { client, namespace }: Pick<Site, "client" | "namespace">,
+  { client, namespace }: Pick<BenchContext, "client" | "namespace">,
   runtime: string,
   { background, workflows }: Workload,
   cleanup: AsyncDisposableStack,
 ): Promise<number> {
   const api = client.of(workflowRuns);
-  async function runUntil(holds: (run: WorkflowRun) => boolean, jobs: readonly SleepingJob[]): Promise<void> {
+  async function runUntil(condition: (run: WorkflowRun) => boolean, jobs: readonly SleepingJob[]): Promise<void> {
     const spec = specOf(jobs, runtime);
     const { metadata } = await api.create({ metadata: { namespace, generateName: "bench-" }, spec });
     cleanup.defer(async () => {
@@ -40,7 +40,7 @@ export async function runAsWorkflows(
       await poll("the deletion of Runs", async () => (await client.of(runs).list(selection)).items.length === 0);
     });
     const ref = { namespace, name: metadata.name };
-    const run = await until(client, workflowRuns, ref, (run) => holds(run) || hasEnded(run), 600_000);
+    const run = await until(client, workflowRuns, ref, (run) => condition(run) || hasEnded(run), 600_000);
     if (hasEnded(run) && run.status?.phase !== "Succeeded")
       throw new Error(`WorkflowRun "${metadata.name}" failed: ${JSON.stringify(run.status)}`);
   }

@@ -9,8 +9,8 @@ import { systemClock as clock, silentLogger as logger, systemRandom as random } 
 import { until } from "#test/integration/support/until.ts";
 import { podStartMs, replayBursts } from "../autoscaling/bursts.ts";
 import { plot } from "../autoscaling/plot.ts";
-import { follower, poolOf, timesTo } from "../pool.ts";
-import type { Site } from "../site.ts";
+import { createPool, createTracker, timesTo } from "../pool.ts";
+import type { BenchContext } from "../site.ts";
 import type { Table } from "../table.ts";
 import { percentile } from "../timing.ts";
 
@@ -29,50 +29,50 @@ const stages: Readonly<Record<string, (pod: Pod) => boolean>> = {
 };
 
 /** Measures a Run on a Runtime that has no Pods. */
-export async function coldStart(site: Site, table: Table, repeats: number): Promise<void> {
-  const { client, namespace } = site;
-  using stream = await follower(site, runs);
+export async function coldStart(context: BenchContext, table: Table, repeats: number): Promise<void> {
+  const { client, namespace } = context;
+  using tracker = await createTracker(context, runs);
   using watches = new DisposableStack();
-  const { signal } = watches.adopt(new AbortController(), (ending) => ending.abort());
+  const { signal } = watches.adopt(new AbortController(), (abort) => abort.abort());
   const informer = createInformer(client, pods, { clock, random, logger, namespace });
   informer.start(signal);
   await informer.whenSynced(signal);
 
   for (let n = 0; n < repeats; n++) {
     const name = `cold-${n}`;
-    await using _pool = await poolOf(site, name, 2, 0);
+    await using _pool = await createPool(context, name, 2, 0);
     await client.of(runtimes).patch({ name, namespace }, { spec: { autoscaling: { maxReplicas: 1 } } });
     await until(client, runtimes, { name, namespace }, ({ status }) => status?.observedGeneration === 2, timeoutMs);
     await randomPause();
     const reached = new Map<string, number>();
-    const begun = performance.now();
+    const startedAt = performance.now();
     const stop = informer.onChange((_, pod) => {
-      for (const [stage, holds] of Object.entries(stages)) {
-        if (pod?.metadata.labels?.[labels.runtime] === name && !reached.has(stage) && holds(pod))
-          reached.set(stage, performance.now() - begun);
+      for (const [stage, condition] of Object.entries(stages)) {
+        if (pod?.metadata.labels?.[labels.runtime] === name && !reached.has(stage) && condition(pod))
+          reached.set(stage, performance.now() - startedAt);
       }
     });
-    const seen = await stream.create({ runtime: name, source: { inline: "true" } });
+    const observations = await tracker.create({ runtime: name, source: { inline: "true" } });
     stop();
     for (const [stage, ms] of reached) {
       table.add(`from zero: Run created to ${stage}, ms`, ms, { budget: stage === "Pod created" ? "250" : undefined });
     }
-    table.add("from zero: Run created to Running, ms", timesTo("Running", [seen])[0] ?? Number.NaN, {
+    table.add("from zero: Run created to Running, ms", timesTo("Running", [observations])[0] ?? Number.NaN, {
       // A local cluster can run only Runtime Pods, so it has no baseline.
-      ...(site.kubeconfig === undefined && { floor: await barePodMs(site, `bare-${n}`), budget: "floor + 1000" }),
+      ...(context.kubeconfig === undefined && { floor: await barePodMs(context, `bare-${n}`), budget: "floor + 1000" }),
     });
   }
 }
 
 /** Returns the milliseconds that a Pod with only the Runtime's image needs to start. */
-async function barePodMs({ client, namespace, image }: Site, name: string): Promise<number> {
+async function barePodMs({ client, namespace, image }: BenchContext, name: string): Promise<number> {
   const metadata = { name, namespace };
   const containers = [{ name: "bare", image, imagePullPolicy: "IfNotPresent", command: ["sleep", "600"] }];
   await randomPause();
-  const begun = performance.now();
+  const startedAt = performance.now();
   await client.of(pods).create({ metadata, spec: { containers, terminationGracePeriodSeconds: 0 } });
   await until(client, pods, metadata, ({ status }) => status?.phase === "Running", timeoutMs);
-  const ms = performance.now() - begun;
+  const ms = performance.now() - startedAt;
   await client.of(pods).delete(metadata);
   return ms;
 }

@@ -8,9 +8,9 @@ import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
 import type { ClientReport, ClientRequest } from "../batch-client.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
-import { follower, poolOf } from "../pool.ts";
+import { createPool, createTracker } from "../pool.ts";
 import { tempDirectory } from "../setup.ts";
-import type { Site } from "../site.ts";
+import type { BenchContext } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, repeat, timed } from "../timing.ts";
 import { dask, gnuParallel, hyperQueue, program, xargs } from "./batch-peers.ts";
@@ -38,24 +38,24 @@ export interface BatchSettings {
 }
 
 export async function batches(
-  site: Site,
+  context: BenchContext,
   table: Table,
   repeats: number,
   { items, pythonImage, storageClass }: BatchSettings,
 ) {
-  await using ending = new AsyncDisposableStack();
-  await createClaim(site, storageClass, ending);
+  await using cleanup = new AsyncDisposableStack();
+  await createClaim(context, storageClass, cleanup);
   const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "batches" } } as const;
-  ending.use(await poolOf({ ...site, image: pythonImage }, "batches", slots / 2, 2, { artifactStore }));
-  const { kubeconfig, namespace } = site;
+  cleanup.use(await createPool({ ...context, image: pythonImage }, "batches", slots / 2, 2, { artifactStore }));
+  const { kubeconfig, namespace } = context;
   const options = { ...(kubeconfig && { kubeconfig }), namespace };
-  const cluster = ending.use(await connect(options));
+  const cluster = cleanup.use(await connect(options));
 
   /** Returns the items per second, and the peak memory of each component in MB. */
   async function run(count: number, work: BatchWork) {
     const peaks = new Map<string, number>();
     function sample() {
-      for (const [name, mb] of largestMemory(site.nameOf)) peaks.set(name, Math.max(mb, peaks.get(name) ?? 0));
+      for (const [name, mb] of largestMemory(context.nameOf)) peaks.set(name, Math.max(mb, peaks.get(name) ?? 0));
     }
     using _ = setInterval(sample, 500);
     const request = JSON.stringify({ cluster: options, count, work } satisfies ClientRequest);
@@ -77,14 +77,14 @@ export async function batches(
   }
 
   async function baseline() {
-    using all = await follower(site, runs);
-    return floorOf(site, await all.create({ runtime: "batches", mode: { task: { args: ["true"] } } }));
+    using tracker = await createTracker(context, runs);
+    return floorOf(context, await tracker.create({ runtime: "batches", mode: { task: { args: ["true"] } } }));
   }
 
   const bare = await baseline();
   await repeat(20, 1, firstResult);
   await run(items, handler);
-  await krtMap(site, table, repeats, Math.min(items, maxMapItems));
+  await krtMap(context, table, repeats, Math.min(items, maxMapItems));
   const few = Math.min(items, maxPeerItems);
   for (let n = 0; n < repeats; n++) {
     table.add("first result of 10 items, p50 ms", median(await repeat(15, 1, firstResult)), {
@@ -92,10 +92,10 @@ export async function batches(
       budget: "150 ms",
     });
 
-    const before = await site.writes();
-    const used = countCpu(site.nameOf);
+    const before = await context.writes();
+    const used = countCpu(context.nameOf);
     const { rate } = await run(items, command);
-    table.add("writes for 100 commands", (100 * ((await site.writes()) - before)) / items, { budget: "under 1" });
+    table.add("writes for 100 commands", (100 * ((await context.writes()) - before)) / items, { budget: "under 1" });
     for (const [name, ms] of [...used()].sort()) table.add(`CPU ms for a command, ${name}`, ms / items);
     compare("commands/s, against xargs", rate, await xargs(items, slots), "at least 0.85");
     compare("commands/s, against GNU parallel", rate, await gnuParallel(few, slots), "at least 2");
@@ -113,18 +113,22 @@ export async function batches(
 }
 
 /** Without a storage class, a Kubernetes cluster gets a directory on this machine, which must be its only node. */
-async function createClaim(site: Site, storageClass: string | undefined, ending: AsyncDisposableStack): Promise<void> {
-  const { client, namespace, kubeconfig } = site;
+async function createClaim(
+  context: BenchContext,
+  storageClass: string | undefined,
+  cleanup: AsyncDisposableStack,
+): Promise<void> {
+  const { client, namespace, kubeconfig } = context;
   const metadata = { name: "batches", namespace };
   const shared = { accessModes: ["ReadWriteMany"], storageClassName: storageClass ?? "kruntimes-bench" };
   const size = { storage: "1Gi" };
   if (kubeconfig === undefined && storageClass === undefined) {
-    const directory = await tempDirectory(ending);
+    const directory = await tempDirectory(cleanup);
     await chmod(directory, 0o777);
     const path = "/api/v1/persistentvolumes";
     const spec = { ...shared, capacity: size, claimRef: metadata, hostPath: { path: directory } };
     await client.transport.request({ method: "POST", path, body: { metadata: { name: namespace }, spec } });
-    ending.defer(() => client.transport.request({ method: "DELETE", path: `${path}/${namespace}` }));
+    cleanup.defer(() => client.transport.request({ method: "DELETE", path: `${path}/${namespace}` }));
   }
   await client.of(persistentVolumeClaims).create({ metadata, spec: { ...shared, resources: { requests: size } } });
 }

@@ -6,27 +6,27 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { programOf } from "#test/integration/support/entry.ts";
 import compilePrograms from "#test/setup/programs.ts";
-import { poolOf } from "../pool.ts";
+import { createPool } from "../pool.ts";
 import { startLocalCluster, tempDirectory } from "../setup.ts";
-import type { Site } from "../site.ts";
+import type { BenchContext } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, timed } from "../timing.ts";
 import { program, tarAndXargs, xargs } from "./batch-peers.ts";
 
 const run = promisify(execFile);
 const krt = (...args: string[]) => run(process.execPath, [programOf("krt"), ...args]);
-const flagsOf = ({ namespace, kubeconfig }: Site) => [
+const flagsOf = ({ namespace, kubeconfig }: BenchContext) => [
   "-n",
   namespace,
   ...(kubeconfig ? ["--kubeconfig", kubeconfig] : []),
 ];
 
-export async function krtStartup(site: Site, table: Table, repeats: number): Promise<void> {
+export async function krtStartup(context: BenchContext, table: Table, repeats: number): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await compilePrograms());
-  cleanup.use(await poolOf(site, "listed", 1, 1));
-  const list = () => krt("runtime", "list", ...flagsOf(site));
-  const kubectl = () => run("kubectl", ["get", "runtimes", ...flagsOf(site)]);
+  cleanup.use(await createPool(context, "listed", 1, 1));
+  const list = () => krt("runtime", "list", ...flagsOf(context));
+  const kubectl = () => run("kubectl", ["get", "runtimes", ...flagsOf(context)]);
   // The first run of each program fills its cache.
   await list();
   const hasKubectl = await kubectl().catch((error: unknown) => {
@@ -34,7 +34,8 @@ export async function krtStartup(site: Site, table: Table, repeats: number): Pro
     console.error("kubectl is not installed, so it is not measured");
   });
   for (let n = 0; n < repeats; n++) {
-    const [times, floors]: [number[], number[]] = [[], []];
+    const times: number[] = [];
+    const floors: number[] = [];
     for (let sample = 0; sample < 11; sample++) {
       times.push(await timed(list));
       if (hasKubectl) floors.push(await timed(kubectl));
@@ -45,12 +46,12 @@ export async function krtStartup(site: Site, table: Table, repeats: number): Pro
 }
 
 /** Uses the Runtime `batches` on Kubernetes. Locally, it uses a new cluster with the default Runtime, as a new user does. */
-export async function krtMap(site: Site, table: Table, repeats: number, count: number): Promise<void> {
+export async function krtMap(context: BenchContext, table: Table, repeats: number, count: number): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await compilePrograms());
-  const flags = site.kubeconfig
+  const flags = context.kubeconfig
     ? ["--kubeconfig", (await startLocalCluster(cleanup, "--runtimes", "bash")).kubeconfig]
-    : ["--runtime", "batches", ...flagsOf(site)];
+    : ["--runtime", "batches", ...flagsOf(context)];
   const input = Array.from({ length: count }, (_, index) => `${index + 1}\n`).join("");
   for (let n = 0; n < repeats; n++) {
     const ms = await timed(async () => {

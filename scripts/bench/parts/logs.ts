@@ -10,9 +10,9 @@ import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
-import { poolOf } from "../pool.ts";
+import { createPool } from "../pool.ts";
 import { connectTo, createNamespace } from "../setup.ts";
-import type { Site } from "../site.ts";
+import type { BenchContext } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, poll } from "../timing.ts";
 
@@ -21,13 +21,13 @@ const words = "compiling module 1234 of 5678 in 91 ms, warnings 0, cache miss; a
 const messageOf = (bytes: number): string => words.repeat(Math.ceil(bytes / words.length)).slice(0, bytes);
 const printedBytes = 15e6;
 
-export async function logs({ kubeconfig, image }: Site, table: Table, repeats: number): Promise<void> {
+export async function logs({ kubeconfig, image }: BenchContext, table: Table, repeats: number): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const { client } = connectTo(cleanup, kubeconfig);
-  const site = { client, image, namespace: `kruntimes-bench-${process.pid}-logs` };
-  await createNamespace(client, site.namespace, cleanup);
-  await poolOf(site, "bench", 16, 1);
-  const bench = new EndToEnd(site);
+  const context = { client, image, namespace: `kruntimes-bench-${process.pid}-logs` };
+  await createNamespace(client, context.namespace, cleanup);
+  await createPool(context, "bench", 16, 1);
+  const bench = new EndToEnd(context);
   for (let n = 0; n < repeats; n++) {
     table.add("printed line to its reader, p50 ms", median(await bench.delays(30)), { budget: "50 ms" });
     for (const size of [100, 1000, 8000]) {
@@ -45,7 +45,7 @@ class EndToEnd {
   readonly #image: string;
   #count = 0;
 
-  constructor({ client, namespace, image }: Pick<Site, "client" | "namespace" | "image">) {
+  constructor({ client, namespace, image }: Pick<BenchContext, "client" | "namespace" | "image">) {
     this.#client = client;
     this.#namespace = namespace;
     this.#image = image;
@@ -60,17 +60,17 @@ class EndToEnd {
    */
   async throughput(messageBytes: number, printed: number, count: number): Promise<number> {
     const lines = Math.ceil(printed / (messageBytes + 1));
-    const made = '"$TMPDIR/lines"';
-    const script = `yes '${messageOf(messageBytes)}' | head -n ${lines} > ${made}; sleep 0.5; cat ${made}`;
+    const linesFile = '"$TMPDIR/lines"';
+    const script = `yes '${messageOf(messageBytes)}' | head -n ${lines} > ${linesFile}; sleep 0.5; cat ${linesFile}`;
     await this.#read(script, lines * (messageBytes + 1));
-    await quiet();
+    await waitForQuietLog();
     let received = 0;
     let seconds = 0;
     for (let n = 0; n < count; n++) {
       const read = await this.#read(script, lines * (messageBytes + 1));
       received += read.received;
       seconds += read.seconds;
-      await quiet();
+      await waitForQuietLog();
     }
     return received / 1e6 / seconds;
   }
@@ -94,8 +94,8 @@ class EndToEnd {
     const stream = await this.#client.transport.streamBytes?.({ method: "GET", path, query, accept: "*/*" });
     let firstMs = 0;
     let lastMs = 0;
-    for await (const piece of stream ?? []) {
-      if (firstMs === 0) firstMs = Date.parse(piece.toString("latin1").split(" ", 1)[0] ?? "");
+    for await (const chunk of stream ?? []) {
+      if (firstMs === 0) firstMs = Date.parse(chunk.toString("latin1").split(" ", 1)[0] ?? "");
       lastMs = performance.timeOrigin + performance.now();
     }
     return (lines * (messageBytes + 1)) / 1e3 / (lastMs - firstMs);
@@ -149,4 +149,4 @@ class EndToEnd {
 }
 
 /** A follower also reads the Pod's output from the previous two seconds, so wait to exclude the previous Run. */
-const quiet = () => setTimeout(2500);
+const waitForQuietLog = () => setTimeout(2500);

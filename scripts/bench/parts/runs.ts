@@ -8,8 +8,8 @@ import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#util/time.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
-import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
-import type { Site } from "../site.ts";
+import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
+import type { BenchContext } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, percentile, rate, repeat, timed } from "../timing.ts";
 
@@ -17,7 +17,7 @@ const command = (runtime: string, ...args: string[]): RunSpec => ({ runtime, mod
 const isKruntimesProcess = (name: string) => !/apiserver|etcd|cluster/.test(name);
 
 /** Replays the writes of a real Run. */
-export function floorOf({ bare, namespace, kubeconfig }: Site, real: readonly Sighting<Run>[]) {
+export function floorOf({ bare, namespace, kubeconfig }: BenchContext, real: readonly Observation<Run>[]) {
   const original = real[0]?.object as Run;
   const fieldsOf = ({ metadata }: Run) => ["managedFields", "annotations"].filter((field) => field in metadata).join();
   async function create(): Promise<Run> {
@@ -52,40 +52,43 @@ export function floorOf({ bare, namespace, kubeconfig }: Site, real: readonly Si
 }
 
 /** Warms up Node's JIT compiler, to match a Pod that has been running for a while. */
-async function warmUp(one: () => Promise<unknown>, bare: ReturnType<typeof floorOf>): Promise<void> {
-  await repeat(1500, 25, one);
+async function warmUp(runOnce: () => Promise<unknown>, bare: ReturnType<typeof floorOf>): Promise<void> {
+  await repeat(1500, 25, runOnce);
   await bare.rate(200);
 }
 
-export async function taskRuns(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await poolOf(site, "runs", 64);
-  using all = await follower(site, runs);
-  const one = () => all.create(command("runs", "true"));
-  const bare = floorOf(site, await one());
-  await warmUp(one, bare);
+export async function taskRuns(context: BenchContext, table: Table, repeats: number): Promise<void> {
+  await using _ = await createPool(context, "runs", 64);
+  using tracker = await createTracker(context, runs);
+  const runOnce = () => tracker.create(command("runs", "true"));
+  const bare = floorOf(context, await runOnce());
+  await warmUp(runOnce, bare);
   for (let n = 0; n < repeats; n++) {
     const floor = await bare.writeMs();
-    const alone = await repeat(60, 1, () => setTimeout(20).then(one));
+    const sequential = await repeat(60, 1, () => setTimeout(20).then(runOnce));
     const latency = (phase: string, p: number, budget: string) =>
-      table.add(`create to ${phase}, alone, p${p} ms`, percentile(timesTo(phase, alone), p / 100), { floor, budget });
+      table.add(`create to ${phase}, alone, p${p} ms`, percentile(timesTo(phase, sequential), p / 100), {
+        floor,
+        budget,
+      });
     latency("Running", 50, "4 writes");
     latency("Running", 95, "10 writes");
     latency("Succeeded", 50, "6 writes");
     latency("Succeeded", 95, "15 writes");
-    const lasted = alone
-      .map((seen) => seen.at(-1)?.object.status)
+    const durations = sequential
+      .map((observations) => observations.at(-1)?.object.status)
       .map((status) => (parseTime(status?.completionTime) ?? 0) - (parseTime(status?.startTime) ?? 0));
-    table.add("startTime to completionTime of `true`, p50 ms", median(lasted), { budget: "15 ms" });
+    table.add("startTime to completionTime of `true`, p50 ms", median(durations), { budget: "15 ms" });
 
     const count = 400;
-    const usedByBare = countCpu(site.nameOf);
+    const usedByBare = countCpu(context.nameOf);
     const bareRate = await bare.rate(count);
     const bareCpu = usedByBare();
-    const before = await site.writes();
-    const used = countCpu(site.nameOf);
-    table.add("Runs/s, 25 in flight", await rate(count, 25, one), { floor: bareRate, budget: "at least 0.7" });
+    const before = await context.writes();
+    const used = countCpu(context.nameOf);
+    table.add("Runs/s, 25 in flight", await rate(count, 25, runOnce), { floor: bareRate, budget: "at least 0.7" });
     const cpu = [...used()].sort();
-    table.add("writes for a Run after its creation", ((await site.writes()) - before) / count - 1, { budget: "3" });
+    table.add("writes for a Run after its creation", ((await context.writes()) - before) / count - 1, { budget: "3" });
     if (cpu.length > 0)
       table.add(
         "CPU ms for a Run, all components",
@@ -97,23 +100,23 @@ export async function taskRuns(site: Site, table: Table, repeats: number): Promi
       const floor = /apiserver|etcd|webhook/.test(name) ? (bareCpu.get(name) ?? 0) / count : undefined;
       table.add(`CPU ms for a Run, ${name}`, ms / count, { floor, budget: name === "agent" ? "6 ms" : undefined });
     }
-    table.add("Runs/s, backlog of 1,000", await rate(1000, 1000, one), {
+    table.add("Runs/s, backlog of 1,000", await rate(1000, 1000, runOnce), {
       floor: await bare.rate(count),
       budget: "at least 0.7",
     });
   }
-  for (const [name, mb] of [...largestMemory(site.nameOf)].sort())
+  for (const [name, mb] of [...largestMemory(context.nameOf)].sort())
     if (isKruntimesProcess(name)) table.add(`resident MB, ${name}`, mb);
 }
 
-export async function backlog(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await poolOf(site, "backlog", 8);
-  using all = await follower(site, runs);
-  const one = () => all.create(command("backlog", "sleep", "0.1"));
-  const bare = floorOf(site, await one());
-  await warmUp(one, bare);
+export async function backlog(context: BenchContext, table: Table, repeats: number): Promise<void> {
+  await using _ = await createPool(context, "backlog", 8);
+  using tracker = await createTracker(context, runs);
+  const runOnce = () => tracker.create(command("backlog", "sleep", "0.1"));
+  const bare = floorOf(context, await runOnce());
+  await warmUp(runOnce, bare);
   for (let n = 0; n < repeats; n++) {
-    table.add("Runs/s, backlog of 1,000 of 100 ms on 16 slots", await rate(1000, 1000, one), {
+    table.add("Runs/s, backlog of 1,000 of 100 ms on 16 slots", await rate(1000, 1000, runOnce), {
       floor: await bare.rate(400),
       budget: "at least 0.7",
     });
@@ -121,47 +124,50 @@ export async function backlog(site: Site, table: Table, repeats: number): Promis
 }
 
 /** A job with one step writes its WorkflowRun, a workspace and a Run. The baseline is the same number of bare writes. */
-export async function workflows(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await poolOf(site, "workflows", 64);
-  using plain = await follower(site, runs);
-  const bare = floorOf(site, await plain.create(command("workflows", "true")));
+export async function workflows(context: BenchContext, table: Table, repeats: number): Promise<void> {
+  await using _ = await createPool(context, "workflows", 64);
+  using plain = await createTracker(context, runs);
+  const bare = floorOf(context, await plain.create(command("workflows", "true")));
   plain[Symbol.dispose]();
-  using all = await follower(site, workflowRuns);
-  const one = () => all.create({ jobs: { only: { "runs-on": "workflows", steps: [{ name: "only", run: "true" }] } } });
-  await repeat(100, 25, one);
+  using tracker = await createTracker(context, workflowRuns);
+  const runOnce = () =>
+    tracker.create({ jobs: { only: { "runs-on": "workflows", steps: [{ name: "only", run: "true" }] } } });
+  await repeat(100, 25, runOnce);
   for (let n = 0; n < repeats; n++) {
     const floor = await bare.writeMs();
-    const alone = await repeat(20, 1, () => setTimeout(100).then(one));
-    table.add("workflow of one step, alone, p50 ms", median(timesTo("Succeeded", alone)), {
+    const sequential = await repeat(20, 1, () => setTimeout(100).then(runOnce));
+    table.add("workflow of one step, alone, p50 ms", median(timesTo("Succeeded", sequential)), {
       floor,
       budget: "12 writes",
     });
     const bareWrites = 4 * (await bare.rate(200));
-    const before = await site.writes();
-    const perSecond = await rate(100, 25, one);
+    const before = await context.writes();
+    const perSecond = await rate(100, 25, runOnce);
     await setTimeout(1000); // let the last workflow's follow-up work finish
-    const writes = ((await site.writes()) - before) / 100;
+    const writes = ((await context.writes()) - before) / 100;
     table.add("writes for such a workflow", writes);
     table.add("such workflows/s, 25 in flight", perSecond, { floor: bareWrites / writes, budget: "at least 0.6" });
   }
 }
 
 /** Measures an idle cluster with the given number of Pods and a hundred finished Runs per Pod. */
-export async function idle(site: Site, table: Table, pods: number): Promise<void> {
+export async function idle(context: BenchContext, table: Table, pods: number): Promise<void> {
   {
-    await using _ = await poolOf(site, "history", 64);
-    using all = await follower(site, runs);
-    await repeat(100 * pods, 25, () => all.create(command("history", "true")));
+    await using _ = await createPool(context, "history", 64);
+    using tracker = await createTracker(context, runs);
+    await repeat(100 * pods, 25, () => tracker.create(command("history", "true")));
   }
-  await using _ = await poolOf(site, "idle", 8, pods);
+  await using _ = await createPool(context, "idle", 8, pods);
   await setTimeout(30_000);
-  const before = await site.writes();
-  const used = countCpu(site.nameOf);
+  const before = await context.writes();
+  const used = countCpu(context.nameOf);
   const ms = await timed(() => setTimeout(20_000));
   const state = `idle with ${pods} Pods and ${100 * pods} finished Runs`;
   for (const [name, cpu] of [...used()].sort().filter(([name]) => isKruntimesProcess(name))) {
-    const [who, count] = /agent|executor/.test(name) ? [`each ${name}`, pods] : [name, 1];
-    table.add(`${state}, % of a core, ${who}`, (100 * cpu) / ms / count, { budget: "1 %" });
+    const isPerPod = /agent|executor/.test(name);
+    const component = isPerPod ? `each ${name}` : name;
+    const count = isPerPod ? pods : 1;
+    table.add(`${state}, % of a core, ${component}`, (100 * cpu) / ms / count, { budget: "1 %" });
   }
-  table.add(`${state}, writes in 20 s`, (await site.writes()) - before, { budget: "0" });
+  table.add(`${state}, writes in 20 s`, (await context.writes()) - before, { budget: "0" });
 }

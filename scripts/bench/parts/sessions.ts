@@ -12,71 +12,79 @@ import { openSession } from "#sdk/sessions/open.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { until } from "#test/integration/support/until.ts";
 import { largestMemory } from "../cpu.ts";
-import { follower, poolOf, type Sighting, timesTo } from "../pool.ts";
-import type { Site } from "../site.ts";
+import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
+import type { BenchContext } from "../site.ts";
 import type { Table } from "../table.ts";
 import { median, percentile, repeat, timed } from "../timing.ts";
 import { floorOf } from "./runs.ts";
 
-export async function sessions(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await poolOf(site, "sessions", 160);
-  using all = await follower(site, runs);
-  const open = () => all.create({ runtime: "sessions", mode: { session: {} } }, "Ready");
-  const close = async (seen: Sighting<Run>[]) => {
-    const { metadata } = await drainRun(seen[0]?.object.metadata.name ?? "", site);
-    await until(site.client, runs, { name: metadata.name, namespace: site.namespace }, hasEnded, 120_000);
-    return seen;
+export async function sessions(context: BenchContext, table: Table, repeats: number): Promise<void> {
+  await using _ = await createPool(context, "sessions", 160);
+  using tracker = await createTracker(context, runs);
+  const open = () => tracker.create({ runtime: "sessions", mode: { session: {} } }, "Ready");
+  const close = async (observations: Observation<Run>[]) => {
+    const { metadata } = await drainRun(observations[0]?.object.metadata.name ?? "", context);
+    await until(context.client, runs, { name: metadata.name, namespace: context.namespace }, hasEnded, 120_000);
+    return observations;
   };
-  const report = (what: string, opened: Sighting<Run>[][], shares: Record<string, number>, budget?: string) => {
-    for (const [name, share] of Object.entries(shares))
-      table.add(`session Ready, ${what}, ${name} ms`, percentile(timesTo("Ready", opened), share), { budget });
+  const report = (
+    scenario: string,
+    opened: Observation<Run>[][],
+    quantiles: Record<string, number>,
+    budget?: string,
+  ) => {
+    for (const [name, quantile] of Object.entries(quantiles))
+      table.add(`session Ready, ${scenario}, ${name} ms`, percentile(timesTo("Ready", opened), quantile), { budget });
   };
   for (let n = 0; n < repeats; n++) {
     const burst = await repeat(300, 300, open);
     report("300 at once", burst, { p50: 0.5, p95: 0.95, all: 1 });
     await repeat(300, 10, () => close(burst.pop() ?? []));
-    const staying: Promise<Sighting<Run>[]>[] = [];
-    while (staying.length < 50) {
+    const openSessions: Promise<Observation<Run>[]>[] = [];
+    while (openSessions.length < 50) {
       await setTimeout(-200 * Math.log(1 - random.next()));
-      staying.push(
+      openSessions.push(
         open()
-          .then((seen) => setTimeout(2000, seen))
+          .then((observations) => setTimeout(2000, observations))
           .then(close),
       );
     }
-    report("5 a second at random that stay 2 s", await Promise.all(staying), { p50: 0.5, p95: 0.95 });
+    report("5 a second at random that stay 2 s", await Promise.all(openSessions), { p50: 0.5, p95: 0.95 });
     report("alone", await repeat(30, 1, () => setTimeout(30).then(open).then(close)), { p50: 0.5 }, "60 ms");
-    await inSession(site, table);
+    await inSession(context, table);
   }
 }
 
 /** Measures a client that opens a session and runs `true` in it. The floor is the four writes of a Run without any components. */
-export async function firstCommand(site: Site, table: Table, repeats: number): Promise<void> {
-  await using _ = await poolOf(site, "first-command", 8);
-  using all = await follower(site, runs);
-  const bare = floorOf(site, await all.create({ runtime: "first-command", mode: { task: { args: ["true"] } } }));
-  all[Symbol.dispose]();
-  const one = async () => {
+export async function firstCommand(context: BenchContext, table: Table, repeats: number): Promise<void> {
+  await using _ = await createPool(context, "first-command", 8);
+  using tracker = await createTracker(context, runs);
+  const bare = floorOf(context, await tracker.create({ runtime: "first-command", mode: { task: { args: ["true"] } } }));
+  tracker[Symbol.dispose]();
+  const runOnce = async () => {
     await setTimeout(100);
-    const begun = performance.now();
-    await using session = await openSession({ runtime: "first-command" }, { ...site, clock, random });
+    const startedAt = performance.now();
+    await using session = await openSession({ runtime: "first-command" }, { ...context, clock, random });
     await session.exec(["true"]);
-    return performance.now() - begun;
+    return performance.now() - startedAt;
   };
-  await repeat(100, 1, one);
+  await repeat(100, 1, runOnce);
   for (let n = 0; n < repeats; n++) {
     const floor = median(await repeat(30, 1, () => timed(bare.replay)));
-    table.add("open a session and run a command, p50 ms", median(await repeat(30, 1, one)), { floor, budget: "60 ms" });
+    table.add("open a session and run a command, p50 ms", median(await repeat(30, 1, runOnce)), {
+      floor,
+      budget: "60 ms",
+    });
   }
 }
 
-async function inSession(site: Site, table: Table): Promise<void> {
-  await using session = await openSession({ runtime: "sessions" }, { ...site, clock, random });
+async function inSession(context: BenchContext, table: Table): Promise<void> {
+  await using session = await openSession({ runtime: "sessions" }, { ...context, clock, random });
   const firstBytes = await repeat(300, 1, async () => {
-    const begun = performance.now();
+    const startedAt = performance.now();
     const { output, result } = session.spawn(["echo"]);
     let ms = 0;
-    for await (const _ of output) ms ||= performance.now() - begun;
+    for await (const _ of output) ms ||= performance.now() - startedAt;
     return result.then(() => ms);
   });
   // Measure from a small process, because this process is now large and forks slowly.
@@ -87,22 +95,22 @@ async function inSession(site: Site, table: Table): Promise<void> {
     budget: "floor + 15 ms; locally + 5",
   });
 
-  const memory = () => largestMemory(site.nameOf).get("agent") ?? 0;
+  const memory = () => largestMemory(context.nameOf).get("agent") ?? 0;
   const before = memory();
-  let most = before;
-  const looking = setInterval(() => {
-    most = Math.max(most, memory());
+  let peak = before;
+  const sampler = setInterval(() => {
+    peak = Math.max(peak, memory());
   }, 200);
-  const piece = Buffer.alloc(1024 * 1024, "x");
+  const chunk = Buffer.alloc(1024 * 1024, "x");
   const ms = await timed(async () => {
     await session.writeFile(
       "large",
       (async function* () {
-        for (let n = 0; n < 64; n++) yield piece;
+        for (let n = 0; n < 64; n++) yield chunk;
       })(),
     );
     for await (const _ of session.readStream("large"));
-  }).finally(() => clearInterval(looking));
+  }).finally(() => clearInterval(sampler));
   table.add("64 MiB into a session and back, MiB/s", 128_000 / ms);
-  table.add("64 MiB into a session and back, MB more in the agent", most - before);
+  table.add("64 MiB into a session and back, MB more in the agent", peak - before);
 }

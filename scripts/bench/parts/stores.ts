@@ -22,29 +22,35 @@ const run = promisify(execFile);
 const owner = { clusterUid: "bench", namespace: "bench" };
 const target = { runUid: "u", name: "a" };
 const options = { maxBytes: Number.MAX_SAFE_INTEGER };
-const asInTheImage = "--max-semi-space-size=16";
+const imageHeapFlag = "--max-semi-space-size=16";
 const key = "runs/u/artifacts/a";
 
 /** Yields newly allocated chunks, as reading a file does. */
 async function* bytes(mebibytes: number) {
-  const piece = randomBytes(256 * 1024);
-  for (let n = 0; n < 4 * mebibytes; n++) yield Buffer.from(piece);
+  const chunk = randomBytes(256 * 1024);
+  for (let n = 0; n < 4 * mebibytes; n++) yield Buffer.from(chunk);
 }
 
 export async function stores(table: Table, repeats: number, mebibytes: number): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   await using server = await startVersitygw(undefined, await tempDirectory(cleanup));
-  const apart = async (...what: string[]) =>
+  const measureInChild = async (...args: string[]) =>
     JSON.parse(
-      (await run(process.execPath, [asInTheImage, import.meta.filename, server.endpoint, String(mebibytes), ...what]))
+      (await run(process.execPath, [imageHeapFlag, import.meta.filename, server.endpoint, String(mebibytes), ...args]))
         .stdout,
     );
   for (let n = 0; n < repeats; n++) {
-    for (const way of ["put", "get"]) {
-      const sdk = await apart("sdk", way);
-      const kruntimes = await apart("store", way);
-      table.add(`S3 ${way} of ${mebibytes} MiB, MiB/s`, kruntimes.rate, { floor: sdk.rate, budget: "at least 0.8" });
-      table.add(`S3 ${way} of ${mebibytes} MiB, MB more`, kruntimes.moreMB, { floor: sdk.moreMB, budget: "100 MB" });
+    for (const direction of ["put", "get"]) {
+      const sdk = await measureInChild("sdk", direction);
+      const kruntimes = await measureInChild("store", direction);
+      table.add(`S3 ${direction} of ${mebibytes} MiB, MiB/s`, kruntimes.rate, {
+        floor: sdk.rate,
+        budget: "at least 0.8",
+      });
+      table.add(`S3 ${direction} of ${mebibytes} MiB, MB more`, kruntimes.moreMB, {
+        floor: sdk.moreMB,
+        budget: "100 MB",
+      });
     }
     await using round = new AsyncDisposableStack();
     const directory = await tempDirectory(round);
@@ -58,7 +64,7 @@ export async function stores(table: Table, repeats: number, mebibytes: number): 
 }
 
 if (import.meta.main) {
-  const [endpoint = "", size, who, way] = process.argv.slice(2);
+  const [endpoint = "", size, clientName, direction] = process.argv.slice(2);
   const store = createS3Store({ spec: { bucket, endpoint }, owner, clock, secret: secretOf() });
   const client = new S3Client({
     endpoint,
@@ -68,18 +74,18 @@ if (import.meta.main) {
   });
   const at = { Bucket: bucket, Key: key };
   const put = () =>
-    who === "store"
+    clientName === "store"
       ? store.put(target, bytes(Number(size)), options)
       : new Upload({ client, params: { ...at, Body: Readable.from(bytes(Number(size))) } }).done();
   const get = async () => {
     const body =
-      who === "store"
+      clientName === "store"
         ? (await store.open({ driver: "S3", location: { s3: { bucket, key } } })).read()
         : ((await client.send(new GetObjectCommand(at))).Body as Readable);
     for await (const _ of body);
   };
   const before = process.memoryUsage.rss();
-  const ms = await timed(way === "put" ? put : get);
+  const ms = await timed(direction === "put" ? put : get);
   console.log(
     JSON.stringify({
       rate: (1000 * Number(size)) / ms,

@@ -18,13 +18,13 @@ const timeoutMs = 1_800_000;
 
 export type ControlPlane = Awaited<ReturnType<typeof startControlPlane>>;
 
-/** Starts the processes. They are stopped, and their data is deleted, when `ending` is disposed. */
-export async function startControlPlane(ending: AsyncDisposableStack) {
-  const wanted = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "kwok"];
-  const bin = execFileSync(join(root, "test/cluster/build.sh"), wanted, { stdio: ["ignore", "pipe", "inherit"] })
+/** Starts the processes. They are stopped, and their data is deleted, when `cleanup` is disposed. */
+export async function startControlPlane(cleanup: AsyncDisposableStack) {
+  const programs = ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "kwok"];
+  const bin = execFileSync(join(root, "test/cluster/build.sh"), programs, { stdio: ["ignore", "pipe", "inherit"] })
     .toString()
     .trim();
-  const directory = await tempDirectory(ending);
+  const directory = await tempDirectory(cleanup);
   const file = (name: string) => join(directory, name);
   const names = new Map<number | undefined, string>([[process.pid, "benchmark"]]);
   let failure: Error | undefined;
@@ -44,14 +44,18 @@ export async function startControlPlane(ending: AsyncDisposableStack) {
       await exited;
       names.delete(child.pid);
     };
-    ending.defer(stop);
+    cleanup.defer(stop);
     return stop;
   }
 
   /** Waits until the condition holds. @throws Error if a process has exited, or after the timeout */
-  async function until(what: string, holds: () => boolean | Promise<boolean>, intervalMs = 250): Promise<void> {
-    const check = async () => (await holds()) || (failure !== undefined && Promise.reject(failure));
-    await poll(what, check, intervalMs, timeoutMs);
+  async function until(
+    description: string,
+    condition: () => boolean | Promise<boolean>,
+    intervalMs = 250,
+  ): Promise<void> {
+    const check = async () => (await condition()) || (failure !== undefined && Promise.reject(failure));
+    await poll(description, check, intervalMs, timeoutMs);
   }
 
   const etcd = `http://127.0.0.1:${await freePort()}`;
@@ -104,7 +108,7 @@ export async function startControlPlane(ending: AsyncDisposableStack) {
     },
     1000,
   );
-  const { client } = connectTo(ending, kubeconfig);
+  const { client } = connectTo(cleanup, kubeconfig);
 
   const access = `--kubeconfig=${kubeconfig}`;
   start("kube-controller-manager", join(bin, "kube-controller-manager"), [

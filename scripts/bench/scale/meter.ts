@@ -43,15 +43,15 @@ export function createMeter(plane: ControlPlane, table: Table) {
   async function phase<T>(name: string, work: () => Promise<T>): Promise<T> {
     const before = await requestsOf(plane);
     const cpu = countCpu(plane.nameOf);
-    const begun = performance.now();
+    const startedAt = performance.now();
     const result = await work();
-    add(`${name}: time, s`, (performance.now() - begun) / 1000);
+    add(`${name}: time, s`, (performance.now() - startedAt) / 1000);
     for (const [process, ms] of cpu()) add(`${name}: CPU time of ${process}, s`, ms / 1000);
     let total = 0;
     for (const [request, count] of await requestsOf(plane)) {
-      const made = count - (before.get(request) ?? 0);
-      total += made;
-      if (made >= fewRequests) add(`${name}: ${request}`, made);
+      const increase = count - (before.get(request) ?? 0);
+      total += increase;
+      if (increase >= fewRequests) add(`${name}: ${request}`, increase);
     }
     add(`${name}: all requests`, total);
     return result;
