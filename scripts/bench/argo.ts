@@ -7,36 +7,41 @@ import type { Command } from "commander";
 import { approximateAmount } from "#api/kubernetes/quantity.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { runtimes, workflowRuns } from "#api/resources.ts";
-import { networkPolicies, type Pod, pods, roleBindings, serviceAccounts } from "#kube/builtin.ts";
+import { workflowRuns } from "#api/resources.ts";
+import { networkPolicies, roleBindings, serviceAccounts } from "#kube/builtin.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import type { Client, ResourceType } from "#kube/resource.ts";
-import { wholeNumber } from "../options.ts";
-import {
-  type ArgoSettings,
-  argoWorkflows,
-  comparedWorkflows,
-  withContainerSets,
-  withPodForEachStep,
-} from "./argo/workflows.ts";
+import type { ResourceType } from "#kube/resource.ts";
+import { namesOf, wholeNumber } from "../options.ts";
+import { type Comparison, podsWith, secondsOf } from "./argo/comparison.ts";
+import { compareIsolatedJobs } from "./argo/isolated-jobs.ts";
+import { compareProject, projectRows } from "./argo/project.ts";
+import { compareShortSteps, shortStepRows } from "./argo/short-steps.ts";
+import { compareSleepingJobs, sleepingJobRows } from "./argo/sleeping-jobs.ts";
+import { type ArgoSettings, argoWorkflows, dataSharingJobs, withContainerSets } from "./argo/workflows.ts";
 import { countCpu, largestMemory } from "./cpu.ts";
-import { createTracker, type PhasedObject } from "./pool.ts";
+import { readInstalledRuntime, type Target } from "./jobs/pools.ts";
 import { connectTo } from "./setup.ts";
 import { componentOf } from "./site.ts";
 import type { Table } from "./table.ts";
-import { poll, timed } from "./timing.ts";
+import { timed } from "./timing.ts";
 
-interface Target {
-  readonly client: Client;
+interface Options {
   readonly namespace: string;
+  readonly repeats: number;
+  readonly only?: ReadonlySet<string>;
+  readonly projectImage?: string;
+  readonly podPerStep: boolean;
 }
 
-const argoPods = "workflows.argoproj.io/workflow";
+const rows = [...shortStepRows, "idle", ...sleepingJobRows, ...projectRows, "isolated"];
 
 export const addOptions = (command: Command): Command =>
   command
     .requiredOption("-n, --namespace <name>", "the namespace in which scripts/install.sh has installed the Runtimes")
-    .option("--repeats <number>", "number of samples for each workflow", wholeNumber(1), 3);
+    .option("--repeats <number>", "number of samples for each workflow", wholeNumber(1), 3)
+    .option("--only <names>", `only measure these rows, separated by commas: ${rows.join(", ")}`, namesOf(rows))
+    .option("--project-image <image>", "an image for Argo with Python and the packages of examples/revenue")
+    .option("--no-pod-per-step", "skip the slow samples in which Argo starts a Pod for each step");
 
 /** Gives the Pods of Argo the image and the artifact store of the Runtime `bash`, and the permission to report their results. */
 async function prepareArgo({ client, namespace }: Target, cleanup: AsyncDisposableStack): Promise<ArgoSettings> {
@@ -45,10 +50,10 @@ async function prepareArgo({ client, namespace }: Target, cleanup: AsyncDisposab
     await client.of(resource).create({ metadata: { namespace, name }, ...fields } as T);
     cleanup.defer(async () => void (await client.of(resource).delete({ namespace, name })));
   }
-  const { spec } = await client.of(runtimes).get({ namespace, name: "bash" });
+  const { image, spec } = await readInstalledRuntime({ client, namespace }, "bash");
   const { bucket, endpoint, credentialsSecretName } = spec.artifactStore?.s3 ?? {};
-  const image = spec.template.spec.containers[0]?.image;
-  if (endpoint === undefined || image === undefined) throw new Error('Runtime "bash" does not use the included store');
+  if (endpoint === undefined || credentialsSecretName === undefined)
+    throw new Error('Runtime "bash" does not use the included store');
 
   const rule = { apiGroups: [argoWorkflows.group], resources: ["workflowtaskresults"], verbs: ["create", "patch"] };
   await create(serviceAccounts, {});
@@ -68,24 +73,6 @@ async function prepareArgo({ client, namespace }: Target, cleanup: AsyncDisposab
     secretKeySecret: { name: credentialsSecretName, key: "AWS_SECRET_ACCESS_KEY" },
   };
   return { image, serviceAccountName: name, s3 };
-}
-
-const podsWith = async ({ client, namespace }: Target, labelSelector: string): Promise<Pod[]> =>
-  (await client.of(pods).list({ namespace, labelSelector })).items;
-
-/** Returns the seconds from creation to success. The run is then deleted, so that its cleanup cannot slow down the other engine. */
-async function secondsOf<T extends PhasedObject>(
-  target: Target,
-  resource: ResourceType<T>,
-  spec: T["spec"],
-): Promise<number> {
-  using tracker = await createTracker(target, resource);
-  const last = (await tracker.create(spec)).at(-1);
-  if (last === undefined) throw new Error(`the ${resource.kind} was never seen`);
-  await target.client.of(resource).delete(last.object.metadata);
-  await poll("the deletion of Argo's Pods", async () => (await podsWith(target, argoPods)).length === 0, 1000);
-  await setTimeout(3000);
-  return last.ms / 1000;
 }
 
 /** CPU time and memory are known only for processes on this machine. */
@@ -117,33 +104,38 @@ async function addIdleCost(target: Target, table: Table): Promise<void> {
   }
 }
 
-export async function measure(
-  table: Table,
-  cleanup: AsyncDisposableStack,
-  { namespace, repeats }: { namespace: string; repeats: number },
-): Promise<void> {
+export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
   if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
+  const { namespace, repeats, only, projectImage } = options;
+  const isSelected = (row: string): boolean => only?.has(row) ?? true;
+  const hasProjectRows = projectRows.some(isSelected);
+  if (hasProjectRows && !projectImage)
+    throw new Error(
+      "Argo needs an image for the pandas project. Pass --project-image, or select other rows with --only.",
+    );
   const target = { client: connectTo(cleanup).client, namespace };
   if ((await ignoreNotFound(target.client.of(argoWorkflows).list({ namespace, limit: 1 }))) === undefined)
     throw new Error("The cluster does not have Argo Workflows. See docs/operations/performance.md for its settings.");
   const settings = await prepareArgo(target, cleanup);
+  const record: Comparison["record"] = (name, seconds, details) => {
+    const ratio = details?.floor ? ` (ratio ${(seconds / details.floor).toFixed(2)})` : "";
+    console.error(`${name}: ${seconds.toFixed(2)} s${ratio}`);
+    table.add(`${name}, s`, seconds, details);
+  };
+  const comparison: Comparison = { ...target, settings, repeats, isSelected, record };
 
   // The first run of each engine loads code and pulls images.
-  const warmUp = comparedWorkflows["the data-sharing example"] ?? {};
-  await secondsOf(target, workflowRuns, { jobs: warmUp });
-  await secondsOf(target, argoWorkflows, withContainerSets(warmUp, settings));
-  for (let round = 0; round < repeats; round++) {
-    for (const [name, jobs] of Object.entries(comparedWorkflows)) {
-      console.error(`measuring ${name}`);
-      const floor = await secondsOf(target, workflowRuns, { jobs });
-      table.add(`${name}, kruntimes, s`, floor);
-      const sets = await secondsOf(target, argoWorkflows, withContainerSets(jobs, settings));
-      table.add(`${name}, Argo with container sets, s`, sets, { floor, budget: "at least 10" });
-      // This setup takes minutes, and is never the faster one.
-      const spec = round === 0 ? withPodForEachStep(jobs, settings) : undefined;
-      if (spec)
-        table.add(`${name}, Argo with a Pod for each step, s`, await secondsOf(target, argoWorkflows, spec), { floor });
-    }
+  await secondsOf(target, workflowRuns, { jobs: dataSharingJobs });
+  await secondsOf(target, argoWorkflows, withContainerSets(dataSharingJobs, settings));
+
+  await compareShortSteps(comparison, options.podPerStep);
+  if (isSelected("idle")) await addIdleCost(target, table);
+  if (sleepingJobRows.some(isSelected)) {
+    // The additional warm Pods must not run during the other rows.
+    await using pools = cleanup.use(new AsyncDisposableStack());
+    await compareSleepingJobs(comparison, pools);
   }
-  await addIdleCost(target, table);
+  if (hasProjectRows && projectImage)
+    await compareProject({ ...comparison, settings: { ...settings, image: projectImage } }, cleanup);
+  if (isSelected("isolated")) await compareIsolatedJobs(comparison, cleanup);
 }

@@ -3,21 +3,10 @@
  * The cluster in KUBECONFIG needs the two-command installation. The jobs run on temporary copies of its Runtime `bash`.
  */
 import type { Command } from "commander";
-import { runtimes } from "#api/resources.ts";
-import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { namesOf, wholeNumber } from "../options.ts";
 import { runAsKubernetesJobs } from "./jobs/kubernetes-jobs.ts";
-import { runAsWorkflows } from "./jobs/workflow-runs.ts";
-import {
-  copies,
-  createWorkloads,
-  freeSlots,
-  idealSeconds,
-  podCount,
-  slotsPerPod,
-  type Workload,
-} from "./jobs/workloads.ts";
-import { createPool } from "./pool.ts";
+import { readInstalledRuntime, startWorkloadPool } from "./jobs/pools.ts";
+import { createWorkloads, defaultSeed, freeSlots, idealSeconds, type Workload, warmUp } from "./jobs/workloads.ts";
 import { connectTo } from "./setup.ts";
 import type { Table } from "./table.ts";
 
@@ -29,7 +18,6 @@ interface Options {
   readonly kubernetesJobs: boolean;
 }
 
-const defaultSeed = 1;
 const rows = Object.keys(createWorkloads(defaultSeed));
 
 export const addOptions = (command: Command): Command =>
@@ -44,31 +32,17 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   if (!process.env.KUBECONFIG) throw new Error("The benchmark puts a cluster under load. Select it with KUBECONFIG.");
   const { namespace, only } = options;
   const { client } = connectTo(cleanup);
-  const installed = await ignoreNotFound(client.of(runtimes).get({ namespace, name: "bash" }));
-  const image = installed?.spec.template.spec.containers[0]?.image;
-  if (installed === undefined || image === undefined)
-    throw new Error(`Namespace "${namespace}" has no Runtime "bash". Install it with scripts/install.sh.`);
+  const { image } = await readInstalledRuntime({ client, namespace }, "bash");
   const context = { client, namespace, image };
-  const { replicas: _replicas, autoscaling: _autoscaling, capacity: _capacity, ...spec } = installed.spec;
-  const warmPool = `bench-${process.pid}`;
-  cleanup.use(await createPool(context, warmPool, slotsPerPod, podCount, spec));
+  const measureWorkflows = await startWorkloadPool(context, cleanup);
 
   // The engines take turns, and each one's objects are deleted first, because the nodes of a test cluster share their cores.
-  async function measureWorkflows(workload: Workload): Promise<number> {
-    await using created = cleanup.use(new AsyncDisposableStack());
-    if (!workload.startsFromZero) return await runAsWorkflows(context, warmPool, workload, created);
-    const emptyPool = `${warmPool}-zero`;
-    const autoscaling = { maxReplicas: podCount };
-    created.use(await createPool(context, emptyPool, slotsPerPod, 0, { ...spec, autoscaling }));
-    return await runAsWorkflows(context, emptyPool, workload, created);
-  }
   async function measureKubernetesJobs(workload: Workload): Promise<number | undefined> {
     await using created = cleanup.use(new AsyncDisposableStack());
     return options.kubernetesJobs ? await runAsKubernetesJobs(context, workload, created) : undefined;
   }
 
   // The first run of each engine loads code and pulls images.
-  const warmUp = { title: "warm-up", workflows: [copies(podCount * slotsPerPod, [0.5, 0, 0, 0])] };
   await measureWorkflows(warmUp);
   await measureKubernetesJobs(warmUp);
   for (let round = 0; round < options.repeats; round++) {

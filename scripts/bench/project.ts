@@ -3,12 +3,12 @@
  * code. The floor is the same scripts on this machine, with the same parallelism and their packages installed.
  */
 import { execFile } from "node:child_process";
-import { appendFile, cp, mkdir } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Command } from "commander";
-import { connect } from "#sdk/index.ts";
 import { wholeNumber } from "../options.ts";
+import { copyRevenueProject, example, orderDate, regions } from "./revenue.ts";
 import { startLocalCluster, tempDirectory } from "./setup.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
@@ -20,8 +20,6 @@ interface Options {
 }
 
 const run = promisify(execFile);
-const example = join(import.meta.dirname, "../../examples/revenue");
-const regions = ["north", "south", "west"];
 const jobCount = regions.length + 2;
 
 export const addOptions = (command: Command): Command =>
@@ -36,12 +34,8 @@ export const addOptions = (command: Command): Command =>
 export async function measure(table: Table, cleanup: AsyncDisposableStack, options: Options): Promise<void> {
   const { namespace } = options;
   const local = namespace === undefined ? await startLocalCluster(cleanup, "--runtimes", "python") : undefined;
-  const cluster = cleanup.use(await connect({ kubeconfig: local?.kubeconfig, namespace }));
-  const project = await tempDirectory(cleanup);
-  await cp(example, project, { recursive: true });
-  // Pods may still have the packages from an earlier benchmark.
-  await appendFile(join(project, "requirements.txt"), `# ${project}\n`);
-  const runTrial = () => seconds(() => cluster.runWorkflowFile(join(project, "workflow.yaml"), { check: true }));
+  const project = await copyRevenueProject(cleanup, namespace, local?.kubeconfig);
+  await project.invalidatePackages();
 
   const environment = await tempDirectory(cleanup);
   const python = join(environment, "bin/python");
@@ -49,12 +43,12 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   await run(options.python, ["-m", "venv", environment]);
   const installation = await seconds(() => run(python, ["-m", "pip", "install", "-r", `${example}/requirements.txt`]));
   const coldFloor = installation + (await runScripts());
-  table.add("first run, including the installation, s", await runTrial(), { floor: coldFloor });
+  table.add("first run, including the installation, s", await project.run(), { floor: coldFloor });
 
   for (let round = 0; round < options.repeats; round++) {
-    await appendFile(join(project, "plot.py"), `print(${round})\n`);
+    await project.editCode();
     const floor = await runScripts();
-    const total = await runTrial();
+    const total = await project.run();
     table.add("run after an edit, including the upload, s", total, { floor });
     table.add("additional time for each job, s", (total - floor) / jobCount, { budget: "0.5 s" });
   }
@@ -68,7 +62,7 @@ async function runBareScripts(python: string, cwd: string): Promise<number> {
   const script = (name: string, args: readonly string[], output = ".") =>
     run(python, [join(example, name), ...args], { cwd, env: { ...process.env, KRUNTIME_ARTIFACTS_DIR: output } });
   return seconds(async () => {
-    await script("extract.py", ["2025-06-01"]);
+    await script("extract.py", [orderDate]);
     await Promise.all(regions.map((region) => script("summarize.py", [region], "regions")));
     await script("plot.py", []);
   });

@@ -16,25 +16,26 @@ interface Job {
   readonly steps: Step[];
 }
 
-export type Jobs = Readonly<Record<string, Job>>;
+type Jobs = Readonly<Record<string, Job>>;
 
-function printingJobs(count: number, length: number): Jobs {
-  const steps = Array.from({ length }, (_, n) => ({ name: `step-${n}`, run: "echo started; seq 3; echo finished" }));
+export const printingScript = "echo started; seq 3; echo finished";
+
+export function printingJobs(count: number, length: number): Jobs {
+  const steps = Array.from({ length }, (_, n) => ({ name: `step-${n}`, run: printingScript }));
   return Object.fromEntries(Array.from({ length: count }, (_, n) => [`job-${n}`, { "runs-on": "bash", steps }]));
 }
 
 const example = new URL("../../../examples/data-sharing/workflow.yaml", import.meta.url);
 
-export const comparedWorkflows: Readonly<Record<string, Jobs>> = {
-  "one step": printingJobs(1, 1),
-  "ten steps in a row": printingJobs(1, 10),
-  "20 jobs of five steps": printingJobs(20, 5),
-  "the data-sharing example": parse(readFileSync(example, "utf8")).spec.jobs,
-};
+export const dataSharingJobs: Jobs = parse(readFileSync(example, "utf8")).spec.jobs;
 
 export interface ArgoWorkflow extends KubeObject {
   readonly spec: object;
-  readonly status?: { readonly phase?: string; readonly finishedAt?: string };
+  readonly status?: {
+    readonly phase?: string;
+    readonly finishedAt?: string;
+    readonly nodes?: Readonly<Record<string, { readonly type: string; readonly phase?: string }>>;
+  };
 }
 
 export const argoWorkflows: ResourceType<ArgoWorkflow> = {
@@ -53,22 +54,44 @@ export interface ArgoSettings {
   readonly s3: object;
 }
 
-const directory = "/work";
+export const workingDir = "/work";
 
 const containerOf = ({ run }: Step, image: string) => ({
   image,
   imagePullPolicy: "IfNotPresent",
   command: ["bash", "-ec", run],
-  workingDir: directory,
+  workingDir,
   env: [
-    { name: "KRUNTIME_OUTPUTS", value: `${directory}/outputs` },
-    { name: "KRUNTIME_ARTIFACTS_DIR", value: `${directory}/artifacts` },
+    { name: "KRUNTIME_OUTPUTS", value: `${workingDir}/outputs` },
+    { name: "KRUNTIME_ARTIFACTS_DIR", value: `${workingDir}/artifacts` },
   ],
 });
 
-const volumes = [{ name: "work", emptyDir: {} }];
-const volumeMounts = [{ name: "work", mountPath: directory }];
+export const volumes = [{ name: "work", emptyDir: {} }];
+export const volumeMounts = [{ name: "work", mountPath: workingDir }];
 const downloadsOf = ({ steps }: Job) => steps.flatMap(({ artifacts = [] }) => artifacts);
+
+/** The CPU request of the installed Runtimes. Without a request, a Pod gets the smallest share of a busy node. */
+export const resources = { requests: { cpu: "100m" } };
+
+export const artifactOf = ({ s3 }: ArgoSettings, key: string, path: string, index: number): object => ({
+  name: `artifact-${index}`,
+  path: `${workingDir}/${path}`,
+  archive: { none: {} },
+  mode: 0o644,
+  s3: { ...s3, key: `argo-benchmark/${key}` },
+});
+
+/** Each script is one Pod with a plain container and no volumes. The Pods run in parallel, and are created in order. */
+export function withPlainContainers(scripts: readonly string[], { image, serviceAccountName }: ArgoSettings): object {
+  const templates = scripts.map((script, index) => ({
+    name: `job-${index}`,
+    container: { image, imagePullPolicy: "IfNotPresent", command: ["bash", "-ec", script], resources },
+  }));
+  if (templates.length === 1) return { entrypoint: "job-0", serviceAccountName, templates };
+  const steps = [templates.map(({ name }) => ({ name, template: name }))];
+  return { entrypoint: "main", serviceAccountName, templates: [{ name: "main", steps }, ...templates] };
+}
 
 function specOf(jobs: Jobs, { serviceAccountName }: ArgoSettings, templateOf: (job: Job, name: string) => object) {
   const tasks = Object.entries(jobs).map(([name, { needs }]) => ({ name, template: name, dependencies: needs }));
@@ -83,13 +106,6 @@ function specOf(jobs: Jobs, { serviceAccountName }: ArgoSettings, templateOf: (j
 
 /** Each job is one Pod whose containers share a directory. This is Argo's fastest way to run separate steps. */
 export function withContainerSets(jobs: Jobs, settings: ArgoSettings): object {
-  const artifactOf = (from: string, path: string, index: number) => ({
-    name: `artifact-${index}`,
-    path: `${directory}/${path}`,
-    archive: { none: {} },
-    mode: 0o644,
-    s3: { ...settings.s3, key: `argo-benchmark/${from}` },
-  });
   return specOf(jobs, settings, (job, jobName) => {
     const prefix = `jobs.${jobName}.artifacts.`;
     const uploads = Object.values(jobs)
@@ -104,9 +120,11 @@ export function withContainerSets(jobs: Jobs, settings: ArgoSettings): object {
     }));
     return {
       containerSet: { volumeMounts, containers },
-      inputs: { artifacts: downloadsOf(job).map(({ from, path }, index) => artifactOf(from, path, index)) },
+      inputs: { artifacts: downloadsOf(job).map(({ from, path }, index) => artifactOf(settings, from, path, index)) },
       outputs: {
-        artifacts: uploads.map(({ from }, index) => artifactOf(from, `artifacts/${from.slice(prefix.length)}`, index)),
+        artifacts: uploads.map(({ from }, index) =>
+          artifactOf(settings, from, `artifacts/${from.slice(prefix.length)}`, index),
+        ),
       },
     };
   });

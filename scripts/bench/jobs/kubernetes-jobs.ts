@@ -5,7 +5,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { until } from "#test/integration/support/until.ts";
 import type { BenchContext } from "../site.ts";
 import { poll, timed } from "../timing.ts";
-import { freeSlots, type SleepingJob, type Workload } from "./workloads.ts";
+import { freeSlots, type SleepingJob, scriptOf, type Workload } from "./workloads.ts";
 
 interface KubernetesJob extends KubeObject {
   readonly spec: object;
@@ -22,7 +22,7 @@ const kubernetesJobs: ResourceType<KubernetesJob> = {
 
 /** The fastest ordinary setup: an Indexed Job whose Pods have no volumes, and run all steps in one container of a pulled image. */
 function specOf(jobs: readonly SleepingJob[], parallelism: number, image: string): object {
-  const scripts = jobs.map((steps) => steps.map((seconds) => `sleep ${seconds}`).join("; "));
+  const scripts = jobs.map(scriptOf);
   const container = {
     name: "job",
     image,

@@ -13,12 +13,18 @@ export interface Workload {
   readonly startsFromZero?: boolean;
 }
 
+export const defaultSeed = 1;
 export const podCount = 4;
 export const slotsPerPod = 2;
 
 export const freeSlots = ({ background = [] }: Workload): number => podCount * slotsPerPod - background.length;
 
 export const copies = <T>(count: number, value: T): T[] => Array.from({ length: count }, () => value);
+
+/** Returns one shell script that runs all steps of the job. */
+export const scriptOf = (job: SleepingJob): string => job.map((seconds) => `sleep ${seconds}`).join("; ");
+
+export const warmUp: Workload = { title: "warm-up", workflows: [copies(podCount * slotsPerPod, [0.5, 0, 0, 0])] };
 
 /** Jobs of 1 to 60 seconds with two to four steps. The distribution is log-uniform, so most jobs are short. */
 function mixedJobs(count: number, seed: number): SleepingJob[] {

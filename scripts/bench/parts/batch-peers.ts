@@ -76,7 +76,7 @@ cluster = distributed.LocalCluster(host="127.0.0.1", n_workers=${slots}, threads
 with cluster, distributed.Client(cluster) as client:
     double = lambda item: item * 2
     for count in 100, ${count}:
-        begun = time.monotonic()
+        started_at = time.monotonic()
         ${api === "map" ? "client.gather(client.map(double, range(count), pure=False))" : `dask.bag.range(count, npartitions=${slots}).map(double).compute()`}
-    print(time.monotonic() - begun)'`,
+    print(time.monotonic() - started_at)'`,
   );
