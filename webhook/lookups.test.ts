@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { persistentWorkspaces, workflowRuns } from "#api/resources.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { liveLookups } from "./lookups.ts";
@@ -30,5 +30,19 @@ test("a workspace is found as soon as it exists, and is forgotten half a second 
   expect(await uid()).toBe(metadata.uid);
   await plane.elapse(500);
   expect(await uid()).toBeUndefined();
+  plane.stop();
+});
+
+test("steps that start together share one read of their WorkflowRun, and a failed read is not reused", async () => {
+  const plane = new ControlPlane();
+  const spec = { workflowRef: { name: "w" } };
+  const { metadata } = await plane.create(workflowRuns, { metadata: { name: "ci", namespace: "default" }, spec });
+  const { recentWorkflowRun } = liveLookups(() => plane.client, plane.clock);
+  const request = vi.spyOn(plane.client.transport, "request").mockRejectedValueOnce(new Error("connection reset"));
+  await expect(recentWorkflowRun("default", "ci")).rejects.toThrow("connection reset");
+
+  const found = await Promise.all(Array.from({ length: 8 }, () => recentWorkflowRun("default", "ci")));
+  expect(found.map((run) => run?.metadata.uid)).toEqual(Array(8).fill(metadata.uid));
+  expect(request).toHaveBeenCalledTimes(2);
   plane.stop();
 });

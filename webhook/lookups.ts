@@ -93,16 +93,19 @@ const pageSize = "25";
 
 type Read<T> = (namespace: string, name: string) => Promise<T | undefined>;
 
+/** Shares a read from the moment it starts, because the controller creates the Runs of parallel jobs together. */
 function reusing<T>(read: Read<T>, clock: Clock): Read<T> {
-  const known = new BoundedMap<string, { readonly object: T; readonly at: number }>(32);
+  const reads = new BoundedMap<string, { readonly result: Promise<T | undefined>; readonly startedAt: number }>(32);
   return async (namespace, name) => {
     const key = `${namespace}/${name}`;
-    const at = clock.monotonic();
-    const last = known.get(key);
-    if (last !== undefined && at - last.at < reuseMs) return last.object;
-    const object = await read(namespace, name);
-    if (object !== undefined) known.set(key, { object, at });
-    return object;
+    const now = clock.monotonic();
+    const last = reads.get(key);
+    if (last !== undefined && now - last.startedAt < reuseMs) return last.result;
+    const result = read(namespace, name);
+    reads.set(key, { result, startedAt: now });
+    const object = await result.catch(() => undefined);
+    if (object === undefined) reads.delete(key);
+    return result;
   };
 }
 
