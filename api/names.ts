@@ -1,3 +1,4 @@
+import { BoundedMap } from "#util/bounded-map.ts";
 import { hash8, sha256 } from "#util/hash.ts";
 
 /** The maximum length of a Kubernetes label value, and of any name that is used as a label value. */
@@ -72,9 +73,19 @@ export interface JobAttemptIdentity {
 
 const jobIdentity = (id: JobAttemptIdentity) => [id.workflowRunUID, id.job, id.jobAttempt, id.collision ?? 0];
 
+/** Each reconcile needs the name several times for every running job, and hashing it would take a sixth of that time. */
+const workspaceNames = new BoundedMap<string, string>(4096);
+
 /** Returns the name of a job attempt's PersistentWorkspace, `<workflow-run>-<job>-<hash8>`. It has at most 63 characters. */
 export function jobWorkspaceName(id: JobAttemptIdentity): string {
-  return hashed([id.workflowRun, id.job], ["workspace", ...jobIdentity(id)]);
+  const identity = jobIdentity(id);
+  const key = `${id.workflowRun}/${identity.join("/")}`;
+  let name = workspaceNames.get(key);
+  if (name === undefined) {
+    name = hashed([id.workflowRun, id.job], ["workspace", ...identity]);
+    workspaceNames.set(key, name);
+  }
+  return name;
 }
 
 /** Returns the name of the child WorkflowRun for one attempt of a job with `uses`. It has at most 63 characters. */
