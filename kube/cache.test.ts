@@ -5,20 +5,20 @@ import { Cache } from "#kube/cache.ts";
 import { silentLogger } from "#system/silent-logger.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
 
-interface Thing extends KubeObject {
+interface Widget extends KubeObject {
   value?: string;
 }
 
-const thing = (name: string, resourceVersion: string, value = "", uid = `uid-${name}`): Thing => ({
+const widget = (name: string, resourceVersion: string, value = "", uid = `uid-${name}`): Widget => ({
   metadata: { name, namespace: "ns", uid, resourceVersion },
   value,
 });
 
-function setup(options: { transform?: (object: Thing) => Thing } = {}) {
+function setup(options: { transform?: (object: Widget) => Widget } = {}) {
   const clock = new VirtualClock();
   const errors: string[] = [];
   const logger = { ...silentLogger, error: (message: string) => errors.push(message) };
-  const cache = new Cache<Thing, "value">({
+  const cache = new Cache<Widget, "value">({
     clock,
     logger,
     freeze: true,
@@ -26,10 +26,10 @@ function setup(options: { transform?: (object: Thing) => Thing } = {}) {
     ...options,
   });
   const changes: string[] = [];
-  const show = (object: Thing | undefined) => (object === undefined ? "-" : object.metadata.resourceVersion);
+  const show = (object: Widget | undefined) => (object === undefined ? "-" : object.metadata.resourceVersion);
   cache.onChange((old, next) => changes.push(`${show(old)} > ${show(next)}`));
   const version = (key = "ns/a") => cache.get(key)?.metadata.resourceVersion;
-  const relist = (...objects: Thing[]) => {
+  const relist = (...objects: Widget[]) => {
     const listStart = cache.beginList();
     for (const object of objects) cache.upsertListed(object);
     cache.listed(new Set(objects.map(({ metadata }) => `ns/${metadata.name}`)), listStart);
@@ -39,45 +39,45 @@ function setup(options: { transform?: (object: Thing) => Thing } = {}) {
 
 test("listeners see additions, changes and removals with the old and the new object", () => {
   const { cache, changes } = setup();
-  cache.upsert(thing("a", "1"));
-  cache.upsert(thing("a", "2"));
-  cache.remove(thing("a", "3"));
+  cache.upsert(widget("a", "1"));
+  cache.upsert(widget("a", "2"));
+  cache.remove(widget("a", "3"));
   expect(changes).toEqual(["- > 1", "1 > 2", "2 > -"]);
   expect(cache.size).toBe(0);
 });
 
 test("a repeated version is not a change", () => {
   const { cache, changes } = setup();
-  cache.upsert(thing("a", "1"));
-  cache.upsert(thing("a", "1"));
+  cache.upsert(widget("a", "1"));
+  cache.upsert(widget("a", "1"));
   expect(changes).toEqual(["- > 1"]);
 });
 
 test("another uid under the same name is a removal and an addition", () => {
   const { cache, changes } = setup();
-  cache.upsert(thing("a", "1", "", "u1"));
-  cache.upsert(thing("a", "5", "", "u2"));
+  cache.upsert(widget("a", "1", "", "u1"));
+  cache.upsert(widget("a", "5", "", "u2"));
   expect(changes).toEqual(["- > 1", "1 > -", "- > 5"]);
 });
 
 test("removing an earlier object with the same name removes nothing", () => {
   const { cache, version } = setup();
-  cache.upsert(thing("a", "5", "", "u2"));
-  cache.remove(thing("a", "4", "", "u1"));
+  cache.upsert(widget("a", "5", "", "u2"));
+  cache.remove(widget("a", "4", "", "u1"));
   expect(version()).toBe("5");
 });
 
 test("managedFields and what the transform drops are not kept", () => {
   const { cache } = setup({ transform: ({ value: _, ...rest }) => rest });
-  const full = { ...thing("a", "1", "secret"), metadata: { ...thing("a", "1").metadata, managedFields: [{}] } };
+  const full = { ...widget("a", "1", "secret"), metadata: { ...widget("a", "1").metadata, managedFields: [{}] } };
   cache.upsert(full);
-  expect(cache.get("ns/a")).toEqual({ metadata: thing("a", "1").metadata });
+  expect(cache.get("ns/a")).toEqual({ metadata: widget("a", "1").metadata });
 });
 
 test("cached objects are deeply frozen", () => {
   const { cache } = setup();
-  cache.upsert(thing("a", "1"));
-  const kept = cache.get("ns/a") as Thing;
+  cache.upsert(widget("a", "1"));
+  const kept = cache.get("ns/a") as Widget;
   expect(() => {
     kept.metadata.name = "b";
   }).toThrow(TypeError);
@@ -90,7 +90,7 @@ test("a listener that throws is logged, and the other listeners are still called
     throw new Error("broken listener");
   });
   cache.onChange((_, next) => received.push(next?.metadata.name ?? ""));
-  cache.upsert(thing("a", "1"));
+  cache.upsert(widget("a", "1"));
   expect(received).toEqual(["a"]);
   expect(errors).toEqual(["cache listener failed"]);
 });
@@ -99,10 +99,10 @@ test("a change made by a listener is delivered after the current change", () => 
   const { cache, changes } = setup();
   const later: string[] = [];
   cache.onChange((_, next) => {
-    if (next?.metadata.resourceVersion === "1") cache.noteWrite(thing("a", "2"));
+    if (next?.metadata.resourceVersion === "1") cache.noteWrite(widget("a", "2"));
   });
   cache.onChange((_, next) => later.push(next?.metadata.resourceVersion ?? "-"));
-  cache.upsert(thing("a", "1"));
+  cache.upsert(widget("a", "1"));
   expect(changes).toEqual(["- > 1", "1 > 2"]);
   expect(later).toEqual(["1", "2"]);
 });
@@ -111,7 +111,7 @@ test("whenSynced waits for the first list", async () => {
   const { cache, relist } = setup();
   const waiting = cache.whenSynced();
   expect(cache.synced()).toBe(false);
-  relist(thing("a", "1"));
+  relist(widget("a", "1"));
   await waiting;
   expect(cache.synced()).toBe(true);
   await cache.whenSynced();
@@ -127,8 +127,8 @@ test("whenSynced rejects when the signal is aborted", async () => {
 
 test("a list removes what it does not contain", () => {
   const { cache, relist, changes } = setup();
-  relist(thing("a", "1"), thing("b", "2"));
-  relist(thing("b", "2"), thing("c", "3"));
+  relist(widget("a", "1"), widget("b", "2"));
+  relist(widget("b", "2"), widget("c", "3"));
   expect([...cache.values()].map(({ metadata }) => metadata.name)).toEqual(["b", "c"]);
   expect(changes).toEqual(["- > 1", "- > 2", "- > 3", "1 > -"]);
 });
@@ -137,115 +137,115 @@ test("a list removes what it does not contain", () => {
 const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want: string | undefined }> = {
   "a local write is visible immediately": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
     },
     want: "5",
   },
   "an older watch event does not hide a local write": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
-      cache.upsert(thing("a", "3"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      cache.upsert(widget("a", "3"));
     },
     want: "5",
   },
   "after the written version was seen, the watch counts again": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
-      cache.upsert(thing("a", "3"));
-      cache.upsert(thing("a", "5"));
-      cache.upsert(thing("a", "6"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      cache.upsert(widget("a", "3"));
+      cache.upsert(widget("a", "5"));
+      cache.upsert(widget("a", "6"));
     },
     want: "6",
   },
   "of two local writes the second stays visible while the watch shows the first": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
-      cache.noteWrite(thing("a", "7"));
-      cache.upsert(thing("a", "5"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      cache.noteWrite(widget("a", "7"));
+      cache.upsert(widget("a", "5"));
     },
     want: "7",
   },
   "a response is ignored if the watch has already delivered a newer version": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.upsert(thing("a", "5"));
-      cache.upsert(thing("a", "6"));
-      cache.noteWrite(thing("a", "5"));
+      cache.upsert(widget("a", "1"));
+      cache.upsert(widget("a", "5"));
+      cache.upsert(widget("a", "6"));
+      cache.noteWrite(widget("a", "5"));
     },
     want: "6",
   },
   "a response that arrives after the watch has shown the deletion does not bring the object back": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.upsert(thing("a", "5"));
-      cache.remove(thing("a", "6"));
-      cache.noteWrite(thing("a", "5"));
+      cache.upsert(widget("a", "1"));
+      cache.upsert(widget("a", "5"));
+      cache.remove(widget("a", "6"));
+      cache.noteWrite(widget("a", "5"));
     },
     want: undefined,
   },
   "a created object survives a list that began before it": {
     run: ({ cache }) => {
       const listStart = cache.beginList();
-      cache.noteWrite(thing("a", "5"));
+      cache.noteWrite(widget("a", "5"));
       cache.listed(new Set(), listStart);
     },
     want: "5",
   },
   "a list that began after a write and lacks the object removes it": {
     run: ({ cache, relist }) => {
-      cache.noteWrite(thing("a", "5"));
+      cache.noteWrite(widget("a", "5"));
       relist();
     },
     want: undefined,
   },
   "a list from before a write does not hide it": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
+      cache.upsert(widget("a", "1"));
       const listStart = cache.beginList();
-      cache.noteWrite(thing("a", "5"));
-      cache.upsertListed(thing("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      cache.upsertListed(widget("a", "1"));
       cache.listed(new Set(["ns/a"]), listStart);
     },
     want: "5",
   },
   "a list ends the wait for a version that it jumped over": {
     run: ({ cache, relist }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
-      relist(thing("a", "9"));
-      cache.upsert(thing("a", "10"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      relist(widget("a", "9"));
+      cache.upsert(widget("a", "10"));
     },
     want: "10",
   },
   "the held-back version wins if a written version does not arrive within ten seconds": {
     run: ({ cache, clock }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
-      cache.upsert(thing("a", "8"));
-      cache.upsert(thing("a", "9"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      cache.upsert(widget("a", "8"));
+      cache.upsert(widget("a", "9"));
       clock.advance(10_000);
     },
     want: "9",
   },
   "a replaced version does not come back, however late the watch is": {
     run: ({ cache, clock, relist }) => {
-      relist(thing("a", "3"));
-      cache.noteWrite(thing("a", "5"), "3");
-      cache.upsert(thing("a", "2"));
-      cache.upsert(thing("a", "3"));
+      relist(widget("a", "3"));
+      cache.noteWrite(widget("a", "5"), "3");
+      cache.upsert(widget("a", "2"));
+      cache.upsert(widget("a", "3"));
       clock.advance(60_000);
     },
     want: "5",
   },
   "the first of several writes does not come back if the watch stalls after it": {
     run: ({ cache, clock }) => {
-      cache.noteWrite(thing("a", "3"));
-      cache.noteWrite(thing("a", "5"), "3");
-      cache.upsert(thing("a", "3"));
+      cache.noteWrite(widget("a", "3"));
+      cache.noteWrite(widget("a", "5"), "3");
+      cache.upsert(widget("a", "3"));
       clock.advance(60_000);
     },
     want: "5",
@@ -253,8 +253,8 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
   "an object created and changed soon after a list is known to exist, even while the watch is silent": {
     run: ({ cache, clock, relist }) => {
       relist();
-      cache.noteWrite(thing("a", "3"));
-      cache.noteWrite(thing("a", "5"), "3");
+      cache.noteWrite(widget("a", "3"));
+      cache.noteWrite(widget("a", "5"), "3");
       clock.advance(60_000);
     },
     want: "5",
@@ -262,27 +262,27 @@ const writes: Record<string, { run: (c: ReturnType<typeof setup>) => void; want:
   "a write that replaced another version than the visible one may be stale: the visible version wins after ten seconds":
     {
       run: ({ cache, clock, relist }) => {
-        relist(thing("a", "8"));
-        cache.noteWrite(thing("a", "5"), "3");
+        relist(widget("a", "8"));
+        cache.noteWrite(widget("a", "5"), "3");
         clock.advance(10_000);
       },
       want: "8",
     },
   "a deletion from the watch applies immediately": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1"));
-      cache.noteWrite(thing("a", "5"));
-      cache.remove(thing("a", "6"));
+      cache.upsert(widget("a", "1"));
+      cache.noteWrite(widget("a", "5"));
+      cache.remove(widget("a", "6"));
     },
     want: undefined,
   },
   "a recreated object is visible while the watch still reports the old object's deletion": {
     run: ({ cache }) => {
-      cache.upsert(thing("a", "1", "", "u1"));
-      cache.noteWrite(thing("a", "5", "", "u2"));
-      cache.upsert(thing("a", "2", "", "u1"));
-      cache.remove(thing("a", "3", "", "u1"));
-      cache.upsert(thing("a", "5", "", "u2"));
+      cache.upsert(widget("a", "1", "", "u1"));
+      cache.noteWrite(widget("a", "5", "", "u2"));
+      cache.upsert(widget("a", "2", "", "u1"));
+      cache.remove(widget("a", "3", "", "u1"));
+      cache.upsert(widget("a", "5", "", "u2"));
     },
     want: "5",
   },
@@ -298,36 +298,36 @@ test.each(Object.entries(writes))("%s", (_, { run, want }) => {
 
 test("a write that is recorded after closing starts no timer, so the process can exit", () => {
   const { cache, clock, relist } = setup();
-  relist(thing("a", "1"));
+  relist(widget("a", "1"));
   cache.close();
-  cache.noteWrite(thing("a", "2"));
+  cache.noteWrite(widget("a", "2"));
   expect(clock.pending).toBe(0);
 });
 
 test("an accepted deletion marks the object until the watch removes it, despite older events", () => {
   const { cache } = setup();
-  cache.upsert(thing("a", "1"));
-  cache.noteDelete(thing("a", "1"));
+  cache.upsert(widget("a", "1"));
+  cache.noteDelete(widget("a", "1"));
   expect(cache.get("ns/a")?.metadata.deletionTimestamp).toBe("2026-01-01T00:00:00.000Z");
-  cache.upsert(thing("a", "2"));
+  cache.upsert(widget("a", "2"));
   expect(cache.get("ns/a")?.metadata).toMatchObject({ resourceVersion: "1", deletionTimestamp: expect.any(String) });
-  const terminating = thing("a", "3");
+  const terminating = widget("a", "3");
   terminating.metadata.deletionTimestamp = "2026-01-01T00:00:30Z";
   cache.upsert(terminating);
   expect(cache.get("ns/a")?.metadata.deletionTimestamp).toBe("2026-01-01T00:00:30Z");
-  cache.remove(thing("a", "4"));
+  cache.remove(widget("a", "4"));
   expect(cache.size).toBe(0);
-  cache.upsert(thing("a", "5", "", "u2"));
+  cache.upsert(widget("a", "5", "", "u2"));
   expect(cache.get("ns/a")?.metadata.deletionTimestamp).toBeUndefined();
 });
 
 test("a removal is seen even if the deletion was accepted before the watch showed the previous write", () => {
   const { cache, relist } = setup();
-  relist(thing("a", "1"));
-  cache.noteWrite(thing("a", "2"), "1");
-  cache.noteDelete(thing("a", "2"));
-  cache.upsert(thing("a", "2"));
-  const terminating = thing("a", "3");
+  relist(widget("a", "1"));
+  cache.noteWrite(widget("a", "2"), "1");
+  cache.noteDelete(widget("a", "2"));
+  cache.upsert(widget("a", "2"));
+  const terminating = widget("a", "3");
   terminating.metadata.deletionTimestamp = "2026-01-01T00:00:30Z";
   cache.upsert(terminating);
   expect(cache.get("ns/a")?.metadata).toMatchObject({
@@ -338,8 +338,8 @@ test("a removal is seen even if the deletion was accepted before the watch showe
 
 test("a deletion of another uid marks nothing", () => {
   const { cache } = setup();
-  cache.upsert(thing("a", "1"));
-  cache.noteDelete(thing("a", "1", "", "other"));
+  cache.upsert(widget("a", "1"));
+  cache.noteDelete(widget("a", "1", "", "other"));
   expect(cache.get("ns/a")?.metadata.deletionTimestamp).toBeUndefined();
 });
 
@@ -367,17 +367,17 @@ test("the cache converges to the server for any order of writes, responses, watc
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const { cache, clock } = setup();
-      const server = new Map<string, Thing>();
-      const log: { type: "set" | "del"; object: Thing }[] = [];
+      const server = new Map<string, Widget>();
+      const log: { type: "set" | "del"; object: Widget }[] = [];
       const responses: (() => void)[] = [];
       let watched = 0;
       let version = 0;
       let uids = 0;
-      let list: { listStart: number; objects: Thing[]; at: number } | undefined;
+      let list: { listStart: number; objects: Widget[]; at: number } | undefined;
 
-      const write = (name: string): Thing => {
+      const write = (name: string): Widget => {
         const uid = server.get(name)?.metadata.uid ?? `u${++uids}`;
-        const object = thing(name, String(++version), String(version % 3), uid);
+        const object = widget(name, String(++version), String(version % 3), uid);
         const { deletionTimestamp } = server.get(name)?.metadata ?? {};
         if (deletionTimestamp !== undefined) object.metadata.deletionTimestamp = deletionTimestamp;
         server.set(name, object);
@@ -392,11 +392,11 @@ test("the cache converges to the server for any order of writes, responses, watc
         else cache.remove(event.object);
       };
 
-      const remove = (name: string): Thing | undefined => {
+      const remove = (name: string): Widget | undefined => {
         const object = server.get(name);
         if (object === undefined) return undefined;
         server.delete(name);
-        log.push({ type: "del", object: thing(name, String(++version), object.value, object.metadata.uid) });
+        log.push({ type: "del", object: widget(name, String(++version), object.value, object.metadata.uid) });
         return object;
       };
       const actions: Record<(typeof steps)[number]["do"], (name: string, pick: number) => void> = {
@@ -422,7 +422,7 @@ test("the cache converges to the server for any order of writes, responses, watc
           if (object === undefined) return;
           responses.push(() => cache.noteDelete(object));
           if (object.metadata.deletionTimestamp !== undefined) return;
-          const marked = thing(name, String(++version), object.value, object.metadata.uid);
+          const marked = widget(name, String(++version), object.value, object.metadata.uid);
           marked.metadata.deletionTimestamp = "2026-01-01T00:00:30Z";
           server.set(name, marked);
           log.push({ type: "set", object: marked });
@@ -451,10 +451,10 @@ test("the cache converges to the server for any order of writes, responses, watc
       while (watched < log.length) watch();
       clock.advance(60_000);
 
-      const versions = (objects: Iterable<Thing>) =>
+      const versions = (objects: Iterable<Widget>) =>
         Object.fromEntries([...objects].map(({ metadata }) => [metadata.name, metadata.resourceVersion]));
       expect(versions(cache.values())).toEqual(versions(server.values()));
-      const marks = (objects: Iterable<Thing>) =>
+      const marks = (objects: Iterable<Widget>) =>
         Object.fromEntries([...objects].map(({ metadata }) => [metadata.name, metadata.deletionTimestamp]));
       expect(marks(cache.values())).toEqual(marks(server.values()));
       for (const value of ["0", "1", "2"]) {

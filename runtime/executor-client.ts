@@ -213,7 +213,7 @@ export interface ExecutorClient {
    * if the execution was known (running, or finished and not yet forgotten).
    *
    * @throws {BootIdChangedError} the boot id does not match this executor.
-   * @throws {AttemptOverError} the attempt was already forgotten or cancelled, or a later attempt of the Run is known.
+   * @throws {AttemptEndedError} the attempt was already forgotten or cancelled, or a later attempt of the Run is known.
    * @throws {InvalidExecuteRequestError} a field is malformed. (A program that cannot be started causes an `exited` event with
    * cause `start-failed` instead of an error.)
    */
@@ -309,8 +309,8 @@ export class BootIdChangedError extends Error {
  * The start is late or repeated, because the attempt was already cancelled or forgotten, or a later attempt of the Run is known.
  * Drop the start, because the attempt's outcome is decided elsewhere.
  */
-export class AttemptOverError extends Error {
-  override readonly name = "AttemptOverError";
+export class AttemptEndedError extends Error {
+  override readonly name = "AttemptEndedError";
   readonly id: ExecutionId;
 
   constructor(id: ExecutionId, options?: ErrorOptions) {

@@ -59,9 +59,10 @@ function converted(schema: TSchema, json: string, depth = 0): string {
   const key = depth === 0 ? "key" : `key${depth}`;
   const item = depth === 0 ? "item" : `item${depth}`;
   const inner: TSchema | undefined = schema.items ?? valuesOf(schema);
-  const each = inner === undefined ? item : converted(inner, item, depth + 1);
-  if (schema.type === "array") return each === item ? `tuple(${json})` : `tuple(${each} for ${item} in ${json})`;
-  return each === item ? json : `{${key}: ${each} for ${key}, ${item} in ${json}.items()}`;
+  const convertedItem = inner === undefined ? item : converted(inner, item, depth + 1);
+  if (schema.type === "array")
+    return convertedItem === item ? `tuple(${json})` : `tuple(${convertedItem} for ${item} in ${json})`;
+  return convertedItem === item ? json : `{${key}: ${convertedItem} for ${key}, ${item} in ${json}.items()}`;
 }
 
 /** A required list or map defaults to empty, so that the SDK also works with an older server that does not send it. */

@@ -85,7 +85,7 @@ const violationsOf = ({ seed, violations }: SeedResult) =>
 const startedAt = performance.now();
 const failures: SeedResult[] = [];
 const faults = new Map<string, number>();
-const seen = new Map<string, number>();
+const eventCounts = new Map<string, number>();
 const applied = new Map<string, number>();
 let done = 0;
 let durationMs = 0;
@@ -96,7 +96,7 @@ async function take(outcome: SeedResult): Promise<void> {
   done++;
   durationMs += outcome.durationMs;
   for (const [kind, times] of outcome.faults) faults.set(kind, (faults.get(kind) ?? 0) + times);
-  for (const [what, times] of outcome.seen) seen.set(what, (seen.get(what) ?? 0) + times);
+  for (const [what, times] of outcome.eventCounts) eventCounts.set(what, (eventCounts.get(what) ?? 0) + times);
   for (const [check, times] of outcome.applied) applied.set(check, (applied.get(check) ?? 0) + times);
   if (violations.length === 0) ledger.add(seed);
   else {
@@ -143,7 +143,7 @@ const list = (counts: ReadonlyMap<string, number>) =>
     .join("\n");
 console.log(`faults:\n${list(faults)}`);
 console.log(["guarantees, and how often each check applied:", ...describeCoverage(applied)].join("\n  "));
-if (options.seen) console.log(`seen:\n${list(seen)}`);
+if (options.seen) console.log(`seen:\n${list(eventCounts)}`);
 const ms = performance.now() - startedAt;
 console.log(
   `${progressLine({ done, total: seeds.length, failed: failures.length, ms })}, ${(durationMs / 3_600_000).toFixed(2)} virtual hours in ${(ms / 1000).toFixed(1)} s`,

@@ -296,7 +296,7 @@ test("the times in an example never go backwards, and an event that only one rev
 test("does not descend into a machine that an action refers to", () => {
   const text = reportOn(["volts > volts", "volts > volts && machine.states && [machine]"]);
   expect(headings(text)).toEqual(["Changed transition `PRESS [isAbove]` in `Off`: the guard"]);
-  const guard = load(root)[0]?.transitions.find((each) => each.guard === "isAbove")?.guardCall?.code;
+  const guard = load(root)[0]?.transitions.find((transition) => transition.guard === "isAbove")?.guardCall?.code;
   expect(Array.from(guard?.uses.values() ?? [], ({ label }) => label)).toEqual([
     "{ Off: the state light.Off, On: the state light.On, Broken: the state light.Broken }",
     "the light statechart",

@@ -46,23 +46,27 @@ test("a phase or statechart cannot be removed in the same release as its transit
 });
 
 const empty = '{"release":null,"charts":{}}';
-const one = JSON.stringify(note);
+const serialized = JSON.stringify(note);
 const notes: Record<string, { note: string; newest: Parameters<typeof staleNote>[1]; problems: number }> = {
   "nothing was released yet": { note: empty, newest: undefined, problems: 0 },
-  "the note is of the newest release": { note: one, newest: { tag: "v1.0.0", note: one }, problems: 0 },
+  "the note is of the newest release": { note: serialized, newest: { tag: "v1.0.0", note: serialized }, problems: 0 },
   "the note is of the release that is being made": {
-    note: one.replace("1.0.0", "1.1.0"),
-    newest: { tag: "v1.0.0", note: one },
+    note: serialized.replace("1.0.0", "1.1.0"),
+    newest: { tag: "v1.0.0", note: serialized },
     problems: 0,
   },
   "the newest release had no notes yet": { note: empty, newest: { tag: "v0.1.0", note: undefined }, problems: 0 },
   "the note was changed by hand": {
-    note: one.replace('"Cancelled"', '"Canceled"'),
-    newest: { tag: "v1.0.0", note: one },
+    note: serialized.replace('"Cancelled"', '"Canceled"'),
+    newest: { tag: "v1.0.0", note: serialized },
     problems: 1,
   },
-  "the note is of an older release": { note: one, newest: { tag: "v1.0.5", note: `${one}\n` }, problems: 1 },
-  "a note without a release": { note: one, newest: undefined, problems: 1 },
+  "the note is of an older release": {
+    note: serialized,
+    newest: { tag: "v1.0.5", note: `${serialized}\n` },
+    problems: 1,
+  },
+  "a note without a release": { note: serialized, newest: undefined, problems: 1 },
 };
 
 test.each(Object.entries(notes))("%s", (_, { note: text, newest, problems }) => {

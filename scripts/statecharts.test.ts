@@ -14,8 +14,8 @@ test.each([...files])("%s matches the machines (run npm run generate)", (path, t
   expect(readFileSync(join(root, path), "utf8")).toBe(text);
 });
 
-test.each(lifecycles)("every test that the page of $name links to exists", (each) => {
-  for (const [path] of testsOf(each)) expect(existsSync(join(root, path)), path).toBe(true);
+test.each(lifecycles)("every test that the page of $name links to exists", (lifecycle) => {
+  for (const [path] of testsOf(lifecycle)) expect(existsSync(join(root, path)), path).toBe(true);
 });
 
 test.each(lifecycles)(

@@ -178,7 +178,7 @@ const cases: Record<string, Case> = {
     want: "undecided",
     message: "no answer within 2000 ms",
   },
-  "P8: a review with a malformed answer": {
+  "P8: a review with a malformed response": {
     overrides: { workspace: existing, mayUse: broken(new MalformedAccessReviewError("no status")) },
     want: "undecided",
   },

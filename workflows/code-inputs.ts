@@ -49,7 +49,7 @@ function ownSelectors({ container, services, env, git }: Node): unknown[] {
   const containers = [container, ...valuesOf(services, () => true)];
   return [
     isObject(git) ? git.commitSHA : undefined,
-    ...containers.map((each) => (isObject(each) ? each.image : each)),
+    ...containers.map((container) => (isObject(container) ? container.image : container)),
     ...valuesOf(env, (key) => sourceOverride.test(key)),
   ];
 }

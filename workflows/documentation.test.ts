@@ -36,23 +36,25 @@ const workflowsPage = readFileSync(new URL("../docs/concepts/workflows.md", impo
 test("every example on the workflows page is accepted, given the page's other definitions", () => {
   const blocks = [...workflowsPage.matchAll(/```yaml\n([\s\S]*?)```/g)].flatMap(([, code = ""]) => parse(code) ?? []);
   const named = <Spec>(kind: string) =>
-    new Map<string, Spec>(blocks.filter((one) => one.kind === kind).map(({ metadata, spec }) => [metadata.name, spec]));
+    new Map<string, Spec>(
+      blocks.filter((block) => block.kind === kind).map(({ metadata, spec }) => [metadata.name, spec]),
+    );
   const workflows = named<WorkflowSpec>("Workflow");
   const actions = named<ActionSpec>("Action");
   const templates = {
     workflow: (name: string) => workflows.get(name),
     action: (name: string) => actions.get(name),
   };
-  const plans = [...workflows.values(), ...blocks.filter((one) => one.jobs !== undefined)].map((spec) =>
+  const plans = [...workflows.values(), ...blocks.filter((block) => block.jobs !== undefined)].map((spec) =>
     compileWorkflow(spec, { path: "spec", templates, languageOf: () => "bash" }),
   );
   expect(plans.filter(({ ok }) => !ok)).toEqual([]);
   expect(plans.length).toBeGreaterThan(7);
-  for (const { kind, metadata, spec } of blocks.filter((one) => one.kind !== undefined)) {
+  for (const { kind, metadata, spec } of blocks.filter((block) => block.kind !== undefined)) {
     expect(validateCreate(kind, { metadata: { name: "x", ...metadata }, spec } as never)).toEqual([]);
   }
   const [release] = plans;
-  const run = blocks.find((one) => one.kind === "WorkflowRun");
+  const run = blocks.find((block) => block.kind === "WorkflowRun");
   expect(release?.ok && inputValues(release.plan.inputs, run.spec.inputs, "Workflow", "inputs")).toMatchObject({
     ok: true,
   });

@@ -84,7 +84,8 @@ function canContainAnyInput(reference: string): boolean {
 
 /** Returns what the expressions in a value read, such as `inputs.ref`. */
 function referencesIn(value: unknown, key = ""): string[] {
-  if (typeof value !== "string") return Object.entries(value ?? {}).flatMap(([name, each]) => referencesIn(each, name));
+  if (typeof value !== "string")
+    return Object.entries(value ?? {}).flatMap(([name, child]) => referencesIn(child, name));
   const isCondition = key === "if" || key === "continue-on-error";
   return (isCondition ? [parseCondition(value)] : parseTemplate(value)).flatMap((tree) => referencesOf(tree));
 }

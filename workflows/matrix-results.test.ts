@@ -74,7 +74,7 @@ test.each([
 
 test("a script receives all instances of a full matrix in order", () => {
   const values = fullMatrix.map((item) => ({ matrix: { item }, outputs: { rows: "x".repeat(300) } }));
-  const instances = values.map((each): JobStatus => ({ phase: "Succeeded", ...each }));
+  const instances = values.map((value): JobStatus => ({ phase: "Succeeded", ...value }));
   expect(JSON.parse(read("toJSON(needs.each.instances)", instances))).toMatchObject(values);
 });
 

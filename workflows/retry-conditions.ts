@@ -26,7 +26,9 @@ export function isCleanupJob(job: JobPlan, jobs: Jobs, values: RunValues): boole
     withAncestors(job, jobs, "Cancelled"),
     ...(holds(job, jobs, values) ? [] : [jobs]),
   ];
-  return situations.some((each) => holds(job, each, values, "Stopped") || holds(job, each, values, "TimedOut"));
+  return situations.some(
+    (situation) => holds(job, situation, values, "Stopped") || holds(job, situation, values, "TimedOut"),
+  );
 }
 
 /** Whether a job's condition would be true if its dependencies ended in these phases. An undefined phase keeps the last result. */

@@ -162,7 +162,7 @@ const skipped: JobStatus = { phase: "Skipped", reason: "NeedsNotSucceeded" };
 test.each([
   ["an instance that is kept has it, and its Run is there", succeeded, failed, "one", undefined],
   [
-    "an instance that is kept has it, and its Run is gone",
+    "an instance that is kept has it, and its Run is deleted",
     succeeded,
     failed,
     "gone",

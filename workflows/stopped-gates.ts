@@ -115,7 +115,7 @@ function* passedByLaterJob(jobId: string, job: PlainJob, gates: readonly Gate[])
     unansweredOutcomes(gate).some((outcome) => truthIn(situationOf(gate, outcome), tree) !== false),
   );
   const situationOfStep = inStepsOf(job);
-  for (const step of job.steps?.filter((each) => each.if !== undefined) ?? []) {
+  for (const step of job.steps?.filter((step) => step.if !== undefined) ?? []) {
     const passedByStep = findPassed(parseCondition(step.if), unchecked, situationOfStep);
     if (passedByStep !== undefined) yield { jobId, step, ...passedByStep };
   }

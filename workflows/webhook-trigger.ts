@@ -79,7 +79,7 @@ export function compileWebhook(
     ...checkDuration(under(path, "duplicateWindow"), trigger.duplicateWindow, { minMs: 60_000, maxMs: 30 * dayMs }),
   );
   const expressions = [condition?.expression, ...[key, ...inputs.values()].flatMap((each) => each?.expressions)];
-  if (expressions.reduce((sum, each) => sum + (each ? countOperations(each) : 0), 0) > maxOperations)
+  if (expressions.reduce((sum, expression) => sum + (expression ? countOperations(expression) : 0), 0) > maxOperations)
     errors.push(tooLong(path, `the expressions have more than ${maxOperations} references and function calls`, advice));
   return { condition, key, inputs, declared, duplicateWindowMs: parseDuration(trigger.duplicateWindow ?? "") ?? dayMs };
 }

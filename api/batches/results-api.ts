@@ -13,7 +13,7 @@ export const resultsPath = <Namespace extends string, Name extends string>(names
 /** The path to which the run-extension-api posts a request for results on an agent. */
 export const agentResultsPath = "/results";
 
-/** An authorized query, with the state of the Batch that an agent needs to answer it. */
+/** An authorized query, with the state of the Batch that an agent needs to serve it. */
 export interface ResultsRequest {
   readonly uid: string;
   readonly attempt: number;

@@ -32,7 +32,7 @@ const rejectedFields = {
 } as const;
 
 const runRules: readonly CelRule[] = [...RunSpec["x-kubernetes-validations"], ...programRules];
-const isAboutRejectedField = ({ fieldPath = "" }: CelRule): boolean => fieldPath.slice(1) in rejectedFields;
+const targetsRejectedField = ({ fieldPath = "" }: CelRule): boolean => fieldPath.slice(1) in rejectedFields;
 /** A template always requires `mode.function`, so this rule would only add a misleading second error. */
 const requiresFunctionMode = ({ fieldPath }: CelRule): boolean => fieldPath === ".source.inlinePath";
 
@@ -62,7 +62,7 @@ const ReplicaSpec = Type.Unsafe<RunSpec>({
     })),
     // A Run is immutable, but a template is not.
     ...runRules.filter(
-      (rule) => !rule.rule.includes("oldSelf") && !isAboutRejectedField(rule) && !requiresFunctionMode(rule),
+      (rule) => !rule.rule.includes("oldSelf") && !targetsRejectedField(rule) && !requiresFunctionMode(rule),
     ),
   ],
 });

@@ -77,7 +77,7 @@ export function amountsOf(quantities: Quantities): Amounts | undefined {
 export function formatAmount(name: string, amount: number): string {
   const inUnit = (unit: string) => Number((amount / Number(suffixes[unit])).toFixed(3));
   const units = name === "memory" ? ["Ti", "Gi", "Mi", "G", "M", "Ki"] : [];
-  const unit = units.find((each) => inUnit(each) >= 1 && amountOf(name, `${inUnit(each)}${each}`) === amount) ?? "";
+  const unit = units.find((unit) => inUnit(unit) >= 1 && amountOf(name, `${inUnit(unit)}${unit}`) === amount) ?? "";
   return `${inUnit(unit)}${unit}`;
 }
 

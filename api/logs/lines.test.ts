@@ -16,7 +16,9 @@ const line = fc
   .oneof(
     fc.string({ unit: "binary-ascii", maxLength: 40 }),
     fc.string({ unit: "binary", maxLength: 40 }),
-    fc.tuple(fc.constantFrom("x", '"', "ä"), fc.nat(maxMessageBytes >> 1)).map(([one, count]) => one.repeat(count)),
+    fc
+      .tuple(fc.constantFrom("x", '"', "ä"), fc.nat(maxMessageBytes >> 1))
+      .map(([character, count]) => character.repeat(count)),
   )
   .map((text) => text.replaceAll("\n", ""));
 
@@ -35,7 +37,7 @@ test("a block is printed and read back exactly like its individual records", () 
 
 test("each character is encoded as in JSON, at any position in a four-byte word", () => {
   const characters = Array.from({ length: 0x180 }, (_, code) => String.fromCharCode(code));
-  for (const character of characters.filter((one) => one !== "\n")) {
+  for (const character of characters.filter((character) => character !== "\n")) {
     for (const before of ["", "!", "##", "]]]"]) {
       const message = `${before}${character} !#]`;
       const block = blockOf([message]);

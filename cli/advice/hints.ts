@@ -16,7 +16,7 @@ export async function hintFor(
   const failure = {
     ...outcome,
     command: commands.at(-1) ?? program,
-    path: commands.map((one) => one.name()).join(" "),
+    path: commands.map((command) => command.name()).join(" "),
   };
   for (const hint of [wrongFlagHint, localClusterHint, missingFlagHint, localPathHint]) {
     const text = await hint(failure, env);
@@ -26,7 +26,7 @@ export async function hintFor(
 }
 
 function invokedBelow({ commands, args: [word = ""] }: Command): Command[] {
-  const next = commands.find((one) => one.name() === word || one.aliases().includes(word));
+  const next = commands.find((command) => command.name() === word || command.aliases().includes(word));
   return next === undefined ? [] : [next, ...invokedBelow(next)];
 }
 

@@ -37,7 +37,7 @@ export async function readEntry(name: string, index: number | undefined, cluster
   throw new CliError(
     `Workflow ${name} has ${index === undefined ? "several schedule entries" : `no schedule entry ${index}`}`,
     {
-      details: entries.map((each) => `${each.index}: ${each.spec.cron}`),
+      details: entries.map((entry) => `${entry.index}: ${entry.spec.cron}`),
       advice: "Select one with --entry INDEX.",
     },
   );

@@ -27,7 +27,7 @@ export class Progress {
   readonly #env: Pick<Environment, "err" | "clock">;
   #first: { readonly time: number; readonly finished: number } | undefined;
   #line = "";
-  #isShown = false;
+  #isVisible = false;
   #isPaused = false;
   readonly #reported = new Set<string>();
 
@@ -58,12 +58,12 @@ export class Progress {
     const { err } = this.#env;
     if (!err.isTerminal || this.#isPaused) return;
     err.write(Buffer.from(`\r${this.#line.slice(0, err.columns() - 1)}\x1b[K`));
-    this.#isShown = true;
+    this.#isVisible = true;
   }
 
   hide(): void {
-    if (this.#isShown) this.#env.err.write(Buffer.from("\r\x1b[K"));
-    this.#isShown = false;
+    if (this.#isVisible) this.#env.err.write(Buffer.from("\r\x1b[K"));
+    this.#isVisible = false;
   }
 
   /** Keeps the line off the terminal, for example during a prompt. */

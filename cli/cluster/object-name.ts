@@ -43,7 +43,9 @@ export function kindByName(word: string): KindName | undefined {
   const lower = word.toLowerCase();
   return [...Object.values(kindRecords).map(nameOfKind), sessionName].find(
     ({ spellings, resource: { group, version } }) =>
-      spellings.some((one) => [one, `${one}.${group}`, `${one}.${version}.${group}`].includes(lower)),
+      spellings.some((spelling) =>
+        [spelling, `${spelling}.${group}`, `${spelling}.${version}.${group}`].includes(lower),
+      ),
   );
 }
 

@@ -172,7 +172,7 @@ class Printer {
   readonly #settings: PrinterSettings;
   readonly #cluster: ClusterContext;
   readonly #deletedLogs: { readonly label: string; readonly pod: string }[] = [];
-  #shown = 0;
+  #printedCount = 0;
 
   constructor(options: RunLogOptions, settings: PrinterSettings, cluster: ClusterContext) {
     this.#options = options;
@@ -186,7 +186,7 @@ class Printer {
     const { env } = this.#cluster;
     // An earlier attempt has finished, so there is nothing to follow.
     const options = earlier ? { ...this.#options, follow: false } : { ...this.#options, retryOpen: true };
-    const color = colors[this.#shown++ % colors.length] ?? "cyan";
+    const color = colors[this.#printedCount++ % colors.length] ?? "cyan";
     try {
       const batches = await readLog(runName, options, this.#cluster, env.interrupted);
       // A followed log shows the start of a line without waiting for its end.

@@ -40,8 +40,8 @@ export function rejectUnknownCommands(
   elsewhere: Readonly<Record<string, string>>,
 ): void {
   command.on("command:*", ([word = ""]: string[]) => {
-    const subcommandNames = command.commands.flatMap((one) =>
-      one.name().startsWith("_") ? [] : [one.name(), ...one.aliases()],
+    const subcommandNames = command.commands.flatMap((subcommand) =>
+      subcommand.name().startsWith("_") ? [] : [subcommand.name(), ...subcommand.aliases()],
     );
     const known = Object.hasOwn(elsewhere, word) ? elsewhere[word] : suggestion(word, subcommandNames);
     const words = [path, word].filter(Boolean).join(" ");

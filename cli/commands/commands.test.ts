@@ -12,8 +12,10 @@ async function krt(argv: readonly string[], invokedAs = "krt") {
 
 /** Returns every leaf command with the words that invoke it. */
 function leaves(command: Command, words: readonly string[] = []): (readonly string[])[] {
-  const subcommands = command.commands.filter((one) => !one.name().startsWith("_"));
-  return subcommands.length === 0 ? [words] : subcommands.flatMap((one) => leaves(one, [...words, one.name()]));
+  const subcommands = command.commands.filter((command) => !command.name().startsWith("_"));
+  return subcommands.length === 0
+    ? [words]
+    : subcommands.flatMap((subcommand) => leaves(subcommand, [...words, subcommand.name()]));
 }
 
 const leafCommands = leaves(createProgram(fakeEnvironment().env, () => {})).map(

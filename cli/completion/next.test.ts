@@ -79,7 +79,7 @@ test.each(["-n team", "-nteam", "-n=team", "--namespace=team"])(
 test("each argument of each command is of a known kind", () => {
   const unknown: string[] = [];
   const visit = (command: Command, path: readonly string[]) => {
-    for (const subcommand of command.commands.filter((each) => !each.name().startsWith("_"))) {
+    for (const subcommand of command.commands.filter((command) => !command.name().startsWith("_"))) {
       const words = [...path, subcommand.name()];
       const known = argumentKinds[words.join(" ")] ?? [];
       if (subcommand.registeredArguments.length !== known.length) unknown.push(words.join(" "));

@@ -206,7 +206,7 @@ function splitFlag(word: string): readonly [name: string, value?: string] {
 }
 
 const subcommand = (command: Command, word: string) =>
-  command.commands.find((one) => one.name() === word || one.aliases().includes(word));
+  command.commands.find((command) => command.name() === word || command.aliases().includes(word));
 
 /** Returns the kind that the command line is about, as in `krt get batch` and `krt batch get`. */
 function subjectOf(path: readonly string[], args: readonly string[], seen: ReadonlySet<string>): CliKind | undefined {

@@ -14,7 +14,7 @@ interface Binding {
 
 const apiGroup = "rbac.authorization.k8s.io";
 const rbac = `/apis/${apiGroup}/v1`;
-const ofChart = `${labels.partOf}=kruntimes`;
+const chartSelector = `${labels.partOf}=kruntimes`;
 const authenticatedGroup = "system:authenticated";
 
 const isOn = async (context: CheckContext, platform: "gke" | "eks") =>
@@ -27,7 +27,7 @@ async function bindings(context: CheckContext, selector?: string): Promise<Bindi
 
 /** This check also works before the installation, which the restriction would fail. */
 export const clientSubjects: Check = async (context) => {
-  const isBound = (await bindings(context, ofChart)).some(({ subjects }) =>
+  const isBound = (await bindings(context, chartSelector)).some(({ subjects }) =>
     subjects?.some(({ name }) => name === authenticatedGroup),
   );
   if (!isBound && (await deployments(context)).length > 0) return [];
@@ -64,7 +64,7 @@ export const clientSubjects: Check = async (context) => {
 
 export const eksAccess: Check = async (context) => {
   if (!(await isOn(context, "eks"))) return [];
-  const roles = await list(context, `${rbac}/clusterroles`, `${ofChart},${labels.component}=users`);
+  const roles = await list(context, `${rbac}/clusterroles`, `${chartSelector},${labels.component}=users`);
   const names = roles.map(({ metadata }) => metadata.name);
   const granting = [...names, "edit", "admin"];
   if (names.length === 0 || (await bindings(context)).some(({ roleRef }) => granting.includes(roleRef.name))) return [];

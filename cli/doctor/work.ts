@@ -12,7 +12,7 @@ import { adviceFor } from "./known-errors.ts";
 
 export const kinds: Check = async (context) => {
   const served = await ignoreNotFound(read<{ resources: { kind: string }[] }>(context, `/apis/${apiVersion}`));
-  const missing = Object.keys(known).filter((kind) => !served?.resources.some((one) => one.kind === kind));
+  const missing = Object.keys(known).filter((kind) => !served?.resources.some((resource) => resource.kind === kind));
   return [
     missing.length === 0
       ? ok("all resource types are installed")

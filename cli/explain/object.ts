@@ -62,9 +62,9 @@ async function causes(kind: string, object: ExplainableObject, context: ClientCo
     );
     return (
       await Promise.all(
-        objects.map(async (one) => [
-          statusLines(kindName, one, clock.now()).join("\n"),
-          ...(await causes(kindName, one, context)),
+        objects.map(async (object) => [
+          statusLines(kindName, object, clock.now()).join("\n"),
+          ...(await causes(kindName, object, context)),
         ]),
       )
     ).flat();

@@ -125,14 +125,15 @@ export function statusLines(kind: string, object: ExplainableObject, now: number
   const abnormalConditions = notable
     .filter((one) => (!isGrowing || one.type !== "Available") && !rollout?.isRepeatedBy(one))
     .filter(
-      (one, at, conditions) =>
-        at === conditions.findIndex((other) => other.reason === one.reason && other.message === one.message),
+      (condition, at, conditions) =>
+        at ===
+        conditions.findIndex((other) => other.reason === condition.reason && other.message === condition.message),
     );
   const state =
     rollout?.state ??
     status.phase ??
     (kind === "Runtime" ? runtimeState(conditions, abnormalConditions) : phaselessState(kind, conditions));
-  const since = conditions.find((one) => one.reason === reason)?.lastTransitionTime;
+  const since = conditions.find((condition) => condition.reason === reason)?.lastTransitionTime;
   const advice = (kind === "WorkflowRun" ? commandFor(object, krt) : rollout?.advice) ?? adviceOn(reason, object);
   return [
     `${kind} ${metadata.name} is ${state} (${times.flatMap(([label, time]) => (time ? [`${label} ${ago(time)}`] : [])).join(", ")})`,

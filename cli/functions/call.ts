@@ -61,7 +61,7 @@ export const addCall: AddCommand = (parent, env, end) => {
 function httpOf(flags: CallFlags, hasInput: boolean): CallTarget["http"] {
   if (flags.path === undefined && flags.method === undefined) return undefined;
   const { path = "/", method: methodFlag = hasInput ? "POST" : "GET" } = flags;
-  const method = methods.find((one) => one === methodFlag.toUpperCase());
+  const method = methods.find((method) => method === methodFlag.toUpperCase());
   if (method === undefined)
     throw new CliError(`--method ${methodFlag} is not supported`, { advice: `Use one of ${methods.join(", ")}.` });
   if (method === "GET" && hasInput)

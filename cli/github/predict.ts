@@ -58,7 +58,10 @@ function predictRun(scope: Scope): Prediction[] {
   const predictions: Prediction[] = [];
   for (const job of plan.order.flatMap((id) => plan.jobs.get(id) ?? [])) {
     const jobSpec = spec.jobs[job.id] ?? {};
-    const needs = job.needs.map((id) => ({ id, outcome: outcomeOf(predictions.filter((each) => each.job === id)) }));
+    const needs = job.needs.map((id) => ({
+      id,
+      outcome: outcomeOf(predictions.filter((prediction) => prediction.job === id)),
+    }));
     predictions.push(
       ...(values ? predictGithub(job, jobSpec, needs, { ...scope, values }) : [predictNative(job, jobSpec, needs)]),
     );

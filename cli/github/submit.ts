@@ -41,7 +41,12 @@ async function prepare(originalPlan: Plan, client: Client): Promise<Plan> {
     if (manifest.whyTrial?.(refOf(stored)) !== undefined) trials.add(manifest.file);
   }
   const { definitions, executions } = withWorkflowsInRuns(plan, ({ file }) => !trials.has(file));
-  return { definitions: definitions.map((each) => (trials.has(each.file) ? withoutSchedule(each) : each)), executions };
+  return {
+    definitions: definitions.map((definition) =>
+      trials.has(definition.file) ? withoutSchedule(definition) : definition,
+    ),
+    executions,
+  };
 }
 
 /** The first repository gets the name of the file. Any other repository gets a suffix, and keeps it. */

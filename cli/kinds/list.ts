@@ -57,7 +57,7 @@ export async function showList(
     const found = await readSelections(current, namespace, cluster);
     if (format.as === "table")
       found.sort((a, b) => byAge(a.object.metadata.creationTimestamp, b.object.metadata.creationTimestamp));
-    const order = selections.map((one) => one.kind);
+    const order = selections.map((selection) => selection.kind);
     if (found.length > 0) text = await showFound(order, found, { format, list: true, width }, flags, cluster);
   }
   const problem = text === undefined && namespace !== undefined ? await namespaceProblem(cluster) : undefined;

@@ -36,7 +36,7 @@ export async function watch(
     for await (const { type, objects } of changes) {
       const hides = type === "listed" && hidesEnded(kind, flags);
       const visibleObjects = objects.filter(
-        (one) => isWanted(one) && !(hides && isTerminal((one as Run).status?.phase)),
+        (object) => isWanted(object) && !(hides && isTerminal((object as Run).status?.phase)),
       );
       visibleObjects.sort((a, b) => byAge(a.metadata.creationTimestamp, b.metadata.creationTimestamp));
       const removalNote = isFiltered(flags) ? "was deleted, or no longer matches" : "was deleted";
@@ -46,7 +46,9 @@ export async function watch(
     }
   }
   const tolerate = (error: unknown) => (isInvisible(error) && --readable > 0 ? undefined : Promise.reject(error));
-  await Promise.all(selections.map((one) => follow(one).catch(tolerate))).finally(() => abortController.abort());
+  await Promise.all(selections.map((selection) => follow(selection).catch(tolerate))).finally(() =>
+    abortController.abort(),
+  );
   return exitCodes.interrupted;
 }
 

@@ -37,7 +37,8 @@ function missingTemplates(manifest: Manifest, stored: readonly Manifest[]): Prob
   return referencesOf(manifest)
     .filter(({ kind, name }) => templateKinds.includes(kind) && name !== undefined)
     .filter(
-      ({ kind, name }) => !neighbors.some((one) => one.resource.kind === kind && one.object.metadata.name === name),
+      ({ kind, name }) =>
+        !neighbors.some((neighbor) => neighbor.resource.kind === kind && neighbor.object.metadata.name === name),
     )
     .map(({ path }) => ({ file: manifest.file, ...manifest.at(path), message: "" }));
 }

@@ -37,7 +37,7 @@ export async function checkActArguments(
 ): Promise<void> {
   if (namespace !== undefined && /^-|[./_]/.test(namespace))
     throw new CliError(`"${namespace}" is not a valid namespace`, { advice: dryRunAdvice });
-  for (const path of paths.filter((one) => commonEvent.test(one))) {
+  for (const path of paths.filter((path) => commonEvent.test(path))) {
     if (!(await exists(path, files)))
       throw new CliError(`file "${path}" not found`, { advice: `To select the event, use --event ${path}.` });
   }

@@ -20,15 +20,15 @@ export function keptLines(directory: string, view: View | undefined): string[] {
 }
 
 function artifactsOf({ workflowRuns, runs }: View): [namespace: string, ref: ArtifactRef][] {
-  const ofWorkflows = workflowRuns.flatMap(({ metadata, status }) =>
+  const workflowArtifacts = workflowRuns.flatMap(({ metadata, status }) =>
     Object.values(status?.jobs ?? {}).flatMap((job) =>
       Object.values(job.artifacts ?? {}).map((ref) => [metadata.namespace ?? "default", ref] as [string, ArtifactRef]),
     ),
   );
-  const ofRuns = runs.flatMap(({ metadata, status }) =>
+  const runArtifacts = runs.flatMap(({ metadata, status }) =>
     (status?.artifactRefs ?? []).map((ref) => [metadata.namespace ?? "default", ref] as [string, ArtifactRef]),
   );
-  return [...ofWorkflows, ...ofRuns];
+  return [...workflowArtifacts, ...runArtifacts];
 }
 
 function artifactPath(directory: string, namespace: string, { location }: ArtifactRef): string {

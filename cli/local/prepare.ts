@@ -56,7 +56,9 @@ export async function prepare(
   checkPlatforms(options, manifests);
   // An event also triggers a workflow that another workflow calls.
   const triggered =
-    pathArguments.length > 0 ? [] : paths.flatMap((path) => manifests.filter((one) => isWorkflowOf(path, one)));
+    pathArguments.length > 0
+      ? []
+      : paths.flatMap((path) => manifests.filter((manifest) => isWorkflowOf(path, manifest)));
   const requestedWorkflows =
     options.workflows.length > 0 ? options.workflows : triggered.map(({ object }) => object.metadata.name);
   const complete = withBuiltInRuntimes(await onThisMachine(manifests, env.files));

@@ -40,8 +40,8 @@ export async function apply(plan: Plan, client: Client, sources?: Sources): Prom
   );
   reject(executions.problems);
   return {
-    runs: executions.results.flatMap((one) => (one.kind === "Run" ? [one.object] : [])),
-    workflowRuns: executions.results.flatMap((one) => (one.kind === "WorkflowRun" ? [one.object] : [])),
+    runs: executions.results.flatMap((result) => (result.kind === "Run" ? [result.object] : [])),
+    workflowRuns: executions.results.flatMap((result) => (result.kind === "WorkflowRun" ? [result.object] : [])),
   };
 }
 

@@ -17,7 +17,9 @@ export async function deploy(manifests: readonly Manifest[], deps: SubmitDeps): 
       advice: "To store other kinds, use `kubectl apply`.",
     });
   }
-  const ordered = manifests.filter((each) => !isWork(each)).sort((a, b) => rankOf(a.resource) - rankOf(b.resource));
+  const ordered = manifests
+    .filter((manifest) => !isWork(manifest))
+    .sort((a, b) => rankOf(a.resource) - rankOf(b.resource));
   const definitions = await validateDefinitions(ordered, store, deps);
   // Uploads need the Runtimes of the files, and can fail, so the templates are stored last.
   const others = definitions.filter((manifest) => !isTemplate(manifest));

@@ -44,8 +44,8 @@ export function metadataProblem(
     const problem = checkMap(`metadata.${key}`, map);
     if (problem !== undefined) return problem;
     for (const [name, value] of entries(map)) {
-      const wrongValue = checkString(`metadata.${key}[${name}]`, value);
-      if (wrongValue !== undefined) return wrongValue;
+      const valueProblem = checkString(`metadata.${key}[${name}]`, value);
+      if (valueProblem !== undefined) return valueProblem;
     }
   }
   return undefined;

@@ -26,12 +26,15 @@ test("files, directories and standard input are read in the order given, each on
     undefined,
     fakeFiles({ "dir/a.yaml": workflow, "dir/b.yml": "" }, run),
   );
-  expect(manifests.map((one) => `${one.file} ${nameOf(one)}`)).toEqual(["dir/a.yaml Workflow ci", "stdin Run hello"]);
+  expect(manifests.map((manifest) => `${manifest.file} ${nameOf(manifest)}`)).toEqual([
+    "dir/a.yaml Workflow ci",
+    "stdin Run hello",
+  ]);
 });
 
 test("the manifests in a directory are read in name order", async () => {
   const manifests = await readManifests(["dir"], undefined, files);
-  expect(manifests.map((one) => `${one.file} ${nameOf(one)}`)).toEqual([
+  expect(manifests.map((manifest) => `${manifest.file} ${nameOf(manifest)}`)).toEqual([
     "dir/a.yaml Workflow ci",
     "dir/b.yml Run hello",
     "dir/c.json Secret s",

@@ -103,7 +103,7 @@ export async function parseFiles(
   problems.push(...(converted?.problems ?? []), ...duplicates(manifests));
   const line = (file: string, number: number) =>
     converted?.texts.get(file)?.split(/\r?\n/, number)[number - 1] ??
-    manifests.find((one) => one.file === file)?.line(number) ??
+    manifests.find((manifest) => manifest.file === file)?.line(number) ??
     "";
   return { manifests, problems, warnings: converted?.warnings ?? [], fileCount, emptyFiles, line };
 }

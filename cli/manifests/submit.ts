@@ -63,7 +63,7 @@ async function trialNotice(
   const advice = `To deploy your files, run \`${deployCommand}\`.`;
   const notice = "Starting a trial, which stores no Workflow.";
   if (trial || executions.some(({ object }) => member(object, "spec", "trial"))) return notice;
-  if (definitions.some((each) => isWorkflow(each) && member(each.object, "spec", "source")))
+  if (definitions.some((definition) => isWorkflow(definition) && member(definition.object, "spec", "source")))
     return `${notice} ${advice}`;
   for (const template of definitions.filter(isTemplate)) {
     const stored = await readStored(template, client);

@@ -25,7 +25,7 @@ export type ValidatedRun = Execution & {
 /** @throws ManifestError */
 export async function validateRuns(plan: Plan, isTrial: boolean, deps: SubmitDeps): Promise<ValidatedRun[]> {
   const runs: ValidatedRun[] = [];
-  for (const execution of plan.executions.filter((each) => each.kind === "WorkflowRun")) {
+  for (const execution of plan.executions.filter((execution) => execution.kind === "WorkflowRun")) {
     const { metadata, spec } = execution.object;
     const scope = { client: deps.client, namespace: metadata.namespace ?? "default" };
     const run = { ...execution, templates: await usedTemplates(spec, plan.definitions, scope) };

@@ -119,7 +119,7 @@ export function addProcessTools(server: McpServer, use: Use, clock: Clock): void
       const processes = await use(context, "listing the commands", (session) => session.listProcesses());
       const lines = processes
         .filter(({ background }) => background)
-        .map((each) => `${each.id} (PID ${each.pid ?? "unknown"}): ${JSON.stringify(each.command)}`);
+        .map((child) => `${child.id} (PID ${child.pid ?? "unknown"}): ${JSON.stringify(child.command)}`);
       return textResult(lines.join("\n") || "no background commands are running");
     },
   );

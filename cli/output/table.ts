@@ -40,7 +40,7 @@ export function fittedTableLines(headers: Cells, rows: readonly Cells[], width =
     for (const column of columns) if (excess() > 0) visibleColumns.delete(column);
   };
   const shorten = (columns: typeof allColumns) => {
-    for (const column of columns.filter((each) => visibleColumns.has(each)).sort((a, b) => b.width - a.width)) {
+    for (const column of columns.filter((column) => visibleColumns.has(column)).sort((a, b) => b.width - a.width)) {
       column.width -= Math.max(0, Math.min(excess(), column.width - minWidth));
     }
   };

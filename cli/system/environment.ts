@@ -7,13 +7,13 @@ import { systemCopies } from "#sdk/sessions/copy-files.ts";
 import { systemClock } from "#system/clock.ts";
 import { systemRandom } from "#system/random.ts";
 import type { Environment, Input } from "../environment.ts";
-import { ask } from "./ask.ts";
 import { openInBrowser } from "./browser.ts";
 import { systemConnect, systemContexts } from "./connect.ts";
 import { systemFiles } from "./input-files.ts";
 import type { Interrupts } from "./interrupts.ts";
 import { systemMachine } from "./machine.ts";
 import { systemOutput } from "./output.ts";
+import { ask } from "./prompt.ts";
 import { systemStateDirectories } from "./state-directories.ts";
 
 /** Directory of this installation. */

@@ -1,8 +1,8 @@
 import type { Cancel } from "#system/ports.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { defaultGracePeriodMs } from "../grace-periods.ts";
-import { canAsk } from "./ask.ts";
 import { exitAfterInterrupt } from "./exit.ts";
+import { canAsk } from "./prompt.ts";
 
 /**
  * One key press can arrive twice: from the terminal, and from a parent that forwards it, as npm does. The same signal within this

@@ -160,7 +160,7 @@ export class LoginCookies {
     aud: string,
   ): Promise<T | undefined> {
     const pairs = cookies?.split(/; */) ?? [];
-    const parts = names.map((name) => pairs.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? "");
+    const parts = names.map((name) => pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1) ?? "");
     return unseal<T>(this.#options.key, parts.join(""), { aud, now: this.#options.clock.now() });
   }
 

@@ -68,7 +68,7 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf, titleO
     },
   );
 
-  let charts: Record<string, StatechartModel> | undefined;
+  let statecharts: Record<string, StatechartModel> | undefined;
   addRoute(
     app,
     {
@@ -84,8 +84,8 @@ export function addObjectRoutes(app: FastifyInstance, callerOf: CallerOf, titleO
       },
     },
     async () => {
-      charts ??= Object.fromEntries(lifecycles.map(({ name, machine }) => [name, describe(machine)]));
-      return charts;
+      statecharts ??= Object.fromEntries(lifecycles.map(({ name, machine }) => [name, describe(machine)]));
+      return statecharts;
     },
     { config: { isPublic: true } },
   );

@@ -31,7 +31,7 @@ export async function plannedJobs(
   const { snapshot, workflow, jobs } = await definitionOf(client, run);
   const { order, needs } = buildGraph(jobs, "spec.jobs").graph;
   const called = new Map<string | undefined, WorkflowSpec | undefined>(
-    snapshot?.workflows.map((one) => [one.name, one.spec]),
+    snapshot?.workflows.map((workflow) => [workflow.name, workflow.spec]),
   );
   for (const { uses } of Object.values(jobs))
     if (uses !== undefined && !called.has(uses)) called.set(uses, await currentWorkflow(client, run, uses));

@@ -57,7 +57,7 @@ class Viewer {
       clock.advance(50);
       return this.received.some(({ set = [] }) => set.some(({ metadata }) => metadata.name === name));
     };
-    await eventually(`told of ${name}`, predicate);
+    await eventually(`notified of ${name}`, predicate);
   }
 }
 
@@ -121,7 +121,7 @@ test("a viewer who loses permission receives only an error, and other viewers ar
   await opened();
   ann.allowed = false;
   clock.advance(300_000);
-  await eventually("ann is told", () => ann.received.at(-1)?.error?.code === 403);
+  await eventually("ann is notified", () => ann.received.at(-1)?.error?.code === 403);
   const before = ann.received.length;
   await create("secret");
   await bob.waitFor("secret");

@@ -63,7 +63,7 @@ async function start(settings: ArchiveSettings = {}, isEnabled = true, retention
     },
   };
   const { client, clock } = fixture.plane;
-  const recorder = { event: (_about: unknown, _type: string, reason: string) => void reasons.push(reason) };
+  const recorder = { event: (_object: unknown, _type: string, reason: string) => void reasons.push(reason) };
   controllers = createControllers(
     { client, clock, logger, recorder, random: seededRandom(1), ...(isEnabled && { archive }) },
     {

@@ -135,7 +135,7 @@ export function createArchiver(
     ];
     const reason = `its owner, WorkflowRun ${metadata.name}, was deleted and is waiting for the archive`;
     for (const [resource, objects] of children) {
-      for (const child of objects.filter((each) => each.metadata.namespace === metadata.namespace)) {
+      for (const child of objects.filter((object) => object.metadata.namespace === metadata.namespace)) {
         await ignoreNotFound(deleteObject(deps, resource, child, { reason, ifUnchanged: true }));
       }
     }

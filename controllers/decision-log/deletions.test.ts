@@ -10,7 +10,7 @@ const rejected = (code: number) => new StatusError(failure(code, "Rejected", "th
 test.each([
   ["accepted", undefined, "controller"],
   ["not answered", new Error("connection reset"), "controller"],
-  ["answered with a timeout", rejected(504), "controller"],
+  ["failed with a timeout", rejected(504), "controller"],
   ["rejected because the object no longer exists", rejected(404), "other client"],
   ["rejected because the object has changed", rejected(409), "other client"],
 ])("if a deletion is %s, it is logged once, whenever the watch reports it", async (_, error, deleter) => {

@@ -21,7 +21,7 @@ import { settle } from "#machines/lib/settle.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { jsonEqual } from "#util/json.ts";
 import { autoscale, type Needs } from "./autoscale.ts";
-import { confirmGone, createReplica, deleteReplica, retireReplica, setFinalizer } from "./effects.ts";
+import { confirmDeleted, createReplica, deleteReplica, retireReplica, setFinalizer } from "./effects.ts";
 import { functionEvents } from "./events.ts";
 import { recordFailures } from "./failures.ts";
 import { functionObservers } from "./observe.ts";
@@ -120,7 +120,7 @@ export function createFunctionController(
     }
     const unconfirmed = deletedReplicas.get(metadata.uid);
     for (const run of unconfirmed ?? []) {
-      await confirmGone(effectDeps, run);
+      await confirmDeleted(effectDeps, run);
       unconfirmed?.delete(run);
     }
     const owner = informers.functions.get(key);

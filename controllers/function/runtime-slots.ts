@@ -37,12 +37,12 @@ export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: Function
   const key = runtimeKey(owner);
   const { readyReplicas = 0, desiredReplicas = 0 } = runtimes.get(key)?.status ?? {};
   const active = pods.byIndex("runtime", key).flatMap((pod) => runs.byIndex("pod", keyOf(pod)));
-  const isRival = (run: Run): boolean =>
+  const isCompetitor = (run: Run): boolean =>
     awaitsSlot(run) && `${run.metadata.namespace}/${run.spec.runtime}` === key && !isReplicaOf(run, owner);
   return (
     readyReplicas >= desiredReplicas &&
     active.every((run) => run.status?.phase === "Ready") &&
     // This examines all Runs, so it comes last.
-    ![...runs.values()].some(isRival)
+    ![...runs.values()].some(isCompetitor)
   );
 }

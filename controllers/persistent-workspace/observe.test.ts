@@ -73,7 +73,7 @@ const finalizers = [workspaceFinalizer];
 const deletionTimestamp = ago(0);
 
 const cases: Record<string, { options: StateOptions; status: PersistentWorkspaceStatus; want: string | undefined }> = {
-  "a namesake with another uid loses it": {
+  "a Pod with the same name and another UID makes it Lost": {
     options: { boundPod: pod("a", { uid: "other" }) },
     status: bound,
     want: "LOSE BoundPodReplaced",
@@ -128,7 +128,7 @@ const cases: Record<string, { options: StateOptions; status: PersistentWorkspace
     status: { ...bound, phase: "Released", reason: "TTLExpired" },
     want: "NOT_DELETED",
   },
-  "released without ever being bound, its finalizer goes": {
+  "released without ever being bound, its finalizer is removed": {
     options: { meta: { finalizers, deletionTimestamp } },
     status: { phase: "Released" },
     want: "FINALIZER_LEFT",

@@ -66,7 +66,7 @@ function pool(pods: readonly ScaledPod[], replicas = pods.length, observed = pod
 
 /** The memory of a controller that observed each mark as soon as it was set. */
 const observedMarks = (pods: readonly ScaledPod[]) =>
-  new Map(pods.map((one) => [markKey(one), drainingSince(one) ?? now]));
+  new Map(pods.map((pod) => [markKey(pod), drainingSince(pod) ?? now]));
 
 const plan = (change: Partial<ObservedScaling>) =>
   timed(now, (time) =>

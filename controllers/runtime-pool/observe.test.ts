@@ -68,7 +68,7 @@ function describeChanges(observed: ObservedState): string[] {
       case "undrain":
         return `${change.kind} ${change.pod.metadata.name}`;
       case "shrink":
-        return `shrink ${change.set.metadata.name} to ${change.replicas} by ${change.pods.map((one) => one.metadata.name)}`;
+        return `shrink ${change.set.metadata.name} to ${change.replicas} by ${change.pods.map((pod) => pod.metadata.name)}`;
       case "grow":
         return `grow ${change.set.metadata.name} to ${change.replicas}`;
       case "retry":

@@ -67,8 +67,8 @@ const cases: Record<string, { spec?: Partial<Runtime["spec"]>; settings: PoolSet
 
 test.each(Object.entries(cases))(
   "the Pod of %s matches the committed snapshot",
-  async (_, { spec, settings: given, file }) => {
-    const text = stringify(podTemplate(runtime(spec), given), { lineWidth: 0, aliasDuplicateObjects: false });
+  async (_, { spec, settings: overrides, file }) => {
+    const text = stringify(podTemplate(runtime(spec), overrides), { lineWidth: 0, aliasDuplicateObjects: false });
     await expect(text).toMatchFileSnapshot(`golden/pod-${file}.yaml`);
   },
 );

@@ -22,7 +22,7 @@ function podWith(pod: WorkspacePod) {
   const allContainers = [...(podSpec.initContainers ?? []), ...podSpec.containers];
   return {
     shared: podSpec.securityContext,
-    containers: Object.fromEntries(allContainers.map((one) => [one.name, one])),
+    containers: Object.fromEntries(allContainers.map((container) => [container.name, container])),
   };
 }
 

@@ -213,7 +213,7 @@ function restore(cluster: Fixture, name: string, object: string): void {
   cluster.add(`${name}-1`);
 }
 
-test("a restore goes to a Pod with space that no other restore is about to fill", () => {
+test("a restore is assigned to a Pod with space that no other restore is about to fill", () => {
   const cluster = new Fixture(4);
   setSpace(cluster, "a", 3);
   setSpace(cluster, "b", 10);

@@ -2,7 +2,7 @@ import { stableJson } from "#util/json.ts";
 import type { Waiting } from "./explain.ts";
 import { FairOrder } from "./fair-order.ts";
 import type { Entry, RunClass } from "./run-class.ts";
-import { isAboutCapacity, type Topic } from "./topics.ts";
+import { isCapacityTopic, type Topic } from "./topics.ts";
 
 interface Listing {
   readonly head: Entry;
@@ -53,4 +53,4 @@ export class CapacityQueues {
   }
 }
 
-const topicsOf = ({ topics }: Waiting): Set<Topic> => new Set(topics.filter(isAboutCapacity));
+const topicsOf = ({ topics }: Waiting): Set<Topic> => new Set(topics.filter(isCapacityTopic));

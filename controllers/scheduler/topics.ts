@@ -18,4 +18,4 @@ export const podTopic = (podKey: string): Topic => `pod:${podKey}`;
 export const workspaceTopic = (name: string): Topic => `workspace:${name}`;
 
 /** Whether freed capacity is announced on the topic. */
-export const isAboutCapacity = (topic: Topic): boolean => topic === capacityTopic || topic.startsWith(podTopic(""));
+export const isCapacityTopic = (topic: Topic): boolean => topic === capacityTopic || topic.startsWith(podTopic(""));

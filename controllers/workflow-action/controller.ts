@@ -79,7 +79,7 @@ export function createWorkflowActionController(
     // The cache may be stale, and the result is permanent.
     const target = await ignoreNotFound(client.of(workflowRuns).get({ name, namespace }));
     // A run that is being deleted still provides the action's result.
-    const record = target?.status?.appliedActions?.find((each) => each.uid === uid) ?? decided.get(uid);
+    const record = target?.status?.appliedActions?.find((applied) => applied.uid === uid) ?? decided.get(uid);
     const hasArchive = deps.archive !== undefined;
     if (hasArchive && needsArchive(action, target)) return done;
     const rejection = rejectionOf(targetObservers, { action, run: target, hasArchive, now: clock.now() });

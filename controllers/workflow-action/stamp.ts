@@ -16,12 +16,12 @@ export function stamp(target: { readonly metadata: ObjectMeta }, action: Workflo
     labels: { [labels.action]: action.spec.action, [labels.actor]: creator === undefined ? null : labelValue(creator) },
     annotations: { [annotations.actor]: creator ?? null },
   };
-  const now = {
+  const current = {
     labels: {
       [labels.action]: target.metadata.labels?.[labels.action] ?? null,
       [labels.actor]: target.metadata.labels?.[labels.actor] ?? null,
     },
     annotations: { [annotations.actor]: target.metadata.annotations?.[annotations.actor] ?? null },
   };
-  return jsonEqual(wanted, now) ? undefined : { metadata: { uid: target.metadata.uid, ...wanted } };
+  return jsonEqual(wanted, current) ? undefined : { metadata: { uid: target.metadata.uid, ...wanted } };
 }

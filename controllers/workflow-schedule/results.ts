@@ -11,7 +11,7 @@ import { belongsTo, type Entry, type EntryStatus } from "#workflows/scheduled-ru
 export function withEntryResults(entry: Entry, runs: readonly WorkflowRun[]): EntryStatus {
   const { status, workflow } = entry;
   let updated = status;
-  for (const run of runs.filter((each) => belongsTo(status, each))) {
+  for (const run of runs.filter((run) => belongsTo(status, run))) {
     const { lastRun: _, ...times } = resultsOf(run) ?? {};
     if (mayHaveRecovered(entry, times.lastFailureTime)) continue;
     // Earlier runs belong to a deleted Workflow that had the same name.

@@ -16,18 +16,18 @@ async function startWorkflow() {
   await plane.create(workflows, { metadata, spec: { jobs, on: { schedule: [everyMinute] } } });
   await plane.start((...deps) => [createWorkflowTemplate(...deps), createWorkflowSchedule(...deps)]);
   /** Returns the schedule, and the next time in minutes after the Workflow was created. */
-  async function shownAfter(ms: number) {
+  async function statusAfter(ms: number) {
     await plane.elapse(ms);
     const { schedule, nextScheduleTime: next } = (await plane.find(workflows, "w"))?.status ?? {};
     return [schedule, next === undefined ? undefined : (Date.parse(next) - zero) / 60_000];
   }
-  return { plane, shownAfter };
+  return { plane, statusAfter };
 }
 
 test("the next time advances when a scheduled time passes", async () => {
-  const { shownAfter } = await startWorkflow();
-  expect(await shownAfter(1000)).toEqual(["* * * * *", 1]);
-  expect(await shownAfter(60_000)).toEqual(["* * * * *", 2]);
+  const { statusAfter } = await startWorkflow();
+  expect(await statusAfter(1000)).toEqual(["* * * * *", 1]);
+  expect(await statusAfter(60_000)).toEqual(["* * * * *", 2]);
 });
 
 test.each([
@@ -40,8 +40,8 @@ test.each([
   ["removes the schedule", null, [undefined, undefined]],
   ["makes the Workflow invalid", { schedule: [everyMinute, { cron: "nonsense" }] }, [undefined, undefined]],
 ])("the status follows an edit that %s", async (_, on, expected) => {
-  const { plane, shownAfter } = await startWorkflow();
-  await shownAfter(1000);
+  const { plane, statusAfter } = await startWorkflow();
+  await statusAfter(1000);
   await plane.client.of(workflows).patch(metadata, { spec: { on } });
-  expect(await shownAfter(1000)).toEqual(expected);
+  expect(await statusAfter(1000)).toEqual(expected);
 });

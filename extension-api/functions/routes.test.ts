@@ -8,29 +8,29 @@ const config = { ...requestHeaders, uid: ["my-uid"], extraPrefix: ["my-extra-"] 
 const path = aggregatedCallPath(namespace, "f");
 
 async function serve(agent?: FakeAgent) {
-  const world = await FunctionRoutingFixture.start();
-  await world.run("replica", await world.function(), agent);
-  const router = await world.router();
+  const fixture = await FunctionRoutingFixture.start();
+  await fixture.run("replica", await fixture.function(), agent);
+  const router = await fixture.router();
   const api = new ExtensionServer();
   const routes = functionApi({
-    ...world.deps,
+    ...fixture.deps,
     router,
     requesterOf: ({ caller: { user, ...identity } }) => ({ username: user, ...identity }),
     requestHeaders: () => config,
   });
   await api.start({ service: undefined as never }, config, (app) => void app.register(routes));
   onTestFinished(() => api.stop());
-  return { world, api };
+  return { fixture, api };
 }
 
 test("a call requires the verb call on the Run that has the Function's name", async () => {
-  const { world, api } = await serve();
+  const { fixture, api } = await serve();
   const denied = await api.send(path, { method: "POST", headers: { "x-remote-user": "bob", "x-remote-group": "g" } });
   expect([denied.code, denied.headers["kruntimes-failure"]]).toEqual([403, "Forbidden"]);
   const resourceAttributes = { verb: "call", group: "kruntimes.io", resource: "runs", namespace, name: "f" };
-  expect(world.reviews).toMatchObject([{ user: "bob", groups: ["g"], resourceAttributes }]);
+  expect(fixture.reviews).toMatchObject([{ user: "bob", groups: ["g"], resourceAttributes }]);
   expect(await api.send(path, { method: "POST", client: undefined })).toMatchObject({ code: 401 });
-  expect(world.received).toEqual([]);
+  expect(fixture.received).toEqual([]);
   expect(await api.send(path, { method: "POST" })).toMatchObject({ code: 200, body: "replica" });
   const metrics = async () => JSON.parse((await api.send(functionMetricsPath(namespace, "f"))).body);
   await expect.poll(metrics).toMatchObject({ calls: 1, errors: 0 });

@@ -45,8 +45,8 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
     const writes = fc.array(fc.tuple(fc.constantFrom(...names), piece), { maxLength: 30 });
     await fc.assert(
       fc.asyncProperty(writes, fc.integer({ min: 1, max: 5000 }), async (written, cut) => {
-        const world = new LogFixture(kind);
-        const pod = world.pod("p1");
+        const fixture = new LogFixture(kind);
+        const pod = fixture.pod("p1");
         // The pipe between the agent and the node can split the data anywhere.
         const stdout = new Writable({
           write(chunk: Buffer, _, done) {
@@ -55,10 +55,10 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
           },
         });
         const sink = createStreamSink(stdout);
-        const { clock } = world;
+        const { clock } = fixture;
         const logs = new Map(
           names.map((name) => {
-            world.run(name, world.on("p1", { phase: "Succeeded" }));
+            fixture.run(name, fixture.on("p1", { phase: "Succeeded" }));
             const options = { runUid: `run-${name}`, attempt: 1, sink, clock, limits: defaultLogLimits, secrets: [] };
             return [name, new RunLog(options)];
           }),
@@ -72,9 +72,9 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
         for (const log of logs.values()) await log.end();
         for (const name of names) {
           const want = Buffer.concat(expected.get(name) ?? []);
-          const followed = await (await world.follow(name, { cursor: "start" })).rest();
+          const followed = await (await fixture.follow(name, { cursor: "start" })).rest();
           expect(outputOf(followed.map(({ cursor: _, ...item }) => item)).equals(want)).toBe(true);
-          const { items } = await world.snapshot(name, { tailLines: "500" });
+          const { items } = await fixture.snapshot(name, { tailLines: "500" });
           if (items.length === followed.length) expect(outputOf(items).equals(want)).toBe(true);
         }
       }),

@@ -10,7 +10,7 @@ export function systemItem(message: string, { attempt, time }: Pick<LogItem, "at
   return { attempt, time, stream: "system", message };
 }
 
-export function podGoneItem({ pod, from, to }: Segment, what: string, nowMs: number): LogItem {
+export function podDeletedItem({ pod, from, to }: Segment, what: string, nowMs: number): LogItem {
   const message = `${what} of ${attempts(from, to)} was deleted with Pod ${pod}`;
   return systemItem(message, { attempt: to, time: timestamp(nowMs) });
 }

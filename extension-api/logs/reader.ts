@@ -10,7 +10,7 @@ import { expired, statusErrorOf, statusOf } from "./errors.ts";
 import { FinalOutputWait } from "./final-output.ts";
 import { Gaps, missingRecords } from "./gaps.ts";
 import { type ItemMembers, membersOf } from "./items.ts";
-import { podGoneItem, removedItem, rotatedItem, systemItem } from "./notices.ts";
+import { podDeletedItem, removedItem, rotatedItem, systemItem } from "./notices.ts";
 import { isInCopy, type LogSources, openLog } from "./open-log.ts";
 import { type AgentLog, copyUid, LogUnavailableError, PodGoneError, type Runs } from "./ports.ts";
 import type { LogQuery } from "./query.ts";
@@ -125,7 +125,7 @@ export class RunLogReader {
     const log = await this.#tryOpen(segment);
     if (log === undefined) {
       const logPosition = after(segment);
-      return { deliveries: [{ item: membersOf(this.#podGoneItem(segment, "the log")), logPosition }], logPosition };
+      return { deliveries: [{ item: membersOf(this.#podDeletedItem(segment, "the log")), logPosition }], logPosition };
     }
     const copy = await this.#copyAfterRotation(log, segment);
     const read = () =>
@@ -185,7 +185,7 @@ export class RunLogReader {
         } else if (!this.#view.isOpen(segment)) {
           yield* this.#drainSegment(segment);
           continue;
-        } else if (!segment.unclaimed && !(await this.#isPodGone(segment))) {
+        } else if (!segment.unclaimed && !(await this.#isPodDeleted(segment))) {
           // Do not read earlier. Without the start time, everything that the Pod printed for other Runs in the last minute would
           // be read.
           yield* this.#readAvailable(segment);
@@ -261,7 +261,7 @@ export class RunLogReader {
       // The Pod was deleted while it was followed. The store may have the rest.
       if (error instanceof PodGoneError && this.#deps.kept && this.#open?.follows) return await this.#closeLog();
       if (!(error instanceof PodGoneError) || segment.required) throw error;
-      yield [this.#delivered(this.#podGoneItem(segment, "the rest of the log"), after(segment))];
+      yield [this.#delivered(this.#podDeletedItem(segment, "the rest of the log"), after(segment))];
     }
     if (!this.#signal.aborted) this.#logPosition = after(segment, this.#logPosition);
   }
@@ -269,7 +269,7 @@ export class RunLogReader {
   async *#readAvailable(segment: Segment): AsyncGenerator<readonly Delivery[]> {
     const log = await this.#tryOpen(segment);
     if (log === undefined) {
-      yield [this.#delivered(this.#podGoneItem(segment, "the log"), after(segment))];
+      yield [this.#delivered(this.#podDeletedItem(segment, "the log"), after(segment))];
       return;
     }
     if (!this.#view.isOpen(segment)) await log.settle();
@@ -405,7 +405,7 @@ export class RunLogReader {
   }
 
   /** Whether the Run's assigned Pod has been deleted. */
-  async #isPodGone(segment: Segment): Promise<boolean> {
+  async #isPodDeleted(segment: Segment): Promise<boolean> {
     try {
       await this.#tryOpen(segment);
       return false;
@@ -419,8 +419,8 @@ export class RunLogReader {
     return this.#sinceMs === Number.NEGATIVE_INFINITY || (parseTime(record.time) ?? 0) >= this.#sinceMs;
   }
 
-  #podGoneItem(segment: Segment, what: string): LogItem {
-    return podGoneItem(segment, what, this.#deps.clock.now());
+  #podDeletedItem(segment: Segment, what: string): LogItem {
+    return podDeletedItem(segment, what, this.#deps.clock.now());
   }
 
   #deletion(): Error {

@@ -13,12 +13,12 @@ type Stream = "stdout" | "stderr";
 /** A fake agent that prints one Run's lines, grouping those that arrive together. */
 class Printer {
   readonly printed: string[] = [];
-  readonly #world: LogFixture;
+  readonly #fixture: LogFixture;
   #seq = 0;
   readonly #ends = { stdout: 0, stderr: 0 };
 
-  constructor(world: LogFixture) {
-    this.#world = world;
+  constructor(fixture: LogFixture) {
+    this.#fixture = fixture;
   }
 
   /** Simulates lines that the node removed before they were read. */
@@ -29,7 +29,7 @@ class Printer {
 
   /** Prints a number of consecutive lines together. */
   print(count: number, stream: Stream = "stdout", from = this.printed.length): string {
-    const time = timestamp(this.#world.clock.now());
+    const time = timestamp(this.#fixture.clock.now());
     const records = Array.from({ length: count }, (_, index): LogRecord => {
       const text = `line ${from + index + 1} "of" ä\\run\u001b`;
       this.printed.push(text);
@@ -39,7 +39,7 @@ class Printer {
       return { run: "run-a", attempt: 1, seq, time, stream, ...encodeMessage(Buffer.from(text)), end };
     });
     const lines = encodeRecords(records).join("");
-    this.#world.pod("p1").print(lines);
+    this.#fixture.pod("p1").print(lines);
     return lines;
   }
 }
@@ -58,26 +58,26 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
         fc.array(step, { minLength: 1, maxLength: 6 }),
         fc.integer({ min: 1, max: 12 }),
         async (steps, tail) => {
-          const world = new LogFixture(kind);
-          world.run("a", world.on("p1"));
-          const printer = new Printer(world);
+          const fixture = new LogFixture(kind);
+          fixture.run("a", fixture.on("p1"));
+          const printer = new Printer(fixture);
           for (const { count, stream, foreign } of steps) {
             printer.print(count, stream);
-            if (foreign) world.pod("p1").print(world.line("other", 1, "not yours"));
+            if (foreign) fixture.pod("p1").print(fixture.line("other", 1, "not yours"));
           }
-          world.pod("p1").print(world.line("a", printer.printed.length + 1, "", { stream: "system", last: true }));
-          world.run("a", world.on("p1", { phase: "Succeeded" }));
+          fixture.pod("p1").print(fixture.line("a", printer.printed.length + 1, "", { stream: "system", last: true }));
+          fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
           const { printed } = printer;
 
-          const allItems = await (await world.follow("a", { cursor: "start" })).rest();
+          const allItems = await (await fixture.follow("a", { cursor: "start" })).rest();
           expect(messages(allItems)).toEqual(printed);
-          const newest = await (await world.follow("a", { tailLines: String(tail) })).rest();
+          const newest = await (await fixture.follow("a", { tailLines: String(tail) })).rest();
           expect(messages(newest)).toEqual(printed.slice(-tail));
           for (const { cursor, message } of [...allItems, ...newest]) {
             const at = printed.indexOf(message) + 1;
             const query = { cursor: cursor ?? "" };
-            expect(messages(await (await world.follow("a", query)).rest())).toEqual(printed.slice(at));
-            expect(messages((await world.snapshot("a", query)).items)).toEqual(printed.slice(at));
+            expect(messages(await (await fixture.follow("a", query)).rest())).toEqual(printed.slice(at));
+            expect(messages((await fixture.snapshot("a", query)).items)).toEqual(printed.slice(at));
           }
         },
       ),
@@ -93,18 +93,19 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
     });
     await fc.assert(
       fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), async (steps) => {
-        const world = new LogFixture(kind);
-        world.run("a", world.on("p1"));
-        const printer = new Printer(world);
+        const fixture = new LogFixture(kind);
+        fixture.run("a", fixture.on("p1"));
+        const printer = new Printer(fixture);
         for (const { count, stream, after } of steps) {
           const lines = printer.print(count, stream);
-          if (after === "foreign") world.pod("p1").print(world.line("other", 1, "not yours"));
+          if (after === "foreign") fixture.pod("p1").print(fixture.line("other", 1, "not yours"));
           if (after === "loss") printer.lose(count);
-          if (after === "repeat") world.pod("p1").print(lines);
+          if (after === "repeat") fixture.pod("p1").print(lines);
         }
-        world.pod("p1").print(world.line("a", 100, "", { stream: "system", last: true }));
-        world.run("a", world.on("p1", { phase: "Succeeded" }));
-        const from = async (cursor = "start", accept?: string) => (await world.follow("a", { cursor }, accept)).rest();
+        fixture.pod("p1").print(fixture.line("a", 100, "", { stream: "system", last: true }));
+        fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+        const from = async (cursor = "start", accept?: string) =>
+          (await fixture.follow("a", { cursor }, accept)).rest();
         for (const { cursor } of [{ cursor: "start" }, ...(await from())]) {
           expect(await from(cursor, groupedStreamType)).toEqual(await from(cursor));
         }
@@ -114,51 +115,51 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   });
 
   test("records are sent as one line only to clients that request it", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1", { phase: "Succeeded" }));
-    new Printer(world).print(100);
-    world.pod("p1").print(world.line("a", 101, "", { stream: "system", last: true }));
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+    new Printer(fixture).print(100);
+    fixture.pod("p1").print(fixture.line("a", 101, "", { stream: "system", last: true }));
     for (const [accept, lines] of Object.entries({ [groupedStreamType]: 1, "application/x-ndjson": 100 })) {
-      const followed = await world.follow("a", { cursor: "start" }, accept);
+      const followed = await fixture.follow("a", { cursor: "start" }, accept);
       expect([(await followed.rest()).length, followed.lines]).toEqual([100, lines]);
     }
   });
 
   test("thousands of records are sent in batches of a few hundred, which is all that a slow reader holds", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1", { phase: "Succeeded" }));
-    const printer = new Printer(world);
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+    const printer = new Printer(fixture);
     for (let n = 0; n < 30; n++) printer.print(100);
-    world.pod("p1").print(world.line("a", 3001, "", { stream: "system", last: true }));
+    fixture.pod("p1").print(fixture.line("a", 3001, "", { stream: "system", last: true }));
     const query = parseLogQuery({ follow: "true", cursor: "start" });
     const { signal } = new AbortController();
-    const batches = await Array.fromAsync(await world.service.follow({ namespace, name: "a", query, signal }));
+    const batches = await Array.fromAsync(await fixture.service.follow({ namespace, name: "a", query, signal }));
     expect(messages(batches.flat().map((line) => JSON.parse(line)))).toEqual(printer.printed);
     expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(300);
   });
 
   test("the tail counts the newest records, not the newest lines", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1"));
-    const printer = new Printer(world);
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1"));
+    const printer = new Printer(fixture);
     printer.print(120);
     printer.print(30);
-    const { items, cursor } = await world.snapshot("a", { tailLines: "50" });
+    const { items, cursor } = await fixture.snapshot("a", { tailLines: "50" });
     expect(messages(items)).toEqual(printer.printed.slice(-50));
     expect(items.map(({ seq }) => seq)).toEqual(Array.from({ length: 50 }, (_, index) => 101 + index));
     printer.print(3);
-    expect(messages((await world.snapshot("a", { cursor })).items)).toEqual(printer.printed.slice(-3));
+    expect(messages((await fixture.snapshot("a", { cursor })).items)).toEqual(printer.printed.slice(-3));
   });
 
   test("paging through a log with shared lines returns all of it", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1", { phase: "Succeeded" }));
-    const printer = new Printer(world);
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+    const printer = new Printer(fixture);
     for (let n = 0; n < 80; n++) printer.print(400);
     const received: string[] = [];
     let pages = 0;
     for (let cursor = "start"; ; pages++) {
-      const page = await world.snapshot("a", { cursor });
+      const page = await fixture.snapshot("a", { cursor });
       if (page.items.length === 0) break;
       received.push(...messages(page.items));
       cursor = page.cursor;

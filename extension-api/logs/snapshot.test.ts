@@ -9,14 +9,14 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
 
   /** Creates a Run on Pod p1 that has printed the given number of lines, interleaved with another Run's lines. */
   function busy(lines: number): LogFixture {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1"));
-    const pod = world.pod("p1");
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1"));
+    const pod = fixture.pod("p1");
     for (let n = 1; n <= lines; n++) {
-      pod.print(world.line("other", n, "not yours"));
-      pod.print(world.line("a", n, `line ${n}`));
+      pod.print(fixture.line("other", n, "not yours"));
+      pod.print(fixture.line("a", n, `line ${n}`));
     }
-    return world;
+    return fixture;
   }
 
   test("a snapshot has the newest 100 records, oldest first, without records of other Runs", async () => {
@@ -45,26 +45,26 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   });
 
   test("the cursor of a snapshot continues with what was printed since", async () => {
-    const world = busy(3);
-    const first = await world.snapshot("a");
-    expect(await world.snapshot("a", { cursor: first.cursor })).toEqual({ items: [], cursor: first.cursor });
-    world.pod("p1").print(world.line("other", 4, "not yours") + world.line("a", 4, "line 4"));
-    const second = await world.snapshot("a", { cursor: first.cursor });
+    const fixture = busy(3);
+    const first = await fixture.snapshot("a");
+    expect(await fixture.snapshot("a", { cursor: first.cursor })).toEqual({ items: [], cursor: first.cursor });
+    fixture.pod("p1").print(fixture.line("other", 4, "not yours") + fixture.line("a", 4, "line 4"));
+    const second = await fixture.snapshot("a", { cursor: first.cursor });
     expect(messages(second)).toEqual(["line 4"]);
-    expect((await world.snapshot("a", { cursor: second.cursor })).items).toEqual([]);
+    expect((await fixture.snapshot("a", { cursor: second.cursor })).items).toEqual([]);
   });
 
   test("with a cursor, tailLines is ignored", async () => {
-    const world = busy(3);
-    expect(messages(await world.snapshot("a", { cursor: "start", tailLines: "0" }))).toHaveLength(3);
+    const fixture = busy(3);
+    expect(messages(await fixture.snapshot("a", { cursor: "start", tailLines: "0" }))).toHaveLength(3);
   });
 
   test("a body stays under 1 MiB, keeping the newest records without a cursor and the oldest with one", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1"));
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1"));
     const long = "x".repeat(15_000);
-    for (let n = 1; n <= 200; n++) world.pod("p1").print(world.line("a", n, `${n} ${long}`));
-    const newest = await world.snapshot("a", { tailLines: "200" });
+    for (let n = 1; n <= 200; n++) fixture.pod("p1").print(fixture.line("a", n, `${n} ${long}`));
+    const newest = await fixture.snapshot("a", { tailLines: "200" });
     expect(Buffer.byteLength(JSON.stringify(newest))).toBeLessThanOrEqual(1024 * 1024);
     expect(newest.items.length).toBeGreaterThan(60);
     expect(newest.items.at(-1)?.seq).toBe(200);
@@ -72,7 +72,7 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
     const seqs: (number | undefined)[] = [];
     let pages = 0;
     for (let cursor = "start"; ; pages++) {
-      const page = await world.snapshot("a", { cursor });
+      const page = await fixture.snapshot("a", { cursor });
       expect(Buffer.byteLength(JSON.stringify(page))).toBeLessThanOrEqual(1024 * 1024);
       if (page.items.length === 0) break;
       seqs.push(...page.items.map(({ seq }) => seq));
@@ -83,44 +83,44 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   });
 
   test("a Run without a Pod has no items, and its cursor begins with the first record", async () => {
-    const world = new LogFixture(kind);
-    world.run("a");
-    const { items, cursor } = await world.snapshot("a");
+    const fixture = new LogFixture(kind);
+    fixture.run("a");
+    const { items, cursor } = await fixture.snapshot("a");
     expect(items).toEqual([]);
-    world.run("a", world.on("p1"));
-    world.pod("p1").print(world.line("a", 1, "first"));
-    expect(messages(await world.snapshot("a", { cursor }))).toEqual(["first"]);
+    fixture.run("a", fixture.on("p1"));
+    fixture.pod("p1").print(fixture.line("a", 1, "first"));
+    expect(messages(await fixture.snapshot("a", { cursor }))).toEqual(["first"]);
   });
 
   test("attempts are returned in order across their Pods, and one attempt can be selected", async () => {
-    const world = new LogFixture(kind);
+    const fixture = new LogFixture(kind);
     const attempts = [
       { number: 1, pod: "p1" },
       { number: 2, pod: "p2" },
     ];
-    world.run("a", world.on("p1", { attempt: 3, attempts, phase: "Succeeded" }));
-    world.pod("p1").print(world.line("a", 1, "one") + world.line("a", 1, "three", { attempt: 3 }));
-    world.pod("p2").print(world.line("a", 1, "two", { attempt: 2 }));
-    expect(messages(await world.snapshot("a"))).toEqual(["one", "two", "three"]);
-    expect(messages(await world.snapshot("a", { tailLines: "2" }))).toEqual(["two", "three"]);
-    expect(messages(await world.snapshot("a", { cursor: "start" }))).toEqual(["one", "two", "three"]);
+    fixture.run("a", fixture.on("p1", { attempt: 3, attempts, phase: "Succeeded" }));
+    fixture.pod("p1").print(fixture.line("a", 1, "one") + fixture.line("a", 1, "three", { attempt: 3 }));
+    fixture.pod("p2").print(fixture.line("a", 1, "two", { attempt: 2 }));
+    expect(messages(await fixture.snapshot("a"))).toEqual(["one", "two", "three"]);
+    expect(messages(await fixture.snapshot("a", { tailLines: "2" }))).toEqual(["two", "three"]);
+    expect(messages(await fixture.snapshot("a", { cursor: "start" }))).toEqual(["one", "two", "three"]);
     for (const [attempt, want] of [
       ["1", "one"],
       ["2", "two"],
       ["3", "three"],
     ] as const) {
-      expect(messages(await world.snapshot("a", { attempt }))).toEqual([want]);
-      expect(messages(await world.snapshot("a", { attempt, cursor: "start" }))).toEqual([want]);
+      expect(messages(await fixture.snapshot("a", { attempt }))).toEqual([want]);
+      expect(messages(await fixture.snapshot("a", { attempt, cursor: "start" }))).toEqual([want]);
     }
-    expect((await world.snapshot("a", { attempt: "4" })).items).toEqual([]);
+    expect((await fixture.snapshot("a", { attempt: "4" })).items).toEqual([]);
   });
 
   test("an earlier attempt whose Pod was deleted is reported, and the rest is served", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
-    world.pod("p2").print(world.line("a", 1, "two", { attempt: 2 }));
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }] }));
+    fixture.pod("p2").print(fixture.line("a", 1, "two", { attempt: 2 }));
     for (const query of [{}, { cursor: "start" }]) {
-      const { items } = await world.snapshot("a", query);
+      const { items } = await fixture.snapshot("a", query);
       expect(items).toEqual([
         {
           attempt: 1,
@@ -134,61 +134,61 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   });
 
   test("sinceTime leaves older records out", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1"));
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1"));
     for (let n = 1; n <= 3; n++) {
-      world.pod("p1").print(world.line("a", n, `at ${n}`, { time: `2026-01-01T00:00:0${n}.000000Z` }));
+      fixture.pod("p1").print(fixture.line("a", n, `at ${n}`, { time: `2026-01-01T00:00:0${n}.000000Z` }));
     }
     const sinceTime = "2026-01-01T00:00:02Z";
-    expect(messages(await world.snapshot("a", { sinceTime }))).toEqual(["at 2", "at 3"]);
-    expect(messages(await world.snapshot("a", { sinceTime, cursor: "start" }))).toEqual(["at 2", "at 3"]);
-    const late = await world.snapshot("a", { sinceTime: "2027-01-01T00:00:00Z" });
+    expect(messages(await fixture.snapshot("a", { sinceTime }))).toEqual(["at 2", "at 3"]);
+    expect(messages(await fixture.snapshot("a", { sinceTime, cursor: "start" }))).toEqual(["at 2", "at 3"]);
+    const late = await fixture.snapshot("a", { sinceTime: "2027-01-01T00:00:00Z" });
     expect(late.items).toEqual([]);
-    world.pod("p1").print(world.line("a", 4, "new"));
-    expect(messages(await world.snapshot("a", { cursor: late.cursor }))).toEqual(["new"]);
+    fixture.pod("p1").print(fixture.line("a", 4, "new"));
+    expect(messages(await fixture.snapshot("a", { cursor: late.cursor }))).toEqual(["new"]);
   });
 
   test("missing records are reported at the position of the gap", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1"));
-    for (const seq of [1, 2, 5, 6]) world.pod("p1").print(world.line("a", seq, `line ${seq}`));
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1"));
+    for (const seq of [1, 2, 5, 6]) fixture.pod("p1").print(fixture.line("a", seq, `line ${seq}`));
     const gap = "2 records are missing here: the node removed them before they were read";
-    expect(messages(await world.snapshot("a"))).toEqual(["line 1", "line 2", gap, "line 5", "line 6"]);
-    expect(messages(await world.snapshot("a", { cursor: "start" }))).toEqual([
+    expect(messages(await fixture.snapshot("a"))).toEqual(["line 1", "line 2", gap, "line 5", "line 6"]);
+    expect(messages(await fixture.snapshot("a", { cursor: "start" }))).toEqual([
       "line 1",
       "line 2",
       gap,
       "line 5",
       "line 6",
     ]);
-    expect(messages(await world.snapshot("a", { tailLines: "2" }))).toEqual(["line 5", "line 6"]);
+    expect(messages(await fixture.snapshot("a", { tailLines: "2" }))).toEqual(["line 5", "line 6"]);
   });
 
   test("a Run whose log was removed is distinguished from a Run that printed nothing", async () => {
-    const world = new LogFixture(kind);
+    const fixture = new LogFixture(kind);
     const ended = { phase: "Succeeded" as const, startTime: "2020-01-01T00:00:00Z" };
-    world.run("a", world.on("p1", { ...ended, completionTime: "2020-01-01T00:00:01Z" }));
-    world.run("quiet", world.on("p1", { ...ended, completionTime: "2100-01-01T00:00:00Z" }));
-    expect((await world.snapshot("a")).items).toEqual([]);
-    world.pod("p1").replace(world.line("b", 1, "of another Run"));
+    fixture.run("a", fixture.on("p1", { ...ended, completionTime: "2020-01-01T00:00:01Z" }));
+    fixture.run("quiet", fixture.on("p1", { ...ended, completionTime: "2100-01-01T00:00:00Z" }));
+    expect((await fixture.snapshot("a")).items).toEqual([]);
+    fixture.pod("p1").replace(fixture.line("b", 1, "of another Run"));
     for (const query of [{}, { cursor: "start" }]) {
-      const { items, cursor } = await world.snapshot("a", query);
+      const { items, cursor } = await fixture.snapshot("a", query);
       const message = expect.stringMatching(
         /^no output of attempt 1 is available: the node has removed older records, and the log of Pod p1 begins at 20\d\d-.*Z$/,
       );
       expect(items).toEqual([{ attempt: 1, time: expect.any(String), stream: "system", message }]);
-      expect((await world.snapshot("a", { cursor })).items).toEqual([]);
-      expect((await world.snapshot("quiet", query)).items).toEqual([]);
+      expect((await fixture.snapshot("a", { cursor })).items).toEqual([]);
+      expect((await fixture.snapshot("quiet", query)).items).toEqual([]);
     }
-    const followed = await (await world.follow("a", { cursor: "start" })).rest();
+    const followed = await (await fixture.follow("a", { cursor: "start" })).rest();
     expect(followed.map(({ stream }) => stream)).toEqual(["system"]);
   });
 
   test("binary data and partial lines are passed through unchanged", async () => {
-    const world = new LogFixture(kind);
-    world.run("a", world.on("p1"));
-    world.pod("p1").print(world.line("a", 1, "AP8=", { encoding: "base64", partial: true, stream: "stderr" }));
-    const { items } = await world.snapshot("a");
+    const fixture = new LogFixture(kind);
+    fixture.run("a", fixture.on("p1"));
+    fixture.pod("p1").print(fixture.line("a", 1, "AP8=", { encoding: "base64", partial: true, stream: "stderr" }));
+    const { items } = await fixture.snapshot("a");
     expect(items).toEqual([
       expect.objectContaining({ stream: "stderr", message: "AP8=", encoding: "base64", partial: true }),
     ]);
@@ -196,7 +196,7 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
 
   const rejections: Record<
     string,
-    { act: (world: LogFixture) => Promise<unknown>; code: number; reason: string; expectedMessage: string }
+    { act: (fixture: LogFixture) => Promise<unknown>; code: number; reason: string; expectedMessage: string }
   > = {
     "a Run that does not exist": {
       act: (w) => w.snapshot("x"),
@@ -288,23 +288,23 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   });
 
   test("snapshots above the concurrency limit are asked to retry", async () => {
-    const world = new LogFixture(kind, { followers: 1, snapshots: 1 });
-    world.run("a");
-    const [first, second] = await Promise.allSettled([world.snapshot("a"), world.snapshot("a")]);
+    const fixture = new LogFixture(kind, { followers: 1, snapshots: 1 });
+    fixture.run("a");
+    const [first, second] = await Promise.allSettled([fixture.snapshot("a"), fixture.snapshot("a")]);
     expect(first.status).toBe("fulfilled");
     expect(second).toMatchObject({ status: "rejected", reason: { code: 429, retryAfterMs: 1000 } });
-    await expect(world.snapshot("a")).resolves.toBeDefined();
+    await expect(fixture.snapshot("a")).resolves.toBeDefined();
   });
 
   test("a forged cursor never shows a record of another Run", async () => {
-    const world = busy(20);
-    const { length } = world.pod("p1").bytes;
-    const { cursor } = await world.snapshot("a");
+    const fixture = busy(20);
+    const { length } = fixture.pod("p1").bytes;
+    const { cursor } = await fixture.snapshot("a");
     const head = cursor.slice(0, cursor.lastIndexOf("-") + 1);
     await fc.assert(
       fc.asyncProperty(fc.nat(length + 10), async (offset) => {
         try {
-          const { items } = await world.snapshot("a", { cursor: `${head}${offset}` });
+          const { items } = await fixture.snapshot("a", { cursor: `${head}${offset}` });
           expect(messages({ items }).filter((message) => !/^line |missing/.test(message))).toEqual([]);
         } catch (error) {
           expect(error).toMatchObject({ code: 410 });
@@ -315,13 +315,13 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
   });
 
   test("nothing stays open after snapshots, including failed ones", async () => {
-    const world = busy(10);
-    await world.snapshot("a");
-    await world.snapshot("a", { cursor: "start" });
-    await world.snapshot("a", { cursor: "bad" }).catch(() => {});
-    world.pod("p1").replace("");
-    await world.snapshot("a", { cursor: (await busy(10).snapshot("a")).cursor }).catch(() => {});
-    await expect.poll(() => world.pod("p1").open).toBe(0);
-    expect(world.pod("p1").listeners.size).toBe(0);
+    const fixture = busy(10);
+    await fixture.snapshot("a");
+    await fixture.snapshot("a", { cursor: "start" });
+    await fixture.snapshot("a", { cursor: "bad" }).catch(() => {});
+    fixture.pod("p1").replace("");
+    await fixture.snapshot("a", { cursor: (await busy(10).snapshot("a")).cursor }).catch(() => {});
+    await expect.poll(() => fixture.pod("p1").open).toBe(0);
+    expect(fixture.pod("p1").listeners.size).toBe(0);
   });
 });

@@ -21,22 +21,22 @@ const scenarioEvent = fc.oneof(
 test("no record is lost, duplicated or foreign, despite interleaving, broken streams and agent restarts", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(scenarioEvent, { minLength: 1, maxLength: 40 }), fc.nat(3), async (steps, cut) => {
-      const world = new LogFixture("pods/log");
-      world.run("a", world.on("p1"));
-      const { stored } = world.pod("p1");
+      const fixture = new LogFixture("pods/log");
+      fixture.run("a", fixture.on("p1"));
+      const { stored } = fixture.pod("p1");
       stored.pieceBytes = [64, 500, 4096, 65_536][cut] ?? 4096;
       const printed: string[] = [];
       const received: string[] = [];
       let cursor = "start";
       let restarts = 0;
-      let followed: Followed = await world.follow("a", { cursor });
+      let followed: Followed = await fixture.follow("a", { cursor });
       // Like the client library, reopen a failed stream after the last received record.
       const next = async () => {
         for (let item = await followed.next(); item !== undefined; item = await followed.next()) {
           cursor = item.cursor ?? cursor;
           if (item.status === undefined) return item;
           expect(item.status.code).toBe(503);
-          followed = await world.follow("a", { cursor });
+          followed = await fixture.follow("a", { cursor });
         }
         return undefined;
       };
@@ -50,28 +50,28 @@ test("no record is lost, duplicated or foreign, despite interleaving, broken str
       for (const [n, what] of steps.entries()) {
         if (what === "own") {
           printed.push(`line ${printed.length + 1}`);
-          world.pod("p1").print(world.line("a", printed.length, `line ${printed.length}`));
+          fixture.pod("p1").print(fixture.line("a", printed.length, `line ${printed.length}`));
         } else if (what === "foreign") {
           // Programs of other Runs print text that looks like this Run's records. Their agent wraps it.
-          world.pod("p1").print(world.line("other", n + 1, forged));
+          fixture.pod("p1").print(fixture.line("other", n + 1, forged));
         } else if (what === "noise") {
-          world.pod("p1").print(`{"level":"info","message":"words of the agent itself"}\n${forged.slice(1)}`);
+          fixture.pod("p1").print(`{"level":"info","message":"words of the agent itself"}\n${forged.slice(1)}`);
         } else if (what === "cut") {
           stored.cut();
         } else if (what === "leave") {
           await take(Math.floor((received.length + printed.length) / 2));
           await followed.leave();
-          followed = await world.follow("a", { cursor });
+          followed = await fixture.follow("a", { cursor });
         } else if (what === "snapshot") {
-          const { items } = await world.snapshot("a", { tailLines: "7" });
+          const { items } = await fixture.snapshot("a", { tailLines: "7" });
           expect(items.map(({ message }) => message)).toEqual(printed.slice(-7));
         } else if (restarts++ === 0) {
           // The node keeps only one previous container instance.
           stored.restart();
         }
       }
-      world.pod("p1").print(world.line("a", printed.length + 1, "", { stream: "system", last: true }));
-      world.run("a", world.on("p1", { phase: "Succeeded" }));
+      fixture.pod("p1").print(fixture.line("a", printed.length + 1, "", { stream: "system", last: true }));
+      fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
       for (let item = await next(); item !== undefined; item = await next()) received.push(item.message);
       expect(received).toEqual(printed);
     }),
@@ -91,25 +91,25 @@ test("the newest records are found across other Runs' lines, restarts and equal 
       fc.option(fc.nat(4)),
       fc.integer({ min: 1, max: 40 }),
       async (bursts, restartAt, tailLines) => {
-        const world = new LogFixture("pods/log");
-        world.run("a", world.on("p1"));
-        world.pod("p1").stored.pieceBytes = 65_536;
+        const fixture = new LogFixture("pods/log");
+        fixture.run("a", fixture.on("p1"));
+        fixture.pod("p1").stored.pieceBytes = 65_536;
         const printed: string[] = [];
         for (const [n, { own, foreign, noise }] of bursts.entries()) {
           let text = "";
           for (let lineIndex = 0; lineIndex < own; lineIndex++) {
             printed.push(`line ${printed.length + 1}`);
-            text += world.line("a", printed.length, `line ${printed.length}`);
+            text += fixture.line("a", printed.length, `line ${printed.length}`);
           }
-          for (let lineIndex = 0; lineIndex < foreign; lineIndex++) text += world.line("other", lineIndex + 1, "x");
+          for (let lineIndex = 0; lineIndex < foreign; lineIndex++) text += fixture.line("other", lineIndex + 1, "x");
           if (noise) text += `${"n".repeat(20_000)}\n`;
-          world.pod("p1").print(text);
-          if (n === restartAt) world.pod("p1").stored.restart();
+          fixture.pod("p1").print(text);
+          if (n === restartAt) fixture.pod("p1").stored.restart();
         }
-        const { items, cursor } = await world.snapshot("a", { tailLines: String(tailLines) });
+        const { items, cursor } = await fixture.snapshot("a", { tailLines: String(tailLines) });
         expect(items.map(({ message }) => message)).toEqual(printed.slice(-tailLines));
-        world.pod("p1").print(world.line("a", printed.length + 1, "next"));
-        expect((await world.snapshot("a", { cursor })).items.map(({ message }) => message)).toEqual(["next"]);
+        fixture.pod("p1").print(fixture.line("a", printed.length + 1, "next"));
+        expect((await fixture.snapshot("a", { cursor })).items.map(({ message }) => message)).toEqual(["next"]);
       },
     ),
     { numRuns: 30 },
@@ -117,9 +117,9 @@ test("the newest records are found across other Runs' lines, restarts and equal 
 });
 
 test("records are byte-exact and ordered for CRs, a missing final newline, invalid UTF-8 and 2 MiB lines", async () => {
-  const world = new LogFixture("pods/log");
-  world.run("a", world.on("p1"));
-  const pod = world.pod("p1");
+  const fixture = new LogFixture("pods/log");
+  fixture.run("a", fixture.on("p1"));
+  const pod = fixture.pod("p1");
   const sink = createStreamSink(
     new Writable({
       write(chunk: Buffer, _, done) {
@@ -133,7 +133,7 @@ test("records are byte-exact and ordered for CRs, a missing final newline, inval
     runUid: "run-a",
     attempt: 1,
     sink,
-    clock: world.clock,
+    clock: fixture.clock,
     limits,
     secrets: [Buffer.from("hunter2")],
   });
@@ -143,11 +143,11 @@ test("records are byte-exact and ordered for CRs, a missing final newline, inval
     Buffer.alloc(2_097_152, "y"),
     Buffer.from(`\n${forged}the end`),
   ]);
-  const following = (await world.follow("a", { cursor: "start" })).rest();
+  const following = (await fixture.follow("a", { cursor: "start" })).rest();
   for (let at = 0; at < output.length; at += 50_000) await log.write("stdout", output.subarray(at, at + 50_000));
   await log.write("stderr", Buffer.from("password hunter2\n"));
   await log.end();
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
   const bytesOf = (items: readonly LogItem[], stream: string) =>
     Buffer.concat(
       items.filter((item) => item.stream === stream).map((item) => recordBytes({ run: "x", seq: 1, ...item })),

@@ -10,21 +10,21 @@ const messages = (items: readonly LogItem[]) => items.map(({ message }) => messa
 
 /** Creates a running Run on Pod p1. */
 function withRunningRun(): LogFixture {
-  const world = new LogFixture("pods/log");
-  world.run("a", world.on("p1"));
-  return world;
+  const fixture = new LogFixture("pods/log");
+  fixture.run("a", fixture.on("p1"));
+  return fixture;
 }
 
-function print(world: LogFixture, from: number, to: number, message = (n: number) => `line ${n}`): void {
+function print(fixture: LogFixture, from: number, to: number, message = (n: number) => `line ${n}`): void {
   let text = "";
-  for (let n = from; n <= to; n++) text += world.line("a", n, message(n)) + world.line("other", n, "not yours");
-  world.pod("p1").print(text);
+  for (let n = from; n <= to; n++) text += fixture.line("a", n, message(n)) + fixture.line("other", n, "not yours");
+  fixture.pod("p1").print(text);
 }
 
 /** Ends the Run, with the end marker after its last record. */
-function end(world: LogFixture, seq: number): void {
-  world.pod("p1").print(world.line("a", seq, "", { stream: "system", last: true }));
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
+function end(fixture: LogFixture, seq: number): void {
+  fixture.pod("p1").print(fixture.line("a", seq, "", { stream: "system", last: true }));
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
 }
 
 async function take(followed: Followed, count: number): Promise<LogItem[]> {
@@ -38,108 +38,108 @@ async function take(followed: Followed, count: number): Promise<LogItem[]> {
 }
 
 test("one stream from the API server is shared by all followers of a Pod, and closed with the last of them", async () => {
-  const world = withRunningRun();
-  world.run("other", world.on("p1"));
-  const followers = await Promise.all(["a", "a", "other", "a"].map((name) => world.follow(name)));
-  expect(world.podLogs.stats().streams).toBe(1);
-  expect(world.pod("p1").open).toBe(1);
-  print(world, 1, 3);
+  const fixture = withRunningRun();
+  fixture.run("other", fixture.on("p1"));
+  const followers = await Promise.all(["a", "a", "other", "a"].map((name) => fixture.follow(name)));
+  expect(fixture.podLogs.stats().streams).toBe(1);
+  expect(fixture.pod("p1").open).toBe(1);
+  print(fixture, 1, 3);
   for (const followed of followers) expect(await take(followed, 3)).toHaveLength(3);
   for (const followed of followers) {
-    expect(world.pod("p1").open).toBe(1);
+    expect(fixture.pod("p1").open).toBe(1);
     await followed.leave();
   }
-  await expect.poll(() => world.pod("p1").open).toBe(0);
-  expect(world.podLogs.stats()).toEqual({ streams: 0, bytes: 0 });
+  await expect.poll(() => fixture.pod("p1").open).toBe(0);
+  expect(fixture.podLogs.stats()).toEqual({ streams: 0, bytes: 0 });
 });
 
 test("a late follower gets earlier lines from the node, and then joins the shared stream without a gap", async () => {
-  const world = withRunningRun();
-  const first = await world.follow("a");
+  const fixture = withRunningRun();
+  const first = await fixture.follow("a");
   const rest = first.rest();
   for (let round = 0; round < 10; round++) {
-    print(world, round * 20 + 1, round * 20 + 20);
-    const late = await world.follow("a", { cursor: "start" });
+    print(fixture, round * 20 + 1, round * 20 + 20);
+    const late = await fixture.follow("a", { cursor: "start" });
     expect(messages(await take(late, (round + 1) * 20))).toEqual(numbered(1, (round + 1) * 20));
     await late.leave();
   }
-  end(world, 201);
+  end(fixture, 201);
   expect(messages(await rest)).toEqual(numbered(1, 200));
 });
 
 test("following from the start makes one request to the node, and skips output from before the attempt", async () => {
-  const world = new LogFixture("pods/log");
-  world.pod("p1").print(world.line("other", 1, "long ago"));
-  world.pod("p1").stored.pass(600_000);
-  const startMs = Math.floor(world.pod("p1").stored.nowMs / 1000) * 1000;
+  const fixture = new LogFixture("pods/log");
+  fixture.pod("p1").print(fixture.line("other", 1, "long ago"));
+  fixture.pod("p1").stored.pass(600_000);
+  const startMs = Math.floor(fixture.pod("p1").stored.nowMs / 1000) * 1000;
   const startTime = timestamp(startMs + 1000);
-  world.run("a", world.on("p1", { startTime }));
-  const followed = await world.follow("a", { cursor: "start" });
-  print(world, 1, 3);
+  fixture.run("a", fixture.on("p1", { startTime }));
+  const followed = await fixture.follow("a", { cursor: "start" });
+  print(fixture, 1, 3);
   expect(messages(await take(followed, 3))).toEqual(numbered(1, 3));
-  expect(world.pod("p1").stored.asked).toEqual([
+  expect(fixture.pod("p1").stored.queries).toEqual([
     expect.objectContaining({ follow: "true", sinceTime: timestamp(startMs).replace(".000000", "") }),
   ]);
   await followed.leave();
 });
 
 test("a stream that hangs when its Pod is deleted does not block later output", async () => {
-  const world = withRunningRun();
-  const followed = await world.follow("a");
-  print(world, 1, 3);
+  const fixture = withRunningRun();
+  const followed = await fixture.follow("a");
+  print(fixture, 1, 3);
   expect(messages(await take(followed, 3))).toEqual(numbered(1, 3));
-  world.pods.delete("p1"); // nobody ends the stream
-  world.run("a", world.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }], phase: "Succeeded" }));
-  world.pod("p2").print(world.line("a", 1, "two", { attempt: 2 }));
+  fixture.pods.delete("p1"); // nobody ends the stream
+  fixture.run("a", fixture.on("p2", { attempt: 2, attempts: [{ number: 1, pod: "p1" }], phase: "Succeeded" }));
+  fixture.pod("p2").print(fixture.line("a", 1, "two", { attempt: 2 }));
   expect(messages(await followed.rest())).toEqual(["two"]);
 });
 
 test("a stream that lost the end of a log falls back to the node's stored log", async () => {
-  const world = withRunningRun();
-  const followed = await world.follow("a");
-  print(world, 1, 3);
+  const fixture = withRunningRun();
+  const followed = await fixture.follow("a");
+  print(fixture, 1, 3);
   expect(messages(await take(followed, 3))).toEqual(numbered(1, 3));
-  world.pod("p1").stored.silent = true;
-  print(world, 4, 6);
-  end(world, 7);
+  fixture.pod("p1").stored.silent = true;
+  print(fixture, 4, 6);
+  end(fixture, 7);
   expect(messages(await followed.rest())).toEqual(numbered(4, 6));
 });
 
 test("200 followers of one Run share one stream with constant memory", async () => {
-  const world = withRunningRun();
-  const followers = await Promise.all(Array.from({ length: 200 }, () => world.follow("a")));
-  expect(world.pod("p1").open).toBe(1);
+  const fixture = withRunningRun();
+  const followers = await Promise.all(Array.from({ length: 200 }, () => fixture.follow("a")));
+  expect(fixture.pod("p1").open).toBe(1);
   const filler = "x".repeat(2000);
   for (let printed = 0; printed < 300; printed += 50) {
-    print(world, printed + 1, printed + 50, () => filler);
+    print(fixture, printed + 1, printed + 50, () => filler);
     const taken = await Promise.all(followers.map((followed) => take(followed, 50)));
     expect(taken.every((items) => items.every(({ message }) => message === filler))).toBe(true);
     // Every follower has consumed everything, so nothing is buffered, however much was printed.
-    expect(world.podLogs.stats()).toEqual({ streams: 1, bytes: 0 });
+    expect(fixture.podLogs.stats()).toEqual({ streams: 1, bytes: 0 });
   }
-  end(world, 301);
+  end(fixture, 301);
   for (const followed of followers) expect(await followed.next()).toBeUndefined();
 });
 
 test("a slow follower is cut off with a system record and resumes by cursor, without delaying others", async () => {
-  const world = withRunningRun();
-  const slow = await world.follow("a");
-  const fast = await world.follow("a");
-  print(world, 1, 10);
+  const fixture = withRunningRun();
+  const slow = await fixture.follow("a");
+  const fast = await fixture.follow("a");
+  print(fixture, 1, 10);
   expect(messages(await take(slow, 10))).toEqual(numbered(1, 10));
   // More than the 4 MiB buffer limit.
   const filler = "x".repeat(10_000);
   const rest = take(fast, 810);
-  for (let n = 11; n <= 810; n += 100) print(world, n, n + 99, (each) => `line ${each} ${filler}`);
+  for (let n = 11; n <= 810; n += 100) print(fixture, n, n + 99, (each) => `line ${each} ${filler}`);
   expect(await rest).toHaveLength(810);
-  expect(world.podLogs.stats().bytes).toBeLessThanOrEqual(4.2 * 1024 * 1024);
+  expect(fixture.podLogs.stats().bytes).toBeLessThanOrEqual(4.2 * 1024 * 1024);
 
   const left: LogItem[] = [];
   for (let item = await slow.next(); item !== undefined; item = await slow.next()) left.push(item);
   const cut = left.at(-1);
   expect(cut).toMatchObject({ stream: "system", status: { code: 429, reason: "TooManyRequests" } });
-  const again = await world.follow("a", { cursor: cut?.cursor ?? "" });
-  end(world, 811);
+  const again = await fixture.follow("a", { cursor: cut?.cursor ?? "" });
+  end(fixture, 811);
   const allItems = [...left.slice(0, -1), ...(await again.rest())].map(({ message }) =>
     message.split(" ", 2).join(" "),
   );
@@ -148,42 +148,42 @@ test("a slow follower is cut off with a system record and resumes by cursor, wit
 });
 
 test("a broken stream is reopened at the same position, and followers notice nothing", async () => {
-  const world = withRunningRun();
-  const rest = (await world.follow("a", { cursor: "start" })).rest();
+  const fixture = withRunningRun();
+  const rest = (await fixture.follow("a", { cursor: "start" })).rest();
   for (let n = 1; n <= 50; n++) {
-    print(world, n, n);
+    print(fixture, n, n);
     if (n % 5 === 0) {
-      await expect.poll(() => world.pod("p1").open).toBe(1);
-      world.pod("p1").stored.cut();
+      await expect.poll(() => fixture.pod("p1").open).toBe(1);
+      fixture.pod("p1").stored.cut();
     }
   }
-  end(world, 51);
+  end(fixture, 51);
   expect(messages(await rest)).toEqual(numbered(1, 50));
 });
 
 test("following continues across an agent restart, and earlier output is still read", async () => {
-  const world = withRunningRun();
-  const rest = (await world.follow("a")).rest();
-  print(world, 1, 5);
-  world.pod("p1").stored.restart();
-  print(world, 6, 9);
-  await expect.poll(() => world.pod("p1").open).toBe(1);
-  const late = (await world.follow("a", { cursor: "start" })).rest();
-  end(world, 10);
+  const fixture = withRunningRun();
+  const rest = (await fixture.follow("a")).rest();
+  print(fixture, 1, 5);
+  fixture.pod("p1").stored.restart();
+  print(fixture, 6, 9);
+  await expect.poll(() => fixture.pod("p1").open).toBe(1);
+  const late = (await fixture.follow("a", { cursor: "start" })).rest();
+  end(fixture, 10);
   expect(messages(await rest)).toEqual(numbered(1, 9));
   expect(messages(await late)).toEqual(numbered(1, 9));
-  expect(messages((await world.snapshot("a")).items)).toEqual(numbered(1, 9));
+  expect(messages((await fixture.snapshot("a")).items)).toEqual(numbered(1, 9));
 });
 
 test("records that the node removed before they were read are reported with their count", async () => {
-  const world = withRunningRun();
-  print(world, 1, 5);
-  const followed = await world.follow("a", { cursor: "start" });
+  const fixture = withRunningRun();
+  print(fixture, 1, 5);
+  const followed = await fixture.follow("a", { cursor: "start" });
   expect(messages(await take(followed, 5))).toEqual(numbered(1, 5));
   // The node rotates the file without having sent the rest of it to its followers.
-  print(world, 6, 8);
-  world.pod("p1").stored.rotate();
-  print(world, 9, 9);
+  print(fixture, 6, 8);
+  fixture.pod("p1").stored.rotate();
+  print(fixture, 9, 9);
   const [gap, next] = await take(followed, 2);
   expect(gap).toMatchObject({
     stream: "system",
@@ -192,90 +192,90 @@ test("records that the node removed before they were read are reported with thei
   expect(next).toMatchObject({ stream: "stdout", message: "line 9" });
   await followed.leave();
   // A broken connection recovers as far as possible. The remaining records arrive, with a message about the missing ones.
-  const again = await world.follow("a", { cursor: gap?.cursor ?? "" });
+  const again = await fixture.follow("a", { cursor: gap?.cursor ?? "" });
   expect(messages(await take(again, 2))).toEqual([
     "3 records are missing here: the node removed them before they were read",
     "line 9",
   ]);
-  end(world, 10);
-  world.run("a", world.on("p1", { phase: "Succeeded", completionTime: timestamp(world.pod("p1").stored.nowMs) }));
+  end(fixture, 10);
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded", completionTime: timestamp(fixture.pod("p1").stored.nowMs) }));
   expect(await again.rest()).toEqual([]);
   // A snapshot request with a cursor that is older than the file fails immediately.
-  await expect(world.snapshot("a", { cursor: gap?.cursor ?? "" })).rejects.toMatchObject({
+  await expect(fixture.snapshot("a", { cursor: gap?.cursor ?? "" })).rejects.toMatchObject({
     code: 410,
     reason: "Expired",
   });
 });
 
 test("a client that returns after everything was removed gets a notice that nothing is retained", async () => {
-  const world = withRunningRun();
-  print(world, 1, 5);
-  const followed = await world.follow("a", { cursor: "start" });
+  const fixture = withRunningRun();
+  print(fixture, 1, 5);
+  const followed = await fixture.follow("a", { cursor: "start" });
   const last = (await take(followed, 5)).at(-1);
   await followed.leave();
-  print(world, 6, 8);
-  const { stored } = world.pod("p1");
-  end(world, 9);
-  world.run("a", world.on("p1", { phase: "Succeeded", completionTime: timestamp(stored.nowMs) }));
+  print(fixture, 6, 8);
+  const { stored } = fixture.pod("p1");
+  end(fixture, 9);
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded", completionTime: timestamp(stored.nowMs) }));
   stored.pass(60_000);
   stored.rotate();
-  world.pod("p1").print(world.line("other", 1, "what pushed it out"));
-  const rest = await (await world.follow("a", { cursor: last?.cursor ?? "" })).rest();
+  fixture.pod("p1").print(fixture.line("other", 1, "what pushed it out"));
+  const rest = await (await fixture.follow("a", { cursor: last?.cursor ?? "" })).rest();
   expect(messages(rest)).toEqual([expect.stringMatching(/^no more output of attempt 1 is available: /)]);
 });
 
 test("a snapshot reports a removed beginning if fewer records remain than were requested", async () => {
-  const world = withRunningRun();
-  print(world, 1, 20);
-  world.pod("p1").stored.rotate();
-  print(world, 21, 22);
-  expect(messages((await world.snapshot("a")).items)).toEqual([
+  const fixture = withRunningRun();
+  print(fixture, 1, 20);
+  fixture.pod("p1").stored.rotate();
+  print(fixture, 21, 22);
+  expect(messages((await fixture.snapshot("a")).items)).toEqual([
     "20 records are missing here: the node removed them before they were read",
     "line 21",
     "line 22",
   ]);
-  expect(messages((await world.snapshot("a", { tailLines: "2" })).items)).toEqual(["line 21", "line 22"]);
+  expect(messages((await fixture.snapshot("a", { tailLines: "2" })).items)).toEqual(["line 21", "line 22"]);
 });
 
 test("removed records are reported even if the agent's previous log is older than the Run", async () => {
-  const world = withRunningRun();
-  const { stored } = world.pod("p1");
-  world.pod("p1").print(world.line("other", 1, "of an earlier life"));
+  const fixture = withRunningRun();
+  const { stored } = fixture.pod("p1");
+  fixture.pod("p1").print(fixture.line("other", 1, "of an earlier life"));
   stored.restart();
   stored.pass(60_000);
   const completionTime = timestamp(stored.nowMs);
-  world.run("a", world.on("p1", { phase: "Succeeded", completionTime }));
-  end(world, 1);
-  world.run("a", world.on("p1", { phase: "Succeeded", completionTime }));
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded", completionTime }));
+  end(fixture, 1);
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded", completionTime }));
   stored.pass(60_000);
   stored.rotate();
-  world.pod("p1").print(world.line("other", 2, "what pushed it out"));
-  expect(messages((await world.snapshot("a")).items)).toEqual([
+  fixture.pod("p1").print(fixture.line("other", 2, "what pushed it out"));
+  expect(messages((await fixture.snapshot("a")).items)).toEqual([
     expect.stringMatching(/^no output of attempt 1 is available: the node has removed older records/),
   ]);
 });
 
 test("the stream ends when the Run has ended and its final output is read, however late it arrives", async () => {
-  const world = withRunningRun();
-  const followed = await world.follow("a");
-  print(world, 1, 1);
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
+  const fixture = withRunningRun();
+  const followed = await fixture.follow("a");
+  print(fixture, 1, 1);
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
   expect(messages(await take(followed, 1))).toEqual(["line 1"]);
   const next = followed.next();
-  print(world, 2, 2);
+  print(fixture, 2, 2);
   expect((await next)?.message).toBe("line 2");
-  world.pod("p1").print(world.line("a", 3, "", { stream: "system", last: true }));
+  fixture.pod("p1").print(fixture.line("a", 3, "", { stream: "system", last: true }));
   expect(await followed.next()).toBeUndefined();
 });
 
 test("a Pod is forgotten when its last follower leaves", async () => {
-  const world = withRunningRun();
+  const fixture = withRunningRun();
   const count = () => queryObjects(LiveLog, { format: "count" });
   const before = count();
   for (let n = 0; n < 20; n++) {
-    world.run(`r${n}`, world.on(`pod${n}`));
-    await world.follow(`r${n}`).then((followed) => followed.leave());
+    fixture.run(`r${n}`, fixture.on(`pod${n}`));
+    await fixture.follow(`r${n}`).then((followed) => followed.leave());
   }
   await expect.poll(count, { interval: 500 }).toBeLessThan(before + 10);
-  expect(world.podLogs.stats().streams).toBe(0);
+  expect(fixture.podLogs.stats().streams).toBe(0);
 });

@@ -7,14 +7,14 @@ import { type Certificate, makeCertificate } from "#kube/testing/certificates.ts
 import { ExtensionServer, frontProxy, frontProxyCa, requestHeaders } from "#test/support/extension-server.ts";
 import { LogFixture, namespace } from "#test/support/log-fixture.ts";
 
-let world: LogFixture;
+let fixture: LogFixture;
 let api: ExtensionServer;
 beforeEach(async () => {
-  world = new LogFixture("pods/log");
-  world.run("a", world.on("p1", { phase: "Succeeded" }));
-  world.pod("p1").print(world.line("a", 1, "hello") + world.line("a", 2, "", { stream: "system", last: true }));
+  fixture = new LogFixture("pods/log");
+  fixture.run("a", fixture.on("p1", { phase: "Succeeded" }));
+  fixture.pod("p1").print(fixture.line("a", 1, "hello") + fixture.line("a", 2, "", { stream: "system", last: true }));
   api = new ExtensionServer();
-  await api.start(world);
+  await api.start(fixture);
 });
 afterEach(() => api.stop());
 
@@ -208,7 +208,7 @@ test.each(Object.entries(failures))(
 );
 
 test("a node that cannot be reached is a 503 with Retry-After before anything is sent, also for a stream", async () => {
-  world.unavailable = true;
+  fixture.unavailable = true;
   for (const clientRequest of [path, `${path}?follow=true`, `${path}?follow=true&cursor=start`]) {
     const response = await api.send(clientRequest);
     expect(response.code).toBe(503);
@@ -218,7 +218,7 @@ test("a node that cannot be reached is a 503 with Retry-After before anything is
 });
 
 test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapshot and for a stream", async () => {
-  world.deletePod("p1");
+  fixture.deletePod("p1");
   for (const clientRequest of [path, `${path}?follow=true`]) {
     const response = await api.send(clientRequest);
     expect(response.status()).toMatchObject({ code: 409, reason: "Conflict" });
@@ -227,7 +227,7 @@ test("a 409 Conflict means the Run's assigned Pod no longer exists, for a snapsh
 });
 
 test("follow=true returns application/x-ndjson, and each record's cursor resumes after it", async () => {
-  for (let n = 3; n <= 9; n++) world.pod("p1").print(world.line("a", n, `line ${n}`));
+  for (let n = 3; n <= 9; n++) fixture.pod("p1").print(fixture.line("a", n, `line ${n}`));
   const { headers, body } = await api.send(`${path}?follow=true&cursor=start`);
   expect(headers["content-type"]).toBe("application/x-ndjson");
   const items = body
@@ -242,10 +242,10 @@ test("follow=true returns application/x-ndjson, and each record's cursor resumes
 });
 
 test("a replica that shuts down disconnects its followers with a cursor, and accepts no new ones", async () => {
-  world.run("a", world.on("p1"));
+  fixture.run("a", fixture.on("p1"));
   const following = api.send(`${path}?follow=true`);
-  await expect.poll(() => world.service.stats().followers).toBe(1);
-  await expect.poll(() => world.podLogs.stats().streams).toBe(1);
+  await expect.poll(() => fixture.service.stats().followers).toBe(1);
+  await expect.poll(() => fixture.podLogs.stats().streams).toBe(1);
   api.shutdown.abort();
   const last = JSON.parse((await following).body.trimEnd().split("\n").at(-1) ?? "") as LogItem;
   expect(last).toMatchObject({
@@ -256,7 +256,7 @@ test("a replica that shuts down disconnects its followers with a cursor, and acc
   const after = await api.send(`${path}?follow=true`);
   expect(after.code).toBe(503);
   expect(after.headers["retry-after"]).toBe("1");
-  await expect.poll(() => world.podLogs.stats().streams).toBe(0);
+  await expect.poll(() => fixture.podLogs.stats().streams).toBe(0);
 });
 
 test("discovery also works with a trailing slash", async () => {

@@ -83,9 +83,9 @@ test("a reader that disconnects ends the stream immediately", async () => {
 
 test("multi-byte characters are sent intact", async () => {
   const connection = new Connection(100);
-  async function* one() {
+  async function* singleItem() {
     yield ['"grün"', '"😀"', '"a"'];
   }
-  await sendStream(one(), connection, new VirtualClock(), () => {});
+  await sendStream(singleItem(), connection, new VirtualClock(), () => {});
   expect(connection.text).toBe('"grün"\n"😀"\n"a"\n');
 });

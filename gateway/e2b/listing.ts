@@ -44,10 +44,10 @@ export function pageOf(
   if (Number.isNaN(since)) throw httpError(400, "startedAfter: use a time in RFC 3339 format");
   const isBefore = (one: string, other: string) => (order === "asc" ? one < other : one > other);
   const matches = sandboxes
-    .filter((one) => states.length === 0 || states.includes(stateOf(one)))
-    .filter((one) => one.createdAt >= since && (template === undefined || one.template === template))
-    .filter((one) => metadata.every(([key = "", value]) => one.metadata[key] === value))
-    .filter((one) => nextToken === undefined || isBefore(nextToken, positionOf(one)))
+    .filter((sandbox) => states.length === 0 || states.includes(stateOf(sandbox)))
+    .filter((sandbox) => sandbox.createdAt >= since && (template === undefined || sandbox.template === template))
+    .filter((sandbox) => metadata.every(([key = "", value]) => sandbox.metadata[key] === value))
+    .filter((sandbox) => nextToken === undefined || isBefore(nextToken, positionOf(sandbox)))
     .sort((one, other) => (isBefore(positionOf(one), positionOf(other)) ? -1 : 1));
   const page = matches.slice(0, Number(query.limit ?? defaultLimit));
   const last = page.at(-1);

@@ -66,7 +66,8 @@ export function responseHeaders(headers: Headers): Headers {
   const cookies = [headers["set-cookie"] ?? []].flat().filter((cookie) => !isPortCookie(cookie));
   return without(droppedFromResponses, {
     ...headers,
-    "set-cookie": cookies.length === 0 ? undefined : cookies.map((one) => one.replace(/;\s*domain\s*=[^;]*/gi, "")),
+    "set-cookie":
+      cookies.length === 0 ? undefined : cookies.map((cookie) => cookie.replace(/;\s*domain\s*=[^;]*/gi, "")),
     // Disables `document.domain`, with which two pages could share an origin.
     "origin-agent-cluster": "?1",
     "x-accel-buffering": "no",

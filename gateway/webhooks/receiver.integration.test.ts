@@ -32,7 +32,7 @@ test("a delivery beyond the limit of connections counts as rejected, so that the
     begin(server.port, delivery);
     await once(deliveries, "arrived");
   }
-  expect(await begin(server.port, delivery).answered).toBe("closed");
+  expect(await begin(server.port, delivery).firstResponse).toBe("closed");
   expect(deliveryMonitor.metric("receiver").samples).toContainEqual({
     labels: { result: "TooManyRequests" },
     value: 1,

@@ -5,7 +5,7 @@ const api = "https://api.example.com:6443";
 const env = { HTTPS_PROXY: "http://proxy:3128" };
 
 test.each([
-  ["proxy-url of the cluster goes first", api, "socks5://own:1080", env, "socks5://own:1080"],
+  ["proxy-url of the cluster takes precedence", api, "socks5://own:1080", env, "socks5://own:1080"],
   ["HTTPS_PROXY for https", api, undefined, env, "http://proxy:3128/"],
   ["in small letters, and without a scheme", api, undefined, { https_proxy: "proxy:3128" }, "http://proxy:3128/"],
   ["HTTP_PROXY is for http only", api, undefined, { HTTP_PROXY: "http://proxy" }, undefined],

@@ -101,7 +101,7 @@ test("channel_binding=require connects only to a server that proves its identity
   const [{ hba_file: file } = {}] = await postgres.query("show hba_file");
   writeFileSync(
     `${file}`,
-    methods.map((one) => `hostssl all by_${one} all ${one}\n`).join("") + readFileSync(`${file}`),
+    methods.map((method) => `hostssl all by_${method} all ${method}\n`).join("") + readFileSync(`${file}`),
   );
   await postgres.query("select pg_reload_conf()");
   for (const method of methods) {

@@ -131,7 +131,7 @@ test("a removed outputs file reads as empty, and a link in its place is rejected
   await prepareRun(files, layout);
   await files.remove(layout.outputs);
   expect(await readOutputsFile(files, layout, 10)).toHaveLength(0);
-  files.plant(layout.outputs, "Symlink");
+  files.addEntry(layout.outputs, "Symlink");
   await expect(readOutputsFile(files, layout, 10)).rejects.toMatchObject({ code: "Unsafe" });
 });
 
@@ -166,14 +166,14 @@ test("before first use, a directory whose marker is missing or a link is also a 
   await files.remove(workspace.directory);
   await files.makeDirectory(workspace.directory);
   await files.remove(workspace.reserved);
-  files.plant(workspace.reserved, "Symlink");
+  files.addEntry(workspace.reserved, "Symlink");
   expect(await prepareWorkspace(files, workspace, unused("w1"))).toBe("Emptied");
 });
 
 test("a link in place of the directory is removed before first use, never followed", async () => {
   const files = make();
   await files.makeDirectory(`${root}/persistent`);
-  files.plant(workspace.directory, "Symlink");
+  files.addEntry(workspace.directory, "Symlink");
   expect(await prepareWorkspace(files, workspace, unused("w1"))).toBe("Emptied");
   expect(await files.stat(workspace.directory)).toMatchObject({ kind: "Directory" });
 });
@@ -186,7 +186,7 @@ test("a used workspace is lost if its directory is missing, foreign or a link", 
   await expect(prepareWorkspace(files, workspace, used("w1"))).rejects.toThrow(/belongs to another workspace/);
   expect(await text(files, data)).toBe("of the other");
   await files.remove(workspace.directory);
-  files.plant(workspace.directory, "Symlink");
+  files.addEntry(workspace.directory, "Symlink");
   await expect(prepareWorkspace(files, workspace, used("w1"))).rejects.toThrow(WorkspaceLostError);
 });
 

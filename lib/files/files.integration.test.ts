@@ -12,7 +12,7 @@ import { type Files, FilesError, type FilesErrorCode } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 
-/** A shared contract for the real and the simulated file system. `plant` creates the entries that a hostile Run would. */
+/** A shared contract for the real and the simulated file system. It includes the entries that a hostile Run would create. */
 interface Subject {
   readonly files: Files;
   link(path: string, target: string): Promise<void>;
@@ -46,10 +46,10 @@ async function memorySubject(): Promise<Subject> {
   const files = new MemoryFiles({ root: "/workspace", now: () => 1000 });
   return {
     files,
-    link: async (path) => files.plant(path, "Symlink"),
-    pipe: async (path) => files.plant(path, "Other"),
-    hardLink: async (from, to) => files.plantHardLink(from, to),
-    badName: async (directory) => files.plant(`${directory}/f`, "File", Buffer.from("x"), Buffer.from([0x66, 0xff])),
+    link: async (path) => files.addEntry(path, "Symlink"),
+    pipe: async (path) => files.addEntry(path, "Other"),
+    hardLink: async (from, to) => files.addHardLink(from, to),
+    badName: async (directory) => files.addEntry(`${directory}/f`, "File", Buffer.from("x"), Buffer.from([0x66, 0xff])),
   };
 }
 

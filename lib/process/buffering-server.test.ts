@@ -58,7 +58,7 @@ test("unfinished bodies leave capacity for others, and a request over budget is 
   const unfinished = `POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: ${mebibyte}\r\n\r\n${"x".repeat(mebibyte - 1)}`;
   const held = Array.from({ length: 12 }, () => begin(server.port, unfinished));
   const responses: string[] = [];
-  for (const { answered } of held) void answered.then((response) => responses.push(response));
+  for (const { firstResponse } of held) void firstResponse.then((response) => responses.push(response));
   await eventually("all requests beyond the budget are rejected", () => responses.length >= 9);
   for (const response of responses) expect(response).toMatch(/^HTTP\/1\.1 503 .*connection: close.*retry-after: 1/is);
   expect(await post(server, "small")).toBe("200 small");
@@ -69,17 +69,17 @@ test("unfinished bodies leave capacity for others, and a request over budget is 
 
 test("rejects a body whose announced size is too large before it arrives", async () => {
   const server = await serve({ maxBodyBytes: 8 });
-  const { answered } = begin(server.port, "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
-  expect(await answered).toMatch(/^HTTP\/1\.1 413 /);
+  const { firstResponse } = begin(server.port, "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
+  expect(await firstResponse).toMatch(/^HTTP\/1\.1 413 /);
 });
 
 test("at the limit of connections, an unfinished request is closed to free capacity", async () => {
   const server = await serve({ connections: 2 });
   const unfinished = begin(server.port, "POST /echo HTTP/1.1\r\nhost: a\r\ncontent-length: 9\r\n\r\n");
-  const { answered } = begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n");
+  const { firstResponse } = begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n");
   // An API server keeps its connections for 90 seconds.
-  expect(await answered).toMatch(/^HTTP\/1\.1 200 .*keep-alive: timeout=120/is);
-  expect(await unfinished.answered).toBe("closed");
+  expect(await firstResponse).toMatch(/^HTTP\/1\.1 200 .*keep-alive: timeout=120/is);
+  expect(await unfinished.firstResponse).toBe("closed");
 });
 
 test("a retiring server responds on an idle connection once more, and asks the client to close it", async () => {

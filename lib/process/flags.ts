@@ -121,7 +121,7 @@ export function choiceFlag<const C extends string>(
   value: string,
   choices: readonly C[],
 ): C {
-  const choice = choices.find((one) => one === value);
+  const choice = choices.find((choice) => choice === value);
   if (choice !== undefined) return choice;
   throw new UsageError(component, `--${name}=${value} is invalid; use one of ${choices.join(", ")}`);
 }

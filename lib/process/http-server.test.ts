@@ -75,16 +75,17 @@ test("at the limit, closes a new connection immediately, and closes idle ones to
   };
   await occupy(1);
   const idleClient = begin(server.port, "GET /");
-  for (let count = 0; count < 4; count++) expect(await sendRequest("/healthz").answered).toMatch(/^HTTP\/1\.1 200 /);
-  expect(await idleClient.answered).toBe("closed");
+  for (let count = 0; count < 4; count++)
+    expect(await sendRequest("/healthz").firstResponse).toMatch(/^HTTP\/1\.1 200 /);
+  expect(await idleClient.firstResponse).toBe("closed");
   await occupy(2);
   await occupy(3);
-  expect(await sendRequest("/healthz").answered).toBe("closed");
+  expect(await sendRequest("/healthz").firstResponse).toBe("closed");
 });
 
 test("keeps idle connections longer than an API server does", async () => {
   const server = await serve({ "GET /healthz": () => ({ status: 200, body: "ok" }) });
-  const response = await begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n").answered;
+  const response = await begin(server.port, "GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n").firstResponse;
   expect(Number(/keep-alive: timeout=(\d+)/i.exec(response)?.[1])).toBeGreaterThan(90);
 });
 

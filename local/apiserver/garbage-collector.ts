@@ -67,8 +67,9 @@ export function createGarbageCollector(context: Context, background: Background)
   function examineOwner(owner: OwnerReference, namespace: string | undefined): void {
     const key = keyOfOwner(context, owner, namespace);
     if (key === undefined) return;
-    const holder = context.storage.get(key);
-    if (holder !== undefined && isTerminating(holder, foregroundFinalizer, orphanFinalizer)) examineLater(key);
+    const ownerObject = context.storage.get(key);
+    if (ownerObject !== undefined && isTerminating(ownerObject, foregroundFinalizer, orphanFinalizer))
+      examineLater(key);
   }
 }
 
@@ -98,16 +99,16 @@ type OwnerState = "present" | "absent" | "waiting";
 function stateOf(context: Context, owner: OwnerReference, namespace: string | undefined): OwnerState {
   const key = keyOfOwner(context, owner, namespace);
   if (key === undefined) return "present";
-  const holder = context.storage.get(key);
-  if (holder === undefined || holder.metadata.uid !== owner.uid) return "absent";
-  return isTerminating(holder, foregroundFinalizer) ? "waiting" : "present";
+  const ownerObject = context.storage.get(key);
+  if (ownerObject === undefined || ownerObject.metadata.uid !== owner.uid) return "absent";
+  return isTerminating(ownerObject, foregroundFinalizer) ? "waiting" : "present";
 }
 
 function examine(
   context: Context,
   key: StorageKey,
   dependentsOf: DependentsOf,
-  later: (key: StorageKey) => void,
+  enqueue: (key: StorageKey) => void,
 ): void {
   const object = context.storage.get(key);
   const kind = context.registry.byResource(key.resource);
@@ -115,7 +116,7 @@ function examine(
   if (object.metadata.deletionTimestamp !== undefined) {
     if (object.metadata.finalizers?.includes(orphanFinalizer)) orphanDependents(context, kind, object, dependentsOf);
     else if (object.metadata.finalizers?.includes(foregroundFinalizer)) {
-      finishForeground(context, kind, object, dependentsOf, later);
+      finishForeground(context, kind, object, dependentsOf, enqueue);
     }
     return;
   }
@@ -165,13 +166,13 @@ function finishForeground(
   kind: Kind,
   owner: StoredObject,
   dependentsOf: DependentsOf,
-  later: (key: StorageKey) => void,
+  enqueue: (key: StorageKey) => void,
 ): void {
   const dependents = dependentsOf(owner.metadata.uid);
   for (const dependent of dependents) {
     // Dependents that are already being deleted report through their own changes. Examining them again could loop forever.
     if (dependent.object.metadata.deletionTimestamp === undefined) {
-      later(keyOfObject(dependent.kind.resource, dependent.object));
+      enqueue(keyOfObject(dependent.kind.resource, dependent.object));
     }
   }
   if (dependents.some(({ object }) => blocks(object, owner))) return;

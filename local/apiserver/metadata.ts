@@ -27,7 +27,7 @@ const readInteger: FieldReader = (value, path, context) => {
 
 const readStringMap: FieldReader = (value, path, context) => {
   if (!isStringMap(value)) {
-    throw wrongType(context, wrongMember(value), path, "string");
+    throw wrongType(context, invalidMember(value), path, "string");
   }
   return Object.keys(value).length > 0 ? value : undefined;
 };
@@ -98,7 +98,7 @@ function isOwnerReference(value: unknown): value is OwnerReference {
   );
 }
 
-function wrongMember(value: unknown): unknown {
+function invalidMember(value: unknown): unknown {
   return isObject(value) ? Object.values(value).find((item) => typeof item !== "string") : value;
 }
 

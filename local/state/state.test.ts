@@ -105,7 +105,7 @@ test("a running cluster's process, address and kubeconfig can be looked up", asy
   expect(runningCluster(directory)).toBeUndefined();
   writeEndpoint(directory, { pid: 1, https: 1, http: 2 });
   const next = open(directory);
-  expect(runningCluster(directory), "an address of an earlier process is not told").toEqual({
+  expect(runningCluster(directory), "an address of an earlier process is not reported").toEqual({
     pid: process.pid,
     kubeconfig,
   });

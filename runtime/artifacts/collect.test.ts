@@ -91,77 +91,83 @@ test("without a store an artifact is invalid, and the message names the Runtime"
   await expect(collectArtifacts(files, undefined, request)).rejects.toBeInstanceOf(ArtifactInvalidError);
 });
 
-type Plant = (files: MemoryFiles) => Promise<unknown> | undefined;
-const invalid: Record<string, { plant: Plant; message: RegExp; stored?: string[] }> = {
-  "a link": { plant: async (f) => f.plant(`${dir}/l`, "Symlink"), message: /artifact "l" is a symbolic link; .*cp -L/ },
-  "a pipe": { plant: async (f) => f.plant(`${dir}/p`, "Other"), message: /artifact "p" is a device, pipe or socket/ },
+type Arrange = (files: MemoryFiles) => Promise<unknown> | undefined;
+const invalid: Record<string, { arrange: Arrange; message: RegExp; stored?: string[] }> = {
+  "a link": {
+    arrange: async (f) => f.addEntry(`${dir}/l`, "Symlink"),
+    message: /artifact "l" is a symbolic link; .*cp -L/,
+  },
+  "a pipe": {
+    arrange: async (f) => f.addEntry(`${dir}/p`, "Other"),
+    message: /artifact "p" is a device, pipe or socket/,
+  },
   "a hard link": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.writeFile(`${dir}/h`, bytes("x"));
-      f.plantHardLink(`${dir}/h`, "/workspace/other");
+      f.addHardLink(`${dir}/h`, "/workspace/other");
     },
     message: /artifact "h" has 2 hard links, which artifacts do not support/,
   },
   "a link deep inside": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d/e`);
-      f.plant(`${dir}/d/e/l`, "Symlink");
+      f.addEntry(`${dir}/d/e/l`, "Symlink");
     },
     message: /artifact "d": "e\/l" is a symbolic link/,
   },
   "a device deep inside": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
-      f.plant(`${dir}/d/dev`, "Other");
+      f.addEntry(`${dir}/d/dev`, "Other");
     },
     message: /artifact "d": "dev" is a device/,
   },
   "a hard link deep inside": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
       await f.writeFile(`${dir}/d/h`, bytes("x"));
-      f.plantHardLink(`${dir}/d/h`, `${dir}/d/i`);
+      f.addHardLink(`${dir}/d/h`, `${dir}/d/i`);
     },
     message: /artifact "d": "h" has 2 hard links/,
   },
   "a name that is not UTF-8": {
-    plant: async (f) => f.plant(`${dir}/x`, "File", bytes("x"), Uint8Array.from([0x61, 0xff])),
+    arrange: async (f) => f.addEntry(`${dir}/x`, "File", bytes("x"), Uint8Array.from([0x61, 0xff])),
     message: /name is not valid UTF-8/,
   },
   "a name that is not UTF-8 deep inside": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
-      f.plant(`${dir}/d/x`, "File", bytes("x"), Uint8Array.from([0xff]));
+      f.addEntry(`${dir}/d/x`, "File", bytes("x"), Uint8Array.from([0xff]));
     },
     message: /artifact "d": .*not valid UTF-8/,
   },
   "a backslash in the name": {
-    plant: (f) => f.writeFile(`${dir}/a\\b`, bytes("x")),
+    arrange: (f) => f.writeFile(`${dir}/a\\b`, bytes("x")),
     message: /contains a slash or backslash/,
   },
-  "a newline in the name": { plant: (f) => f.writeFile(`${dir}/a\nb`, bytes("x")), message: /U\+000A/ },
+  "a newline in the name": { arrange: (f) => f.writeFile(`${dir}/a\nb`, bytes("x")), message: /U\+000A/ },
   "a control character deep inside": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
       await f.writeFile(`${dir}/d/a\u001bb`, bytes("x"));
     },
     message: /U\+001B/,
   },
-  "the reserved name": { plant: (f) => f.makeDirectory(`${dir}/.kruntimes`), message: /reserved name/ },
+  "the reserved name": { arrange: (f) => f.makeDirectory(`${dir}/.kruntimes`), message: /reserved name/ },
   "a copy of the workspace with the reserved directory": {
-    plant: (f) => f.makeDirectory(`${dir}/copy/.kruntimes/runs`),
+    arrange: (f) => f.makeDirectory(`${dir}/copy/.kruntimes/runs`),
     message: /reserved name .kruntimes/,
   },
   "a link in place of the directory": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.remove(dir);
-      f.plant(dir, "Symlink");
+      f.addEntry(dir, "Symlink");
     },
     message: /KRUNTIME_ARTIFACTS_DIR: .*link/,
     stored: [],
   },
   "a file in place of the directory": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.remove(dir);
       await f.writeFile(dir, bytes("x"));
     },
@@ -169,25 +175,25 @@ const invalid: Record<string, { plant: Plant; message: RegExp; stored?: string[]
     stored: [],
   },
   "one artifact too many": {
-    plant: async (f) => {
+    arrange: async (f) => {
       for (const name of ["a", "b", "c", "d"]) await f.writeFile(`${dir}/${name}`, bytes("x"));
     },
     message: /more than 3 artifacts; put the files into a subdirectory/,
     stored: ["0-good", "a", "b"],
   },
   "a file over the limit": {
-    plant: (f) => f.writeFile(`${dir}/a`, Buffer.alloc(1001)),
+    arrange: (f) => f.writeFile(`${dir}/a`, Buffer.alloc(1001)),
     message: /artifact "a" is larger than 1000 bytes/,
   },
   "files over the limit together": {
-    plant: async (f) => {
+    arrange: async (f) => {
       for (const name of ["a", "b"]) await f.writeFile(`${dir}/${name}`, Buffer.alloc(900));
     },
     message: /total size of the artifacts exceeds 1500 bytes/,
     stored: ["0-good", "a"],
   },
   "a directory that is over the limit when packed": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
       const noise = Array.from({ length: 25 }, (_, i) => createHash("sha512").update(String(i)).digest());
       await f.writeFile(`${dir}/d/noise`, Buffer.concat(noise));
@@ -195,45 +201,45 @@ const invalid: Record<string, { plant: Plant; message: RegExp; stored?: string[]
     message: /artifact "d" is larger than 1000 bytes/,
   },
   "a directory with too much in it, however well it packs": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
       await f.writeFile(`${dir}/d/zeros`, Buffer.alloc(2001));
     },
     message: /artifact "d" contains more than 2000 bytes/,
   },
   "a directory with too many entries": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d/e`);
       for (const name of ["a", "b", "c", "d", "e"]) await f.writeFile(`${dir}/d/e/${name}`, bytes(""));
     },
     message: /artifact "d" has more than 5 files and directories/,
   },
   "directories with too many entries together": {
-    plant: async (f) => {
+    arrange: async (f) => {
       for (const path of ["d/1", "d/2", "d/3", "e/1", "e/2", "e/3"]) await f.makeDirectory(`${dir}/${path}`);
     },
     message: /artifact "e" and the preceding artifacts together have more than 5 files and directories; pack them/,
     stored: ["0-good", "d"],
   },
   "a directory with too many entries in one place": {
-    plant: async (f) => {
+    arrange: async (f) => {
       await f.makeDirectory(`${dir}/d`);
       for (const name of "abcdef") await f.writeFile(`${dir}/d/${name}`, bytes(""));
     },
     message: /artifact "d": .*more than 5 entries/,
   },
   "a directory that is too deep": {
-    plant: (f) => f.makeDirectory(`${dir}/d/1/2/3`),
+    arrange: (f) => f.makeDirectory(`${dir}/d/1/2/3`),
     message: /artifact "d" has more than 3 levels/,
   },
 };
 
 test.each(Object.entries(invalid))(
   "stores only the valid artifacts, and rejects %s",
-  async (_, { plant, message, stored = ["0-good"] }) => {
+  async (_, { arrange, message, stored = ["0-good"] }) => {
     const { files, volume, collect } = await setup(smallLimits);
     await files.writeFile(`${dir}/0-good`, bytes("x"));
-    await plant(files);
+    await arrange(files);
     await expect(collect()).rejects.toThrow(message);
     await expect(collect()).rejects.toBeInstanceOf(ArtifactInvalidError);
     const found = await volume.list(`${volume.root}/runs/u1/artifacts`, 10).catch(() => []);
@@ -293,14 +299,14 @@ const noise = (name: string) =>
 
 test("directories are counted together, each as it is packed", async () => {
   const { files, collect } = await setup({ ...smallLimits, artifactBytes: 3000, totalBytes: 5000 });
-  const plant = async (name: string) => {
+  const addArtifact = async (name: string) => {
     await files.makeDirectory(`${dir}/${name}`);
     await files.writeFile(`${dir}/${name}/file`, noise(name));
   };
-  await plant("a");
-  await plant("b");
+  await addArtifact("a");
+  await addArtifact("b");
   expect(await collect()).toHaveLength(2);
-  await plant("c");
+  await addArtifact("c");
   await expect(collect()).rejects.toThrow(/total size of the artifacts exceeds/);
 });
 

@@ -169,60 +169,60 @@ test("a user's file with the same content is left unchanged and not recorded as 
   expect(await read(s.files, "x")).toBe("edited");
 });
 
-type Plant = (s: Setup) => Promise<unknown>;
-const occupied: Record<string, { path?: string; directory?: boolean; plant: Plant; message: RegExp }> = {
+type Arrange = (s: Setup) => Promise<unknown>;
+const occupied: Record<string, { path?: string; directory?: boolean; arrange: Arrange; message: RegExp }> = {
   "a file of the user": {
-    plant: ({ files }) => files.writeFile(`${work}/x`, bytes("mine")),
+    arrange: ({ files }) => files.writeFile(`${work}/x`, bytes("mine")),
     message: /a file with different content already exists/,
   },
   "a file of the same size": {
-    plant: ({ files }) => files.writeFile(`${work}/x`, bytes("THE FILE")),
+    arrange: ({ files }) => files.writeFile(`${work}/x`, bytes("THE FILE")),
     message: /different content/,
   },
   "an empty directory": {
-    plant: ({ files }) => files.makeDirectory(`${work}/x`),
+    arrange: ({ files }) => files.makeDirectory(`${work}/x`),
     message: /a directory with different content/,
   },
   "a directory for a directory": {
     directory: true,
-    plant: ({ files }) => files.makeDirectory(`${work}/x/sub`),
+    arrange: ({ files }) => files.makeDirectory(`${work}/x/sub`),
     message: /a directory with different content/,
   },
   "a file for a directory": {
     directory: true,
-    plant: ({ files }) => files.writeFile(`${work}/x`, bytes("mine")),
+    arrange: ({ files }) => files.writeFile(`${work}/x`, bytes("mine")),
     message: /a file with different content/,
   },
   "a link": {
-    plant: async ({ files }) => files.plant(`${work}/x`, "Symlink"),
+    arrange: async ({ files }) => files.addEntry(`${work}/x`, "Symlink"),
     message: /a link with different content/,
   },
-  "a pipe": { plant: async ({ files }) => files.plant(`${work}/x`, "Other"), message: /a special file/ },
+  "a pipe": { arrange: async ({ files }) => files.addEntry(`${work}/x`, "Other"), message: /a special file/ },
   "a link as a parent": {
     path: "l/x",
-    plant: async ({ files }) => files.plant(`${work}/l`, "Symlink"),
+    arrange: async ({ files }) => files.addEntry(`${work}/l`, "Symlink"),
     message: /symbolic link; links are not followed/,
   },
   "a link as a distant parent": {
     path: "a/l/b/x",
-    plant: async ({ files }) => {
+    arrange: async ({ files }) => {
       await files.makeDirectory(`${work}/a`);
-      files.plant(`${work}/a/l`, "Symlink");
+      files.addEntry(`${work}/a/l`, "Symlink");
     },
     message: /symbolic link/,
   },
   "a file as a parent": {
     path: "f/x",
-    plant: ({ files }) => files.writeFile(`${work}/f`, bytes("mine")),
+    arrange: ({ files }) => files.writeFile(`${work}/f`, bytes("mine")),
     message: /not a directory/,
   },
 };
 
 test.each(Object.entries(occupied))(
   "rejects %s at the destination",
-  async (_, { path = "x", directory, plant, message }) => {
+  async (_, { path = "x", directory, arrange, message }) => {
     const s = await setup();
-    await plant(s);
+    await arrange(s);
     const before = JSON.stringify(await s.files.list(work, 100));
     const staging = () => stage(s, [{ ref: directory ? s.directory : s.file, path }]);
     await expect(staging()).rejects.toThrow(message);
@@ -269,7 +269,7 @@ const wrongRefs: Record<string, { change: (ref: ArtifactRef) => ArtifactRef; mes
     change: (ref) => ({ ...ref, sizeBytes: ref.sizeBytes + 1 }),
     message: /has 8 bytes, but should have 9/,
   },
-  "an artifact that is gone": {
+  "a deleted artifact": {
     change: (ref) => ({ ...ref, location: { filesystem: { path: "runs/producer/artifacts/gone" } } }),
     message: /nothing is stored at runs\/producer\/artifacts\/gone/,
   },

@@ -9,7 +9,7 @@ import { FinishedAttempts } from "#runtime/executor/finished-attempts.ts";
 import { killAll } from "#runtime/executor/kill.ts";
 import {
   type AccountRequest,
-  AttemptOverError,
+  AttemptEndedError,
   BootIdChangedError,
   type ExecuteRequest,
   type ExecutionId,
@@ -60,7 +60,7 @@ export class Executions {
       await known.start();
       return { alreadyRunning: true };
     }
-    if (this.#finishedAttempts.has(request)) throw new AttemptOverError(request);
+    if (this.#finishedAttempts.has(request)) throw new AttemptEndedError(request);
     const before = { runUid: request.runUid, attempt: request.attempt - 1 };
     this.#finishedAttempts.add(before);
     // A server from the previous attempt would otherwise hold a port that this attempt needs.

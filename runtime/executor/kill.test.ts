@@ -21,7 +21,7 @@ const cases: Record<string, { processTable: ProcessEntry[]; leader?: AbortSignal
     leader: alive,
     want: [10, 11, 12],
   },
-  "a group whose leader has ended and is gone still belongs": {
+  "a group whose leader has exited and been reaped still belongs": {
     processTable: [entry(11, { group: 10, session: 10 })],
     leader: exited,
     want: [11],

@@ -178,7 +178,7 @@ test.concurrent("a daemon in a separate session without output is found after th
   expect(await outcome(id)).toMatchObject({ exitCode: 0 });
   const daemon = Number(await readFile(`${directory}/daemon`, "utf8"));
   await client.forget(id);
-  await until("the daemon is gone", async () => !isAlive(daemon));
+  await until("the daemon has exited", async () => !isAlive(daemon));
 });
 
 test.concurrent("keeps the output that a filter writes after the script exits", async () => {
@@ -272,7 +272,7 @@ const failures: Record<string, { overrides: Partial<ExecuteRequest>; exitCode: n
     expectedMessage: "no-such-program was not found",
   },
   "a directory": { overrides: { args: ["/"] }, exitCode: 126, expectedMessage: "not executable" },
-  "a working directory that is gone": {
+  "a deleted working directory": {
     overrides: { args: ["true"], workingDir: "/none" },
     exitCode: 127,
     expectedMessage: "/none does not exist",

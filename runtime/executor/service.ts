@@ -3,7 +3,7 @@ import { status } from "@grpc/grpc-js";
 import type { Executions } from "#runtime/executor/executions.ts";
 import { deliver, type Reader } from "#runtime/executor/watch.ts";
 import {
-  AttemptOverError,
+  AttemptEndedError,
   BootIdChangedError,
   ExecutionNotFoundError,
   type ExecutorHealth,
@@ -91,7 +91,7 @@ export function runtimeService({ executions, health, log, clock }: ServiceOption
 
 function codeOf(error: Error): status {
   if (error instanceof BootIdChangedError || error instanceof StillRunningError) return status.FAILED_PRECONDITION;
-  if (error instanceof AttemptOverError) return status.ALREADY_EXISTS;
+  if (error instanceof AttemptEndedError) return status.ALREADY_EXISTS;
   if (error instanceof InvalidExecuteRequestError) return status.INVALID_ARGUMENT;
   if (error instanceof ExecutionNotFoundError) return status.NOT_FOUND;
   if (error instanceof ExecutorUnavailableError) return status.UNAVAILABLE;

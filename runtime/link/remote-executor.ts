@@ -4,7 +4,7 @@ import { status } from "@grpc/grpc-js";
 import type { RunUsage } from "#api/kinds/limits.ts";
 import {
   type AccountRequest,
-  AttemptOverError,
+  AttemptEndedError,
   BootIdChangedError,
   type ExecuteRequest,
   type ExecutionEvent,
@@ -82,7 +82,7 @@ export class RemoteExecutor implements ExecutorClient {
         case status.FAILED_PRECONDITION:
           throw new BootIdChangedError(request.bootId, { cause: error });
         case status.ALREADY_EXISTS:
-          throw new AttemptOverError(request, { cause: error });
+          throw new AttemptEndedError(request, { cause: error });
         case status.INVALID_ARGUMENT:
         case status.RESOURCE_EXHAUSTED: // the message is larger than either side takes
           throw new InvalidExecuteRequestError(error.details, { cause: error });

@@ -34,7 +34,7 @@ function secretParts(secrets: readonly string[]): string[] {
     if (whole.length >= minRevealedChars) parts.add(whole);
     const lines = whole.split("\n");
     if (lines.length === 1) continue;
-    for (const line of lines.map((one) => one.trim())) {
+    for (const line of lines.map((line) => line.trim())) {
       if (!boundary.test(line) && line.replace(key, "").length >= minRevealedChars) parts.add(line);
     }
   }

@@ -4,14 +4,14 @@
  */
 
 const two32 = 2 ** 32;
-const firstBytes = 256;
+const initialBytes = 256;
 /** Values of at least this size are copied only by `finish`, instead of every time the buffer grows. */
 const largeBytes = 16 * 1024;
 
 export class WireWriter {
-  #buffer = Buffer.allocUnsafe(firstBytes);
+  #buffer = Buffer.allocUnsafe(initialBytes);
   /** The offset of the first written byte. */
-  #start = firstBytes;
+  #start = initialBytes;
   /** The chunks that follow the buffer, in reverse order. */
   readonly #after: Uint8Array[] = [];
   #afterBytes = 0;
@@ -79,7 +79,7 @@ export class WireWriter {
     if (size > this.#start) {
       const length = this.#buffer.length - this.#start;
       // Leave space for the fields in front of the output, so that a message with one event is not copied again.
-      const grown = Buffer.allocUnsafe(Math.max(length + size + firstBytes, this.#buffer.length * 2));
+      const grown = Buffer.allocUnsafe(Math.max(length + size + initialBytes, this.#buffer.length * 2));
       this.#buffer.copy(grown, grown.length - length, this.#start);
       this.#buffer = grown;
       this.#start = grown.length - length;

@@ -160,10 +160,10 @@ test.each([
   await expect(unpackSnapshot(second, packSnapshot(first), limits)).rejects.toThrow(message);
 });
 
-type Planted = readonly [path: string, type: "File" | "Directory" | "SymbolicLink"];
+type ArchiveEntry = readonly [path: string, type: "File" | "Directory" | "SymbolicLink"];
 const hex = (text: string) => `\uFFFD${Buffer.from(text).toString("hex")}`;
 
-test.each<[string, ...Planted[]]>([
+test.each<[string, ...ArchiveEntry[]]>([
   ["a parent directory", ["work/../../../secret", "File"]],
   ["a directory named ..", ["work/..", "Directory"]],
   ["an absolute path", ["/secret", "File"]],
@@ -172,9 +172,9 @@ test.each<[string, ...Planted[]]>([
   ["a directory that replaces a link", ["work/link", "SymbolicLink"], ["work/link", "Directory"]],
   ["a file that replaces a link", ["work/link", "SymbolicLink"], ["work/link", "File"]],
   ["a link in place of a saved directory", ["home", "SymbolicLink"]],
-])("an archive with %s is rejected", async (_, ...planted) => {
+])("an archive with %s is rejected", async (_, ...entries) => {
   const { second, outside } = await arrange();
-  const blocks = [["work", "Directory"] as const, ...planted].map(([path, type]) =>
+  const blocks = [["work", "Directory"] as const, ...entries].map(([path, type]) =>
     tarHeader({
       path,
       type,

@@ -58,7 +58,7 @@ const isCount = (value: unknown): value is number =>
 export function decodeEntry(record: unknown): TreeEntry {
   const fields: Record<string, unknown> = Object(record);
   const { path, mode, time, sizeBytes, target, linkId } = fields;
-  const kind = kinds.find((one) => one === fields.kind);
+  const kind = kinds.find((kind) => kind === fields.kind);
   if (typeof path !== "string" || kind === undefined) throw damaged("an entry has no path or no kind");
   if (!isCount(mode) || !isCount(sizeBytes)) throw damaged(`"${path}" has an invalid mode or size`);
   if (typeof time !== "string" || !/^-?\d{1,28}$/.test(time)) throw damaged(`"${path}" has an invalid time`);

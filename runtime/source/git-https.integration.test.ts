@@ -82,7 +82,7 @@ test("the password is masked in server messages", async () => {
   await using misbehavingServer = await startGitServer({
     login: { username: "ada", password },
     commits: [{ script: "" }],
-    refusal: "the password wr0ng-p4ss is wrong",
+    denialMessage: "the password wr0ng-p4ss is wrong",
   });
   const values = { username: "ada", password: "wr0ng-p4ss", "ca.crt": misbehavingServer.ca };
   const credentials = gitCredentials(

@@ -69,8 +69,8 @@ test.each([
 
 test("symlinks in the repository are left for the program to resolve", async () => {
   const { files, layout } = await setup();
-  files.plant(`${layout.workingDirectory}/entry`, "Symlink");
-  files.plant(`${layout.workingDirectory}/ci`, "Symlink");
+  files.addEntry(`${layout.workingDirectory}/entry`, "Symlink");
+  files.addEntry(`${layout.workingDirectory}/ci`, "Symlink");
   const git = createSimulatedGit(files, repositories);
   expect((await fetchGitSource(files, git, layout, { url: url, ref: "v1", entrypoint: "entry" })).script).toMatch(
     /\/entry$/,

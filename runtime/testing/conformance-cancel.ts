@@ -1,6 +1,6 @@
 /** Conformance checks for Cancel. */
 import assert from "node:assert/strict";
-import { AttemptOverError } from "#runtime/executor-client.ts";
+import { AttemptEndedError } from "#runtime/executor-client.ts";
 import type { Check } from "#runtime/testing/conformance-check.ts";
 import { eventsOf, exitOf, find, untilFirstOutput } from "#runtime/testing/conformance-tools.ts";
 import { systemClock } from "#system/clock.ts";
@@ -97,7 +97,7 @@ export const cancelChecks: readonly Check[] = [
     async run({ client, request }) {
       const execution = await request({ durationMs: 0 });
       await client.cancel(execution, 1000);
-      await assert.rejects(client.execute(execution), AttemptOverError);
+      await assert.rejects(client.execute(execution), AttemptEndedError);
       assert.equal(await find(client, execution), undefined);
     },
   },

@@ -1,7 +1,7 @@
 /** Conformance checks for Health, Execute, List and Forget. */
 import assert from "node:assert/strict";
 import {
-  AttemptOverError,
+  AttemptEndedError,
   BootIdChangedError,
   InvalidExecuteRequestError,
   StillRunningError,
@@ -107,7 +107,7 @@ export const executeChecks: readonly Check[] = [
     async run({ client, request }) {
       const second = await request({ durationMs: 0 }, { attempt: 2 });
       await client.execute(second);
-      await assert.rejects(client.execute({ ...second, attempt: 1 }), AttemptOverError);
+      await assert.rejects(client.execute({ ...second, attempt: 1 }), AttemptEndedError);
     },
   },
   {
@@ -171,7 +171,7 @@ export const executeChecks: readonly Check[] = [
       await client.execute(execution);
       await eventsOf(client, execution);
       await client.forget(execution);
-      await assert.rejects(client.execute(execution), AttemptOverError);
+      await assert.rejects(client.execute(execution), AttemptEndedError);
       assert.deepEqual(await client.execute({ ...execution, attempt: 2 }), { alreadyRunning: false });
     },
   },

@@ -53,7 +53,7 @@ export function describeExecutorContract(name: string, start: (directory: string
       await expect(client.execute(execution)).rejects.toThrow(ExecutorUnavailableError);
 
       await subject.boot();
-      await until("it answers again", () =>
+      await until("it responds again", () =>
         client.health().then(
           () => true,
           () => false,

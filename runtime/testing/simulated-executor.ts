@@ -5,7 +5,7 @@
 import { checkRequest } from "#runtime/executor/check-request.ts";
 import { FinishedAttempts } from "#runtime/executor/finished-attempts.ts";
 import {
-  AttemptOverError,
+  AttemptEndedError,
   BootIdChangedError,
   type ExecuteRequest,
   type ExecutionEvent,
@@ -116,7 +116,7 @@ export class SimulatedExecutor implements ExecutorClient {
       checkRequest(request);
       const key = executionKey(request);
       if (this.#executions.has(key)) return { alreadyRunning: true };
-      if (this.#finishedAttempts.has(request)) throw new AttemptOverError(request);
+      if (this.#finishedAttempts.has(request)) throw new AttemptEndedError(request);
       this.#finishedAttempts.add({ runUid: request.runUid, attempt: request.attempt - 1 });
       this.#starts.set(key, (this.#starts.get(key) ?? 0) + 1);
       const execution = new SimulatedExecution(request, this.#options.program(request), {

@@ -25,8 +25,8 @@ export async function compiledPackages(modules: readonly string[]): Promise<read
       return { ...manifest, directory };
     }),
   );
-  const each = new Map(found.map((one) => [`${one.name} ${one.version}`, one]));
-  return [...each.values()].sort((a, b) =>
+  const byVersion = new Map(found.map((one) => [`${one.name} ${one.version}`, one]));
+  return [...byVersion.values()].sort((a, b) =>
     a.name < b.name ? -1 : a.name > b.name ? 1 : a.version < b.version ? -1 : 1,
   );
 }

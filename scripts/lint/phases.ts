@@ -90,7 +90,7 @@ function producedPhases(program: ESTree.Program, isMachine: boolean): ESTree.Nod
       const literals = literalsOf(phase.value);
       const isDefault = defaults.some(({ start, end }) => start <= phase.start && phase.end <= end);
       const overrides = properties.some((each) => each.type === "SpreadElement" && each.start < phase.start);
-      const isInitial = isDefault && literals.every((each) => initialPhases.has(each));
+      const isInitial = isDefault && literals.every((literal) => initialPhases.has(literal));
       if (literals.length > 0 ? !isInitial : overrides) found.push(phase);
     },
   }).visit(program);

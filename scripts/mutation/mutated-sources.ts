@@ -69,7 +69,7 @@ export class MutatedSources {
       else writeFileSync(join(copy, file), text);
     }
     return loadLifecycles(join(copy, "machines")).map(({ name, machine, initial }) => {
-      const original = statecharts.find((each) => each.name === name);
+      const original = statecharts.find((statechart) => statechart.name === name);
       if (original?.machine === machine && isSame(original.starts[0], initial())) return original;
       const { events = [], essence = () => undefined, starts = [] } = original ?? {};
       const others = starts.slice(1).map(({ value, context }) => machine.resolveState({ value, context }));

@@ -101,7 +101,7 @@ export function sample(sites: readonly MutationSite[], faults: number, seed: num
 }
 
 export const offsetOf = (lines: readonly string[], { line, column }: Point): number =>
-  lines.slice(0, line).reduce((offset, each) => offset + each.length + 1, column);
+  lines.slice(0, line).reduce((offset, line) => offset + line.length + 1, column);
 
 export function applyMutant(text: string, { location, replacement }: SourceMutant): string {
   const lines = text.split("\n");

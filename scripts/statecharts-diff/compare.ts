@@ -74,7 +74,7 @@ function compareStatechart(before: Statechart, after: Statechart): StatechartDif
     ...transitionChanges(pairs),
     ...codeChanges(before, after, pairs),
   ];
-  return { name, before, after, pairs, changes: changes.filter((each) => each.code ?? each.fields.length > 0) };
+  return { name, before, after, pairs, changes: changes.filter((change) => change.code ?? change.fields.length > 0) };
 }
 
 type Fields = Readonly<Record<string, readonly string[]>>;

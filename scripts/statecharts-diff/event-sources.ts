@@ -33,7 +33,7 @@ function observerTables(tree: SourceTree, statechart: string): Declaration[] {
       const file = [...tree.withImports([table.file])].find((each) => declares.test(tree.files.get(each) ?? ""));
       // A constant in `machines/` with events as its keys holds transitions.
       if (file === undefined || file.startsWith("machines/")) continue;
-      if (tables.some((each) => each.file === file && each.name === name)) continue;
+      if (tables.some((table) => table.file === file && table.name === name)) continue;
       tables.push(
         ...tree.declarationsOf(file).filter((each) => each.name === name && /\b[A-Z_]{3,}[:(]/.test(each.text)),
       );

@@ -213,7 +213,7 @@ function apply(
   try {
     const [definition] = machine.getTransitionData(snapshot, event);
     if (definition === undefined) return undefined;
-    transition = transitions.find((each) => each.definition === definition);
+    transition = transitions.find((transition) => transition.definition === definition);
     const next = step(machine, snapshot, event);
     if (next.effects.length > 0) return outcomeOf(next.snapshot, transition, { effects: next.effects });
     // A transition that does nothing still keeps the state from considering its later events.

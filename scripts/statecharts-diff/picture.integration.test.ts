@@ -13,7 +13,7 @@ test("Mermaid can parse added, removed and changed parts, and names with special
   const reader = new CodeReader(import.meta.dirname);
   const read = (name: string) => readStatechart("example", lifecycle(name).machine, samples, reader);
   const gate = read("step-gate");
-  const transitions = gate.transitions.map((each) => ({ ...each, guard: 'a "b" <c> | #d', reopens: true }));
+  const transitions = gate.transitions.map((transition) => ({ ...transition, guard: 'a "b" <c> | #d', reopens: true }));
   const [diff] = compareStatecharts([read("step")], [{ ...gate, transitions }]);
   const text = (diff && picture(diff)) ?? "";
   for (const sign of ['"+ ', '"− ', '"~ ']) expect(text).toContain(sign);

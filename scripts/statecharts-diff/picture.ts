@@ -52,7 +52,10 @@ function markTransitions(diff: StatechartDiff, changes: readonly Change[]): (rea
   });
   if (changed.size > maxChangesWithContext) return marked;
   const isNeighbor = ({ from, to, event, changesState }: TransitionModel) =>
-    marked.some(([each]) => (changesState && to === each.from) || (from === each.from && event === each.event));
+    marked.some(
+      ([transition]) =>
+        (changesState && to === transition.from) || (from === transition.from && event === transition.event),
+    );
   const neighbors = diff.pairs
     .filter((pair) => !changed.has(pair))
     .map(latest)

@@ -266,7 +266,7 @@ function describeEvent({ type, now, ...data }: AnyEventObject): string {
 function rewordings(changes: readonly Change[]): string[] {
   if (changes.length === 0) return [];
   const rows = changes.flatMap((change) =>
-    change.fields.map((each) => [subject(change), ...each.before, ...each.after]),
+    change.fields.map((field) => [subject(change), ...field.before, ...field.after]),
   );
   return [
     `<details><summary>${count(changes.length, "reworded description")}</summary>`,

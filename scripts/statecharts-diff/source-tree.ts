@@ -76,7 +76,8 @@ export class SourceTree {
 
 function nameOf(node: ESTree.Node, source: string): string {
   if (node.type === "ExportNamedDeclaration" && node.declaration) return nameOf(node.declaration, source);
-  if (node.type === "VariableDeclaration") return node.declarations.map((each) => nameOf(each, source)).join(", ");
+  if (node.type === "VariableDeclaration")
+    return node.declarations.map((declaration) => nameOf(declaration, source)).join(", ");
   if (!("id" in node) || !node.id) return node.type === "ImportDeclaration" ? "(imports)" : "(top level)";
   return node.id.type === "Identifier" ? node.id.name : source.slice(node.id.start, node.id.end).replace(/\s+/g, " ");
 }

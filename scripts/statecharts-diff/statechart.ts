@@ -65,7 +65,9 @@ export function readStatechart(
       actionCalls: definition.actions.map((action) => readCall(action, actions, reader)),
     };
   });
-  const named = new Set(transitions.flatMap((each) => [each.guard, ...each.actionCalls.map((call) => call.name)]));
+  const named = new Set(
+    transitions.flatMap((transition) => [transition.guard, ...transition.actionCalls.map((call) => call.name)]),
+  );
   const others = [...Object.entries(guards), ...Object.entries(actions)].filter(([key]) => !named.has(key));
   const otherCode = new Map(others.map(([key, value]) => [key, reader.read(value)]));
   otherCode.set("initial context", reader.read(machine.config.context));

@@ -93,7 +93,7 @@ export function graphOf(statechart: NestedStatechart, { collapsed = [], only, br
   return { initial: states.find(({ name }) => name === visible(statechart.initial))?.name, states, arrows };
 }
 
-const flatIds = (transitions: readonly NestedTransition[]) => transitions.flatMap((each) => each.flatIds);
+const flatIds = (transitions: readonly NestedTransition[]) => transitions.flatMap((transition) => transition.flatIds);
 
 const orderOf = ({ priority, branch }: NestedTransition) => `${priority ?? ""}${branch}`;
 

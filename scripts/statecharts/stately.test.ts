@@ -19,7 +19,8 @@ test.each(lifecycles)("XState loads the export of $name, which has the same tran
   for (const { id, from, event, guard: trueGuard, to, effects, substate } of flat.transitions) {
     const source = qualifiedName(from, substate?.from);
     const guards = Object.fromEntries(flat.transitions.map(({ guard }) => [guard, () => guard === trueGuard]));
-    const parents = nested.states.find((state) => state.name === source)?.parents.filter((each) => each !== name) ?? [];
+    const parents =
+      nested.states.find((state) => state.name === source)?.parents.filter((parent) => parent !== name) ?? [];
     const value = parents.reduceRight<StateValue>((inner, parent) => ({ [parent]: inner }), source);
     const provided = exported.provide({ guards });
     const [next, actions] = transition(provided, provided.resolveState({ value, context: {} }), { type: event });

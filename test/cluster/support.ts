@@ -145,7 +145,7 @@ export async function until<T extends KubeObject>(
 }
 
 /** Waits until the object is deleted. */
-export async function untilGone<T extends KubeObject>(
+export async function untilDeleted<T extends KubeObject>(
   client: Client,
   resource: ResourceType<T>,
   ref: ObjectRef,

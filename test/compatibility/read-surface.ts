@@ -91,8 +91,8 @@ function routeElements(server: string, document: unknown): Element[] {
         const path = `${server} ${operationId}`;
         return [
           [path, { const: `${method} ${url}` }],
-          ...parameters.flatMap((each) =>
-            schemaElements(`${path} ${each.in}:${each.name}`, each.schema ?? {}, each.required),
+          ...parameters.flatMap((parameter) =>
+            schemaElements(`${path} ${parameter.in}:${parameter.name}`, parameter.schema ?? {}, parameter.required),
           ),
           ...Object.entries({ request: requestBody, ...responses }).flatMap(([name, { content = {} }]) =>
             Object.entries(content).flatMap(([type, { schema = {} }]) =>

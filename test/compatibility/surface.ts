@@ -33,8 +33,8 @@ export function schemaElements(path: string, schema: Schema, required = false): 
   const open = schema.type === undefined && schema["x-kubernetes-preserve-unknown-fields"] === true;
   const children = [
     ...Object.entries({ ...schema.properties, ...schema.definitions }),
-    ...[schema.items, schema.additionalProperties].flatMap((each) =>
-      typeof each === "object" ? [["*", each] as const] : [],
+    ...[schema.items, schema.additionalProperties].flatMap((child) =>
+      typeof child === "object" ? [["*", child] as const] : [],
     ),
     ...(schema.anyOf ?? schema.oneOf ?? []).map((each) => [labelOf(each), each] as const),
   ];

@@ -11,7 +11,7 @@ import {
   readyRuntime,
   release,
 } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, kubectl, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 
@@ -62,9 +62,9 @@ test("a user who may write Leases cannot replace the endpoint of an agent, and K
   await expect(asUser.create(recreated)).rejects.toMatchObject(onlyTheAgent);
 
   await admin.of(pods).delete(second.metadata);
-  await untilGone(admin, leases, second.metadata);
+  await untilDeleted(admin, leases, second.metadata);
   await own[Symbol.asyncDispose]();
-  await untilGone(admin, namespaces, { name: namespace }, 120_000);
+  await untilDeleted(admin, namespaces, { name: namespace }, 120_000);
 }, 240_000);
 
 test("a user who may write ConfigMaps cannot add a key that agents accept", async () => {

@@ -13,7 +13,7 @@ import { finished, installPlatform } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, nodeAddress, testNamespace, until } from "#test/cluster/support.ts";
 import { ownCluster, volumeFor } from "#test/cluster/volumes.ts";
 import { exampleRepository, startGitServer, withRepository } from "#test/integration/support/git-server.ts";
-import { applyExampleActions, patientExample } from "#test/support/actions-example.ts";
+import { applyExampleActions, exampleWithLongTimeouts } from "#test/support/actions-example.ts";
 import { withBucket } from "#test/support/s3/example.ts";
 import { startVersitygw } from "#test/support/s3/versitygw.ts";
 
@@ -152,8 +152,8 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
   }
   const ends: Promise<Run | WorkflowRun>[] = [
     ...named("Run").map((name) => finished(client, ref(name) as Run, 150_000)),
-    ...[...declaredRuns, ...started].map((one) =>
-      until(client, workflowRuns, ref(one).metadata, ({ status }) => status?.completionTime !== undefined, 150_000),
+    ...[...declaredRuns, ...started].map((run) =>
+      until(client, workflowRuns, ref(run).metadata, ({ status }) => status?.completionTime !== undefined, 150_000),
     ),
   ];
   expect(ends.length).toBeGreaterThan(0);
@@ -167,7 +167,7 @@ test.concurrent.each(names)("example %s", { timeout: 180_000 }, async (name) => 
 test("every WorkflowAction of the actions example is applied and has its effect", async () => {
   const client = adminClient();
   await using namespace = await testNamespace("actions");
-  await apply(await patientExample(), namespace.name);
+  await apply(await exampleWithLongTimeouts(), namespace.name);
   const ref = (name: string) => ({ namespace: namespace.name, name });
   await applyExampleActions({
     client,

@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, kubectl, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 
 beforeAll(() => installPlatform());
@@ -66,7 +66,7 @@ test("Runs share a workspace's files on a claim, and a lost workspace leaves non
   const lost = await until(client, persistentWorkspaces, ref, ({ status }) => status?.phase === "Lost");
   expect(lost.status?.boundPodUID).toBe(pod?.metadata.uid);
   await client.of(persistentWorkspaces).delete(ref);
-  await untilGone(client, persistentWorkspaces, ref);
+  await untilDeleted(client, persistentWorkspaces, ref);
   await readyPods(client, namespace.name, "bash", 1);
   await client.of(persistentWorkspaces).create({ metadata: ref, spec: { runtime: "bash" } });
   await succeeds("next", "test ! -e file");

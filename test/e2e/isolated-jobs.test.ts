@@ -7,7 +7,7 @@ import { pods } from "#kube/builtin.ts";
 import { ends, password, setUpIsolatedJobs } from "#test/cluster/isolated-jobs.ts";
 import { installPlatform } from "#test/cluster/platform.ts";
 import { script } from "#test/cluster/setup.ts";
-import { adminClient, image, untilGone } from "#test/cluster/support.ts";
+import { adminClient, image, untilDeleted } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 
 const jobImage = "localhost/kruntimes-cluster/job:1";
@@ -84,7 +84,7 @@ describe.runIf(ownCluster)("an isolated job", () => {
     expect(services[0]?.env).toEqual([
       { name: "PASSWORD", valueFrom: { secretKeyRef: expect.objectContaining({ key: "DB" }) } },
     ]);
-    await untilGone(adminClient(), pods, pod.metadata);
+    await untilDeleted(adminClient(), pods, pod.metadata);
     // The warm Pod reads the stored logs, including the log of the first step, which printed nothing.
     const logs = await krt.run(["logs", "-n", namespace, `workflowrun/${step?.metadata.labels?.[labels.workflowRun]}`]);
     expect(logs, logs.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining("user 65532") });

@@ -33,13 +33,13 @@ beforeAll(async () => {
   await installPlatform();
   namespace = await testNamespace("language");
   await readyRuntime(client, bashRuntime(namespace.name, { capacity: { resources: { runs: 16 } } }));
-  for (const [name, each] of cases) started.set(name, start(client, { namespace: namespace.name, name }, each));
+  for (const [name, testCase] of cases) started.set(name, start(client, { namespace: namespace.name, name }, testCase));
   return () => namespace[Symbol.asyncDispose]();
 });
 
-test.each(cases)("%s ends on real Pods as it does on the embedded cluster", async (name, each) => {
+test.each(cases)("%s ends on real Pods as it does on the embedded cluster", async (name, testCase) => {
   expect(await started.get(name)).toBeUndefined();
   const ref = { namespace: namespace.name, name };
   const ended = await until(client, workflowRuns, ref, ({ status }) => status?.completionTime !== undefined);
-  expect(summaryOf(ended), JSON.stringify(ended.status?.jobs)).toMatchObject(each.expect);
+  expect(summaryOf(ended), JSON.stringify(ended.status?.jobs)).toMatchObject(testCase.expect);
 });

@@ -17,7 +17,8 @@ const restartsOf = (container: string) => (pod: Pod) =>
     ({ name }) => name === container,
   )?.restartCount ?? 0;
 
-const isReady = ({ status }: Pod) => status?.conditions?.some((one) => one.type === "Ready" && one.status === "True");
+const isReady = ({ status }: Pod) =>
+  status?.conditions?.some((condition) => condition.type === "Ready" && condition.status === "True");
 
 test("a crashed agent resumes the running attempt without starting it again", async () => {
   const client = adminClient();

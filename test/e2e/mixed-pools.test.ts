@@ -14,7 +14,7 @@ import {
   readyPods,
   readyRuntime,
 } from "#test/cluster/platform.ts";
-import { adminClient, apply, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 
@@ -59,7 +59,7 @@ test.concurrent("krt map prints every result if it starts before the Pods have t
     work,
     ({ status }) => conditionOf(status?.conditions, "ResultsKept")?.status === "False",
   );
-  for (const { metadata } of withStore) await untilGone(client, pods, metadata);
+  for (const { metadata } of withStore) await untilDeleted(client, pods, metadata);
   await expect(read(work.name)).rejects.toThrow("are in claim results, which is no longer");
 });
 
@@ -79,9 +79,9 @@ test.concurrent("the next Pod removes the files of a Lost workspace from a claim
   }
   const scale = (replicas: number) => client.of(runtimes).patch({ namespace, name: "bash" }, { spec: { replicas } });
   await scale(0);
-  for (const { metadata } of old) await untilGone(client, pods, metadata);
+  for (const { metadata } of old) await untilDeleted(client, pods, metadata);
   await client.of(persistentWorkspaces).delete({ namespace, name: "deleted" });
-  await untilGone(client, persistentWorkspaces, { namespace, name: "deleted" });
+  await untilDeleted(client, persistentWorkspaces, { namespace, name: "deleted" });
 
   await scale(1);
   const [pod] = await readyPods(client, namespace, "bash", 1);

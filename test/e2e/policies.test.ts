@@ -39,7 +39,7 @@ test("a token taken from a Pod gives access only to that Pod's Runs", async () =
     "-p",
     'require("fs").readFileSync("/var/run/secrets/kubernetes.io/serviceaccount/token", "utf8")',
   ]);
-  const thief = clientWithToken(token.trim());
+  const stolenTokenClient = clientWithToken(token.trim());
 
   await Promise.all(["a", "b"].map((name) => admin.of(runs).create(bashRun(namespace.name, name, "sleep 600"))));
   const started = await Promise.all(
@@ -52,13 +52,15 @@ test("a token taken from a Pod gives access only to that Pod's Runs", async () =
   if (ofFirst === undefined || ofSecond === undefined) throw new Error("the Runs were not spread over both Pods");
 
   const end = (run: Run) =>
-    thief.of(runs).update({ ...run, status: { ...run.status, phase: "Succeeded" } } as Run, "status");
+    stolenTokenClient.of(runs).update({ ...run, status: { ...run.status, phase: "Succeeded" } } as Run, "status");
   const rejected = await end(ofSecond).catch((error: unknown) => error);
   expect(isForbidden(rejected), String(rejected)).toBe(true);
   expect(String(rejected)).toContain("an agent may only write the status of Runs that are assigned to its own Pod");
   // The token may end its own Pod's Run, which is its purpose.
   expect((await end(ofFirst)).status?.phase).toBe("Succeeded");
-  await expect(thief.of(runs).create(bashRun(namespace.name, "c", "true"))).rejects.toMatchObject({ code: 403 });
+  await expect(stolenTokenClient.of(runs).create(bashRun(namespace.name, "c", "true"))).rejects.toMatchObject({
+    code: 403,
+  });
 });
 
 test("a namespace editor cannot write a status, but a user with the override verb can", async () => {
@@ -122,7 +124,7 @@ test("only the controller can create the Run for a workflow's next step", async 
     spec: { jobs: { build: { "runs-on": "nobody", steps: [{ name: "a", run: "true" }] } } },
   });
   const mallory = clientAs({ user });
-  const plant = (name: string, controller: boolean) => {
+  const createOwned = (name: string, controller: boolean) => {
     const run = bashRun(n, name, "exit 1", { runtime: "nobody" });
     const reference = { ...controllerReference(workflowRuns, owner), blockOwnerDeletion: false, controller };
     return mallory.of(runs).create({ ...run, metadata: { ...run.metadata, ownerReferences: [reference] } });
@@ -130,9 +132,12 @@ test("only the controller can create the Run for a workflow's next step", async 
   // Permissions take a moment to propagate through the API server.
   let attempts = 0;
   await expect
-    .poll(() => plant(`free-${attempts++}`, false).then(() => "created", String), { timeout: 60_000, interval: 200 })
+    .poll(() => createOwned(`free-${attempts++}`, false).then(() => "created", String), {
+      timeout: 60_000,
+      interval: 200,
+    })
     .toBe("created");
-  const rejected = await plant("planted", true).catch((error: unknown) => error);
+  const rejected = await createOwned("planted", true).catch((error: unknown) => error);
   expect(isForbidden(rejected), String(rejected)).toBe(true);
   expect(String(rejected)).toContain(`${user} may not set a WorkflowRun as the controller`);
 });

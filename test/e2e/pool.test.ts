@@ -18,7 +18,7 @@ import {
   readyPods,
   readyRuntime,
 } from "#test/cluster/platform.ts";
-import { adminClient, apply, image, kubectl, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, image, kubectl, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 
 beforeAll(() => installPlatform());
 
@@ -97,8 +97,8 @@ test.each(Object.entries(misconfigurations))(
       await kubectl(["create", "serviceaccount", "runtime-bash", "-n", namespace.name]);
     }
     await client.of(runtimes).create(bashRuntime(namespace.name, misconfiguration.change));
-    const reported = await until(client, runtimes, ref, (one) =>
-      misconfiguration.message.test(degraded(one)?.message ?? ""),
+    const reported = await until(client, runtimes, ref, (runtime) =>
+      misconfiguration.message.test(degraded(runtime)?.message ?? ""),
     );
     expect(degraded(reported)).toMatchObject({ status: "True", reason: misconfiguration.reason });
     await expect
@@ -178,7 +178,7 @@ test("a new template replaces Pods one at a time without disturbing Runs or thei
   });
   const { status } = await finished(client, run);
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: old?.metadata.name });
-  await untilGone(client, pods, old?.metadata ?? { name: "" });
+  await untilDeleted(client, pods, old?.metadata ?? { name: "" });
   const ref = { name: "bash", namespace: namespace.name };
   const progressing = ({ status: own }: Runtime) =>
     findCondition(own?.conditions as Condition[] | undefined, "Progressing");
@@ -205,7 +205,7 @@ test("a Pod that is deleted with kubectl finishes its Runs first", async () => {
   const { status } = await finished(client, run);
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, assignedPod: pod?.metadata.name });
   // With no work left, the Pod does not wait out its grace period of several minutes.
-  await untilGone(client, pods, pod?.metadata ?? { name: "" }, 20_000);
+  await untilDeleted(client, pods, pod?.metadata ?? { name: "" }, 20_000);
 });
 
 test.each(["background", "foreground"])(
@@ -224,10 +224,10 @@ test.each(["background", "foreground"])(
     await until(client, serviceAccounts, identity, ({ metadata }) => metadata.ownerReferences?.length === 1);
     await releaseHeld(own);
     expect((await finished(client, run)).status).toMatchObject({ phase: "Succeeded", attempt: 1 });
-    await untilGone(client, pods, own, 20_000);
-    await untilGone(client, serviceAccounts, identity);
-    await untilGone(client, roleBindings, identity);
-    await untilGone(client, networkPolicies, identity);
+    await untilDeleted(client, pods, own, 20_000);
+    await untilDeleted(client, serviceAccounts, identity);
+    await untilDeleted(client, roleBindings, identity);
+    await untilDeleted(client, networkPolicies, identity);
   },
 );
 

@@ -14,7 +14,7 @@ import {
   nodeAddress,
   testNamespace,
   until,
-  untilGone,
+  untilDeleted,
 } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
@@ -65,7 +65,7 @@ test.runIf(ownCluster)(
     const { status } = await finished(client, await client.of(runs).create(bashRun(namespace, "look", script)));
     const pod = { namespace, name: status?.assignedPod ?? "" };
     await client.of(pods).delete(pod);
-    await untilGone(client, pods, pod);
+    await untilDeleted(client, pods, pod);
     const log = `/apis/logs.kruntimes.io/v1alpha1/namespaces/${namespace}/runs/look/log`;
     await expect
       .poll(async () => JSON.parse(await kubectl(["get", "--raw", log])).items, { timeout: 60_000, interval: 500 })

@@ -8,7 +8,7 @@ import { openSession } from "#sdk/sessions/open.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { KrtUser } from "#test/cluster/krt.ts";
 import { bashRuntime, installPlatform, platformNamespace, podsOf, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, type TestNamespace, testNamespace, untilGone } from "#test/cluster/support.ts";
+import { adminClient, type TestNamespace, testNamespace, untilDeleted } from "#test/cluster/support.ts";
 import { inSessions, onRuns, readAll, tokenWith } from "#test/cluster/users.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 
@@ -101,7 +101,7 @@ test("an isolated session gets a warm Pod, which is replaced while it runs and d
   await first.close();
   await using second = await openSession({ runtime: "apart", isolation: "Pod" }, context());
   expect((await second.exec("test -e /tmp/left")).exitCode).toBe(1);
-  await untilGone(
+  await untilDeleted(
     client,
     pods,
     { namespace: namespace.name, name: (await first.run.wait()).status?.assignedPod ?? "" },

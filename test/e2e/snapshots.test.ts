@@ -8,7 +8,7 @@ import { sessionClient } from "#sdk/sessions/client.ts";
 import { sessionRun } from "#sdk/sessions/open.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { bashRuntime, clientWithToken, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, apply, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { onRuns, tokenWith } from "#test/cluster/users.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 
@@ -35,7 +35,7 @@ test("a session with pauseOnDrain outlives its Pod, and resumes on another Pod w
   const pod = { name: (await session.run.get()).status?.assignedPod ?? "", namespace };
   await client.of(pods).delete(pod);
   await until(client, runs, { name: session.name, namespace }, ({ status }) => status?.phase === "Paused");
-  await untilGone(client, pods, pod);
+  await untilDeleted(client, pods, pod);
 
   await using resumed = await sessions().resumeSession(session.name);
   expect((await resumed.exec("cat notes")).stdout).toBe("precious");

@@ -43,13 +43,13 @@ const before = { Scheduled: ["Prepared"], Prepared: ["Running"] };
 
 test("an old agent finishes its work even though the current statechart lacks its phase", async () => {
   await using namespace = await testNamespace("union");
-  const chart = describe(lifecycle("run").machine);
+  const statechart = describe(lifecycle("run").machine);
   const name = `union-${randomBytes(3).toString("hex")}`;
   const group = "test.kruntimes.io";
-  const { optionalOldSelf, ...rule } = transitionRule(chart, { initial: "Pending", moves: before, reopens: {} });
-  const writers = uniteWriters(writerTables(chart), { agent: { moves: before, reopens: {} } });
+  const { optionalOldSelf, ...rule } = transitionRule(statechart, { initial: "Pending", moves: before, reopens: {} });
+  const writers = uniteWriters(writerTables(statechart), { agent: { moves: before, reopens: {} } });
   const { variables, expression } = transitionCheck(writers);
-  const phases = [...chart.states.map((state) => state.name), "Prepared"];
+  const phases = [...statechart.states.map((state) => state.name), "Prepared"];
   const admission = "admissionregistration.k8s.io/v1";
   const objects = [
     {

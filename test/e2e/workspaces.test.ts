@@ -7,7 +7,16 @@ import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";
 import { conditionOf, type Pod, pods } from "#kube/builtin.ts";
 import { crash, crashWhileRemoving, held, inPod, releaseHeld, signalAgent } from "#test/cluster/inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyPods, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, apply, attempt, image, kubectl, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import {
+  adminClient,
+  apply,
+  attempt,
+  image,
+  kubectl,
+  testNamespace,
+  until,
+  untilDeleted,
+} from "#test/cluster/support.ts";
 import { fnv1a32 } from "#util/hash.ts";
 import { parseTime } from "#util/time.ts";
 
@@ -28,7 +37,7 @@ function inNamespace(namespace: string) {
     until: (name: string, holds: (one: PersistentWorkspace) => boolean, ms?: number) =>
       until(client, persistentWorkspaces, ref(name), holds, ms),
     bound: (name: string) => until(client, persistentWorkspaces, ref(name), ({ status }) => status?.phase === "Bound"),
-    gone: (name: string) => untilGone(client, persistentWorkspaces, ref(name)),
+    gone: (name: string) => untilDeleted(client, persistentWorkspaces, ref(name)),
     run: (name: string, workspace: string, script: string) =>
       client.of(runs).create(bashRun(namespace, name, script, { workspace: { name: workspace } })),
     /** Runs a script in a workspace, and expects it to succeed. */
@@ -141,7 +150,7 @@ test.concurrent("a workspace in use is deleted after its Runs finish with their 
   await inPod(on, `test ! -e ${directory("ws")}; test "$(cat ${directory("beside")}/file)" = mine`);
   // A new workspace with the same name is a different workspace, and the waiting Run runs there.
   await fixture.create("ws");
-  const late = await until(client, runs, fixture.ref("late"), ({ status: one }) => one?.completionTime !== undefined);
+  const late = await until(client, runs, fixture.ref("late"), ({ status }) => status?.completionTime !== undefined);
   expect(late.status?.phase, late.status?.message).toBe("Succeeded");
 });
 
@@ -161,7 +170,7 @@ async function onEach(fixture: ReturnType<typeof inNamespace>, ready: readonly P
   return ready.map(({ metadata }) => found.get(metadata.name) ?? "");
 }
 
-test.concurrent("while its Pod is unresponsive, a workspace stays bound and its deletion waits until the Pod responds or is gone", async () => {
+test.concurrent("while its Pod is unresponsive, a workspace stays bound and its deletion waits until the Pod responds or is deleted", async () => {
   await using namespace = await testNamespace("unready");
   const fixture = inNamespace(namespace.name);
   const ready = await readyRuntime(client, bashRuntime(namespace.name, { replicas: 2 }));
@@ -294,8 +303,8 @@ test.concurrent("in-memory files survive container restarts, and are reported as
   const on = fixture.pod(pod?.metadata.name ?? "");
   await fixture.create("ws");
   await fixture.does("writer", "ws", "echo data >file");
-  const restarted = (container: string) => (one: Pod) =>
-    [...(one.status?.initContainerStatuses ?? []), ...(one.status?.containerStatuses ?? [])].some(
+  const restarted = (container: string) => (pod: Pod) =>
+    [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])].some(
       ({ name, restartCount, ready }) => name === container && restartCount === 1 && ready === true,
     );
   for (const container of ["runtime", "runtimed"] as const) {

@@ -54,7 +54,7 @@ test("after kill -9 and a restart, finished Runs are unchanged, others continue,
   });
   expect(await lines(file)).toEqual(["1", "2"]);
   const left = await server.client.of(pods).list({ namespace });
-  expect(left.items, "the Pod stays, as on a machine that starts anew").toMatchObject([
+  expect(left.items, "the Pod stays, as on a machine that restarts").toMatchObject([
     { metadata: { uid: before.status?.assignedPodUID }, status: { phase: "Running" } },
   ]);
   await server.client.of(runs).create(bashRun("late", "true"));

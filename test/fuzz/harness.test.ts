@@ -6,7 +6,7 @@ import type { Target } from "./target.ts";
 const module = import.meta.resolve("./fixtures.ts");
 
 function fixture(name: string): Target {
-  const target = targets.find((each) => each.name === name);
+  const target = targets.find((target) => target.name === name);
   if (target === undefined) throw new Error(name);
   return target;
 }

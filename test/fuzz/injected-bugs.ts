@@ -156,7 +156,7 @@ export const injectedBugs: Readonly<Record<string, Target>> = {
     encode: (records) =>
       realRecords.encode(records.flatMap(recordsIn).map((one) => ({ ...one, message: one.message.trimEnd() }))),
   }),
-  "a cursor goes on one record too late": cursors((run, text) => {
+  "a cursor resumes one record too late": cursors((run, text) => {
     const position = decodeCursor(run, text);
     return { ...position, seq: position.seq + 1 };
   }),
@@ -193,7 +193,7 @@ export const injectedBugs: Readonly<Record<string, Target>> = {
     const { documents, problems } = parseManifests(file, text);
     return { documents, problems: problems.map((problem) => ({ ...problem, line: problem.line - 1 })) };
   }),
-  "an error says what JavaScript misses": kubeconfigs((choice) => {
+  "an error exposes a JavaScript message": kubeconfigs((choice) => {
     try {
       return loadClusterAccess(choice);
     } catch {

@@ -7,7 +7,7 @@ export interface Definition<Input> {
   readonly holds: string;
   readonly inputs: fc.Arbitrary<Input>;
   /**
-   * Throws if the property does not hold for the input. Returns the outcome, such as `read` or `refused`, because a target whose
+   * Throws if the property does not hold for the input. Returns the outcome, such as `read` or `rejected`, because a target whose
    * inputs all have the same outcome tests nothing.
    */
   check(input: Input): string | Promise<string>;

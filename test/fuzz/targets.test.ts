@@ -14,6 +14,6 @@ test.each(Object.entries(injectedBugs))("finds the planted bug: %s", async (_, t
 });
 
 test("every target has a planted bug", () => {
-  const planted = new Set(Object.values(injectedBugs).map(({ name }) => name));
-  expect([...planted].sort()).toEqual(targets.map(({ name }) => name).sort());
+  const coveredTargets = new Set(Object.values(injectedBugs).map(({ name }) => name));
+  expect([...coveredTargets].sort()).toEqual(targets.map(({ name }) => name).sort());
 });

@@ -88,7 +88,7 @@ test("Suspend and Resume in one pass: the Suspend is not repeated after the Resu
     await createAction("c-nothing", "Resume");
     const first = new ControllerProcess(plane, writes);
     await plane.elapse(5000);
-    const hasCrashed = first.isOver;
+    const hasCrashed = first.isFinished;
     first.end();
     const second = new ControllerProcess(plane);
     await plane.until(() => results.size === 3);
@@ -115,7 +115,7 @@ test("a Terminate that ends the run is reported as applied, not as too late, whe
     await createAction("end", "Terminate");
     const first = new ControllerProcess(plane, writes);
     await plane.elapse(5000);
-    const hasCrashed = first.isOver;
+    const hasCrashed = first.isFinished;
     first.end();
     const second = new ControllerProcess(plane);
     const [child] = (await plane.client.of(runs).list({ namespace })).items;
@@ -146,7 +146,7 @@ test("a Retry adds exactly one attempt and one Run, whenever the controller dies
     await createAction("again", "Retry");
     const first = new ControllerProcess(plane, writes);
     await plane.elapse(5000);
-    const hasCrashed = first.isOver;
+    const hasCrashed = first.isFinished;
     first.end();
     const second = new ControllerProcess(plane);
     await plane.until(() => results.size === 1);
@@ -180,7 +180,7 @@ test("old completed actions are collected, even if the controller dies while col
     await plane.elapse(9000);
     expect(await left()).toBe(2);
     await plane.elapse(5000);
-    const hasCrashed = first.isOver;
+    const hasCrashed = first.isFinished;
     first.end();
     const second = new ControllerProcess(plane, undefined, 10);
     await plane.until(async () => (await left()) === 0);
@@ -203,7 +203,7 @@ test("children of a suspended run start nothing until a Resume, whenever the con
       await plane.client.of(runs).update({ ...child, status: ended }, "status");
     }
     await plane.elapse(5000);
-    const hasCrashed = first.isOver;
+    const hasCrashed = first.isFinished;
     first.end();
     const second = new ControllerProcess(plane);
     await plane.until(() => results.size === 1);

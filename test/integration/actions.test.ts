@@ -5,7 +5,7 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs, runtimes, workflowActions, workflowRuns } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
-import { applyExampleActions, patientExample } from "#test/support/actions-example.ts";
+import { applyExampleActions, exampleWithLongTimeouts } from "#test/support/actions-example.ts";
 import { bashRuntime, claim, namespace, TestCluster, workflowRun } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
@@ -34,7 +34,7 @@ async function begin(name: string, jobs: Record<string, JobSpec> = { a: sleeping
 
 const phaseOf = async (name: string) => (await cluster.get(workflowRuns, name)).status?.phase;
 
-test("resume with nothing suspended fails at once, and says why", async () => {
+test("resume with nothing suspended fails immediately with a reason", async () => {
   await begin("nothing");
   const ended = await krt("resume", "nothing");
   expect(ended.code).toBe(1);
@@ -173,7 +173,7 @@ test("an action that times out was still accepted, and the message names it", as
 
 test("every action in the actions example succeeds and has its effect on the run", async () => {
   const file = join(cluster.directory, "actions.yaml");
-  const example = await patientExample();
+  const example = await exampleWithLongTimeouts();
   // The Runtime already exists.
   await writeFile(file, example.slice(example.indexOf("---\n")));
   await cluster.apply(file);

@@ -37,7 +37,7 @@ test("an attempt goes through all stages", async () => {
   const points: string[] = [];
   newFixture.watcher = (point, when) => when === "before" && points.push(point);
   newFixture.start();
-  const status = await newFixture.untilOver("run");
+  const status = await newFixture.untilFinished("run");
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, outputs: { key: "value" } });
   expect(status.artifactRefs?.map(({ name }) => name)).toEqual(["result"]);
   // The points at which the next test kills the agent.
@@ -55,7 +55,7 @@ async function pointsOfOneAttempt(): Promise<number> {
     if (when === "before") points++;
   };
   newFixture.start();
-  await newFixture.untilOver("run");
+  await newFixture.untilFinished("run");
   await newFixture.until(async () => (await newFixture.executor.list()).length === 0);
   newFixture.crash();
   newFixture.api.close();
@@ -79,7 +79,7 @@ test("after an agent is killed at any stage, the next agent finishes the attempt
       newFixture.start();
       await newFixture.until(() => killedAt !== "");
       newFixture.start();
-      const status = await newFixture.untilOver("run");
+      const status = await newFixture.untilFinished("run");
       const label = `killed ${where} call ${target} (${killedAt})`;
       expect([label, [...newFixture.executor.starts.values()].filter((count) => count > 1)]).toEqual([label, []]);
       expect([label, status.phase, status.message]).toEqual([label, "Succeeded", undefined]);
@@ -101,12 +101,12 @@ test("an executor that dies with the program fails the attempt with AttemptLost,
   await newFixture.until(() => newFixture.executor.running.length === 2);
   newFixture.executor.crash();
   newFixture.executor.boot();
-  const lost = await newFixture.untilOver("long");
+  const lost = await newFixture.untilFinished("long");
   expect(lost).toMatchObject({ phase: "Pending", attempt: 1 });
   expect(lost.attempts).toMatchObject([{ number: 1, reason: "AttemptLost" }]);
   await newFixture.until(() => newFixture.clock.now() >= Date.parse(lost.nextAttemptTime ?? ""));
   await newFixture.assign("long");
-  expect(await newFixture.untilOver("long")).toMatchObject({ phase: "Succeeded", attempt: 2 });
+  expect(await newFixture.untilFinished("long")).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
 test("the attempt is lost if agent and executor die together, because the program's outcome is unknown", async () => {
@@ -120,7 +120,7 @@ test("the attempt is lost if agent and executor die together, because the progra
   newFixture.clock.advance(1000);
   newFixture.executor.boot();
   newFixture.start();
-  expect(await newFixture.untilOver("run")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  expect(await newFixture.untilFinished("run")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
   expect([...newFixture.executor.starts.values()]).toEqual([1]);
 });
 
@@ -130,7 +130,7 @@ test("artifacts that crashed the agent are not stored again, and the attempt fai
   newFixture.watcher = (point) => stored.push(point);
   newFixture.collections = { begin: async () => false, end: async () => {} };
   newFixture.start();
-  const status = await newFixture.untilOver("run");
+  const status = await newFixture.untilFinished("run");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInvalid", exitCode: 0, outputs: { key: "value" } });
   expect(status.message).toContain("the agent ran out of memory while storing the artifacts; write fewer files");
   expect(stored).not.toContain("store.put");

@@ -42,7 +42,7 @@ test("a workspace whose only Run never started is new to the next Run, despite i
   await note("ws", { lastUsedTime: timestamp(fixture.clock.now()) });
   await fixture.createRun("next", { workspace: { name: "ws" } });
   await fixture.assign("next");
-  expect(await fixture.untilOver("next")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("next")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a workspace whose only Run was claimed but got no directory is new to the next Run", async () => {
@@ -52,11 +52,11 @@ test("a workspace whose only Run was claimed but got no directory is new to the 
   await fixture.createRun("early", { workspace: { name: "ws" }, env });
   await fixture.clock.advance(1000);
   await fixture.assign("early");
-  expect(await fixture.untilOver("early")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
+  expect(await fixture.untilFinished("early")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable" });
   await note("ws", { lastUsedTime: timestamp(fixture.clock.now()) });
   await fixture.createRun("next", { workspace: { name: "ws" } });
   await fixture.assign("next");
-  expect(await fixture.untilOver("next")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("next")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a used workspace with a missing directory is lost, even for an agent that never saw it used", async () => {
@@ -64,13 +64,13 @@ test("a used workspace with a missing directory is lost, even for an agent that 
   await fixture.createWorkspace("ws");
   for (const name of ["a", "b"]) await fixture.createRun(name, { workspace: { name: "ws" } });
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
   await note("ws", { lastUsedTime: timestamp(fixture.clock.now()) });
   fixture.crash();
   await fixture.files.remove("/workspace/persistent/ws");
   fixture.start();
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("an agent lists and watches the Runs and the workspaces of its own Pod, and no others", async () => {
@@ -90,7 +90,7 @@ test("an agent lists and watches the Runs and the workspaces of its own Pod, and
   await fixture.createWorkspace("ws");
   await fixture.createRun("a", { workspace: { name: "ws" } });
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
   expect([...calls].sort()).toEqual([
     `persistentworkspaces status.boundPod=${pod.name}`,
     expect.stringMatching(new RegExp(`^runs status\\.assignedPod=${pod.name},status\\.phase!=`)),
@@ -108,11 +108,11 @@ test("a Run assigned to a workspace that is being deleted is handed back without
   const deletedAt = fixture.clock.now();
   await fixture.until(() => fixture.clock.now() > deletedAt + 1000);
   await fixture.assign("b");
-  const status = await fixture.untilOver("b");
+  const status = await fixture.untilFinished("b");
   expect(status).toMatchObject({ phase: "Pending", reason: "HandedBack" });
   expect(status.message).toContain("workspace ws is being deleted and is not accepting new Runs");
   expect(status.attempt ?? 0).toBe(0);
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a Run's leftovers are removed before its next attempt starts on the same Pod", async () => {
@@ -130,10 +130,10 @@ test("a Run's leftovers are removed before its next attempt starts on the same P
   );
   await fixture.createRun("a", { retryPolicy: { maxAttempts: 2, backoff: "10ms" } });
   await fixture.assign("a");
-  const first = await fixture.untilOver("a");
+  const first = await fixture.untilFinished("a");
   await fixture.until(() => fixture.clock.now() >= Date.parse(first.nextAttemptTime ?? ""));
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 2, outputs: { kept: "yes" } });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 2, outputs: { kept: "yes" } });
 });
 
 test("a starting agent removes leftovers of finished Runs, but not files of another Pod's Run on the same volume", async () => {
@@ -151,7 +151,7 @@ test("a starting agent removes leftovers of finished Runs, but not files of anot
   await fixture.until(async () => (await fixture.files.stat(`/workspace/runs/${ownRun.metadata.uid}`)) === undefined);
   await fixture.createRun("next");
   await fixture.assign("next");
-  expect(await fixture.untilOver("next")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("next")).toMatchObject({ phase: "Succeeded" });
   expect(await fixture.files.stat(`/workspace/runs/${other.metadata.uid}`)).toBeDefined();
   expect(await fixture.files.stat(`/workspace/.kruntimes/runs/${other.metadata.uid}/1`)).toBeDefined();
   // If an earlier attempt in this Pod had left these files, nothing else would remove them.
@@ -172,7 +172,7 @@ test("files that cannot be removed at startup do not block the agent, and are re
   fixture.start();
   await fixture.createRun("next");
   await fixture.assign("next");
-  expect(await fixture.untilOver("next")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("next")).toMatchObject({ phase: "Succeeded" });
   isUnhealthy = false;
   await fixture.until(async () => (await fixture.files.stat(`/workspace/runs/${old.metadata.uid}`)) === undefined);
 });
@@ -203,7 +203,7 @@ test("the next agent finds a claim that is stored after its agent died, however 
     await remove(path);
   };
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
 test("a workspace's directory is removed only while that same workspace is still being deleted", async () => {
@@ -211,7 +211,7 @@ test("a workspace's directory is removed only while that same workspace is still
   await fixture.createWorkspace("ws");
   await fixture.createRun("a", { workspace: { name: "ws" } });
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   // The deletion is forcibly withdrawn, and a new workspace with the same name appears on a Pod with the same volume.
   let held = false;
   fixture.api.faults.onWatchEvent = ({ resource, fieldSelector }, { type }) => {
@@ -235,7 +235,7 @@ test("an agent's only write to a workspace removes its finalizer", async () => {
   await fixture.createWorkspace("ws");
   await fixture.createRun("a", { workspace: { name: "ws" } });
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   await fixture.client.of(persistentWorkspaces).delete({ name: "ws", namespace });
   const calls: string[] = [];
   fixture.api.faults.onRequest = ({ verb, resource, subresource, body }) => {
@@ -263,11 +263,11 @@ test.each(["Released", "Lost"] as const)(
     await note("ws", { phase });
     await fixture.until(() => fixture.clock.monotonic() > 5000);
     await fixture.assign("late");
-    const late = await fixture.untilOver("late");
+    const late = await fixture.untilFinished("late");
     expect(late).toMatchObject({ phase: "Pending", reason: "HandedBack" });
     expect(late.attempt ?? 0).toBe(0);
     expect(late.message).toContain(`workspace ws is ${phase}`);
-    expect(await fixture.untilOver("at-work")).toMatchObject({ phase: "Succeeded" });
+    expect(await fixture.untilFinished("at-work")).toMatchObject({ phase: "Succeeded" });
   },
 );
 
@@ -289,7 +289,7 @@ test("a result that the API server rejects ends the Run with the server's messag
   }));
   await fixture.createRun("a");
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "OutputsInvalid" });
   expect(status.message).toContain("status.outputs: Invalid value");
 });
@@ -309,7 +309,7 @@ test("rejected outputs of a failed program do not change the failure reason", as
   }));
   await fixture.createRun("a");
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 3 });
   expect(status.message).toMatch(/^exit code 3; its outputs were not recorded: .*status.outputs: Invalid value$/);
 });
@@ -331,7 +331,7 @@ test("an agent that restarts while reading a failed program's outputs still repo
   await fixture.assign("a");
   await fixture.until(() => isDead);
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({
+  expect(await fixture.untilFinished("a")).toMatchObject({
     phase: "Failed",
     exitCode: 3,
     attempt: 1,
@@ -354,14 +354,14 @@ test("an agent without write permission waits until it has it", async () => {
   };
   await fixture.createRun("a");
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a finished Run leaves its agent's watch", async () => {
   start();
   await fixture.createRun("a");
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   await fixture.until(async () => (await fixture.executor.list()).length === 0);
   let notifiedAt = 0;
   fixture.api.faults.onWatchEvent = ({ resource, fieldSelector }) => {
@@ -371,7 +371,7 @@ test("a finished Run leaves its agent's watch", async () => {
   await fixture.client.of(runs).patch({ name: "a", namespace }, { metadata: { labels: { seen: "yes" } } });
   await fixture.createRun("b");
   await fixture.assign("b");
-  await fixture.untilOver("b");
+  await fixture.untilFinished("b");
   expect(notifiedAt).toBe(3); // assigned, claimed, ended
 });
 
@@ -384,7 +384,7 @@ test("a program that finished in time while the agent was down does not time out
   fixture.crash();
   await fixture.clock.elapse(30_000);
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a program that overran while the agent was down is a Timeout, even if it has since exited", async () => {
@@ -397,7 +397,7 @@ test("a program that overran while the agent was down is a Timeout, even if it h
     fixture.crash();
     await fixture.clock.elapse(30_000);
     fixture.start();
-    expect(await fixture.untilOver("a")).toMatchObject({ phase: "Timeout", reason: "Timeout" });
+    expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Timeout", reason: "Timeout" });
     expect(fixture.executor.running).toEqual([]);
     fixture.crash();
     fixture.api.close();
@@ -412,7 +412,7 @@ test("a request to forget an attempt is retried if the executor does not respond
     lost++ < 3 ? Promise.reject(new ExecutorUnavailableError("no answer")) : forget(id);
   await fixture.createRun("a");
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   await fixture.until(async () => (await fixture.executor.list()).length === 0);
   expect(lost).toBe(4);
 });
@@ -473,7 +473,7 @@ test("stopping the executor during a kubelet eviction loses no attempt, because 
 });
 
 test.each([
-  ["and comes back: the attempt is lost as soon as it answers", true, 1000],
+  ["and comes back: the attempt is lost as soon as it responds", true, 1000],
   ["and does not come back: the attempt is lost all the same", false, 11_000],
 ])("an executor is stopped in a Pod that remains, %s", async (_, recovers, withinMs) => {
   start();
@@ -488,7 +488,7 @@ test.each([
     const { health } = fixture.executor;
     fixture.executor.health = async (signal) => ({ ...(await health.call(fixture.executor, signal)), bootId: "next" });
   }
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
   expect(fixture.clock.now() - stoppedAt).toBeLessThan(withinMs);
 });
 
@@ -548,11 +548,11 @@ test("an agent writes twice for a Run, and reads only its Pod, once for Runs tha
   fixture.watcher = (point, when) => when === "before" && point.startsWith("api.") && calls.push(point);
   await fixture.createRun("a");
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   expect(calls.splice(0)).toEqual(["api.request GET", "api.request PUT", "api.request PUT"]);
   await fixture.createRun("b");
   await fixture.assign("b");
-  await fixture.untilOver("b");
+  await fixture.untilFinished("b");
   expect(calls).toEqual(["api.request PUT", "api.request PUT"]);
 });
 
@@ -592,7 +592,7 @@ test("the program of a Run that was deleted while the agent was down holds its s
     return point === "executor.cancel" ? sleep(fixture.clock, 3000) : undefined;
   };
   fixture.start();
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Succeeded" });
   expect(beside).toEqual([0]);
 });
 

@@ -22,7 +22,7 @@ test("a program that cannot be followed fails its Run, and the log names that Ru
   fixture.hold = (point) => (point === "executor.watch" ? Promise.reject(new Error("unheard of")) : undefined);
   fixture.start();
   const { metadata } = await assigned("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
   expect(errors()[0]).toMatchObject({ run: "default/a", runUid: metadata.uid, attempt: 1 });
 });
 
@@ -54,7 +54,7 @@ test("a Run that is cancelled before its program starts reports why, without men
     .of(runs)
     .patch(metadata, { spec: { termination: { mode: "Immediate", message: "not needed" } } });
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({
+  expect(await fixture.untilFinished("a")).toMatchObject({
     phase: "Cancelled",
     message: expect.stringMatching(/not needed$/),
   });
@@ -77,7 +77,7 @@ test("values from a Run with `shared` reach only later Runs with `shared`, whose
   const shared = { ...plain, mode: { task: { shared: { ownEnv: ["B"], strict: true } } } };
   for (const [name, spec] of Object.entries({ first: shared, plain, second: shared, last: shared })) {
     await assigned(name, spec);
-    await fixture.untilOver(name);
+    await fixture.untilFinished(name);
   }
   expect(started).toMatchObject([
     { env: { CI: "true" } },
@@ -111,7 +111,7 @@ test("a claim that conflicts with a change to its Run is retried before the prog
   await assigned("a");
   fixture.hasStore = false;
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(calls).toEqual(["api.request PUT", "api.request PUT", "executor.execute", "api.request PUT"]);
 });
 
@@ -151,7 +151,7 @@ test("a Run that is cancelled while its directories are created gets no script a
   await fixture.client.of(runs).patch(metadata, { spec: { termination: { mode: "Immediate" } } });
   await fixture.until(() => calls.includes("executor.cancel"));
   created.resolve();
-  expect((await fixture.untilOver("a")).phase).toBe("Cancelled");
+  expect((await fixture.untilFinished("a")).phase).toBe("Cancelled");
   expect(calls.filter((point) => ["files.writeFile", "executor.execute"].includes(point))).toEqual([]);
 });
 

@@ -77,7 +77,7 @@ test("a token is renewed despite errors and an agent restart, always masked, and
   fixture.crash();
   startAgent();
   await untilToken("jwt-token-4");
-  expect((await fixture.untilOver("long")).phase).toBe("Succeeded");
+  expect((await fixture.untilFinished("long")).phase).toBe("Succeeded");
   expect(printed()).toEqual(["*** *** *** *** *** plain"]);
   await untilToken(undefined);
   const later = fixture.clock.now() + 6 * minute;
@@ -87,10 +87,10 @@ test("a token is renewed despite errors and an agent restart, always masked, and
 
 test("later steps also mask a step's token", async () => {
   await submit("one", { durationMs: 10, output: [{ data: "::add-mask::other\njwt-token-1\n" }] }, step);
-  await fixture.untilOver("one");
+  await fixture.untilFinished("one");
   expect(printed().at(-1)).toBe("***");
   await submit("two", { durationMs: 10, output: [{ data: "jwt-token-1 jwt-token-2\n" }] }, step);
-  await fixture.untilOver("two");
+  await fixture.untilFinished("two");
   expect(printed().at(-1)).toBe("*** ***");
 });
 
@@ -107,7 +107,7 @@ test("the archive of a workspace has no token, even if the step is running and h
 
 test("an output cannot contain the token", async () => {
   await submit("leak", { durationMs: 10, writesFiles: [{ path: "$KRUNTIME_OUTPUTS", content: "a=jwt-token-1\n" }] });
-  const status = await fixture.untilOver("leak");
+  const status = await fixture.untilFinished("leak");
   expect(status.phase).toBe("Failed");
   expect(JSON.stringify(status)).not.toContain("jwt-token-1");
 });
@@ -118,7 +118,7 @@ test.each<[Partial<RunSpec>, unknown]>([
   [{ env: [{ name: "KUBECONFIG", value: "mine" }] }, "mine"],
 ])("KUBECONFIG of a Run with %j", async (spec, value) => {
   await submit("run", { durationMs: 10 }, spec);
-  expect((await fixture.untilOver("run")).phase).toBe("Succeeded");
+  expect((await fixture.untilFinished("run")).phase).toBe("Succeeded");
   expect(started?.env?.KUBECONFIG).toEqual(value);
 });
 
@@ -128,7 +128,7 @@ test.each([
 ])("a program does not start without its token: %j", async (identity, message) => {
   errors = [new StatusError(failure(403, "Forbidden", "forbidden"))];
   await submit("denied", { durationMs: 10 }, { identity });
-  expect(await fixture.untilOver("denied")).toMatchObject({
+  expect(await fixture.untilFinished("denied")).toMatchObject({
     reason: "SecretNotAvailable",
     message: expect.stringContaining(message),
   });

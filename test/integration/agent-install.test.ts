@@ -23,21 +23,21 @@ test("the timeout of a Run starts after the installation", async () => {
   const { fixture, installers } = await twoRuns();
   fixture.programs.set("a", () => ({ durationMs: 9000 }));
   fixture.programs.set("b", () => ({ durationMs: 11_000 }));
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Timeout" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Timeout" });
   expect(installers).toHaveLength(1);
 });
 
 test("on a warm Pod, the agent starts only the program", async () => {
   const { fixture, spec } = await twoRuns();
-  for (const name of ["a", "b"]) await fixture.untilOver(name);
+  for (const name of ["a", "b"]) await fixture.untilFinished(name);
   let executions = 0;
   fixture.watcher = (point, when) => {
     if (point === "executor.execute" && when === "before") executions++;
   };
   await fixture.createRun("c", spec);
   await fixture.assign("c");
-  expect(await fixture.untilOver("c")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("c")).toMatchObject({ phase: "Succeeded" });
   expect(executions).toBe(1);
 });
 
@@ -46,8 +46,8 @@ test("if the installing Run is cancelled, a waiting Run starts over, even though
   await fixture.client
     .of(runs)
     .patch((await fixture.run("a")).metadata, { spec: { termination: { mode: "Immediate" } } });
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Cancelled" });
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Cancelled" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Succeeded" });
   expect(installers).toHaveLength(2);
 });
 
@@ -58,19 +58,19 @@ test("a restarted agent stops the previous installer before it starts over", asy
   await fixture.until(() => installers.length === 2);
   expect((await fixture.executor.list()).filter(({ operation }) => operation?.startsWith("install"))).toHaveLength(1);
   for (const name of ["a", "b"])
-    expect(await fixture.untilOver(name)).toMatchObject({ phase: "Succeeded", attempt: 1 });
+    expect(await fixture.untilFinished(name)).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
 test("a timeout of the installation also ends the Runs that waited for it, but not a later Run", async () => {
   const install = { language: "python", timeout: "30s" } as const;
   const { fixture, spec, installers } = await twoRuns({ install });
   const failure = { reason: "InstallFailed", message: expect.stringMatching(/longer than 30s.*install\.timeout/) };
-  for (const name of ["a", "b"]) expect(await fixture.untilOver(name)).toMatchObject(failure);
+  for (const name of ["a", "b"]) expect(await fixture.untilFinished(name)).toMatchObject(failure);
   expect(installers).toHaveLength(1);
   await simulateInstall(fixture, 1000);
   await fixture.createRun("c", { ...spec, install });
   await fixture.assign("c");
-  expect(await fixture.untilOver("c")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("c")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a restart of the executor during the last command loses the attempt, and is not blamed on the packages", async () => {
@@ -87,5 +87,5 @@ test("a restart of the executor during the last command loses the attempt, and i
   await fixture.assign("a");
   await fixture.until(async () => isFinishing && (await fixture.executor.list()).length > 0);
   fixture.executor.boot();
-  expect(await fixture.untilOver("a")).toMatchObject({ reason: "AttemptLost" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ reason: "AttemptLost" });
 });

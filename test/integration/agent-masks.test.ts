@@ -21,7 +21,7 @@ async function logOf(name: string, ...printed: string[]): Promise<string[]> {
   });
   fixture.start();
   await fixture.assign(name);
-  await fixture.untilOver(name);
+  await fixture.untilFinished(name);
   fixture.crash();
   return fixture.sink.records.filter(({ run, last }) => run === metadata.uid && !last).map(({ message }) => message);
 }
@@ -52,7 +52,7 @@ test("a status message that quotes the outputs file hides what the log hides", a
   });
   fixture.start();
   await fixture.assign("step");
-  expect((await fixture.untilOver("step")).message).toContain('"*** ***" is neither KEY=VALUE');
+  expect((await fixture.untilFinished("step")).message).toContain('"*** ***" is neither KEY=VALUE');
   fixture.crash();
 });
 

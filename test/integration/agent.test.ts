@@ -24,7 +24,7 @@ test("the agent writes a Run twice, for the claim and the result", async () => {
   await fixture.createRun("a");
   await fixture.assign("a");
   api.counters.reset();
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1, exitCode: 0 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1, exitCode: 0 });
   expect(api.counters.writes("runs.kruntimes.io")).toBe(2);
 });
 
@@ -37,7 +37,7 @@ test("a failed program reports its exit code and the end of its stderr", async (
   }));
   await fixture.createRun("a");
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ExitNonZero", exitCode: 3 });
   expect(status.message).toContain("no such file");
 });
@@ -48,7 +48,7 @@ test("a program that runs longer than its timeout is killed, and the Run ends as
   fixture.programs.set("a", () => ({ durationMs: 60_000, writesFiles, onSigterm: { afterMs: 500, exitCode: 0 } }));
   await fixture.createRun("a", { timeout: "1s" });
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Timeout", reason: "Timeout", outputs: { made: "1" } });
   expect(Date.parse(status.completionTime ?? "") - Date.parse(status.startTime ?? "")).toBeGreaterThanOrEqual(1500);
   expect(fixture.executor.running).toEqual([]);
@@ -60,11 +60,11 @@ test("outputs written before a failure or cancellation are reported, for the las
   fixture.programs.set("a", (attempt) => ({ durationMs: 5, exitCode: 1, writesFiles: writing(attempt) }));
   await fixture.createRun("a", { retryPolicy: { maxAttempts: 2, backoff: "0s" } });
   await fixture.assign("a");
-  const first = await fixture.untilOver("a");
+  const first = await fixture.untilFinished("a");
   expect(first).toMatchObject({ phase: "Pending", attempt: 1 });
   expect(first).not.toHaveProperty("outputs");
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", attempt: 2, outputs: { "made-2": "1" } });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Failed", attempt: 2, outputs: { "made-2": "1" } });
   expect((await fixture.status("a")).outputs).toEqual({ "made-2": "1" });
 
   fixture.programs.set("b", (attempt) => ({ durationMs: 60_000, writesFiles: writing(attempt) }));
@@ -74,7 +74,7 @@ test("outputs written before a failure or cancellation are reported, for the las
   await fixture.client
     .of(runs)
     .patch({ name: "b", namespace: "default" }, { spec: { termination: { mode: "Immediate" } } });
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Cancelled", outputs: { "made-1": "1" } });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Cancelled", outputs: { "made-1": "1" } });
 });
 
 test("a retry after a timeout gets a fresh timeout", async () => {
@@ -82,11 +82,11 @@ test("a retry after a timeout gets a fresh timeout", async () => {
   fixture.programs.set("a", (attempt) => ({ durationMs: attempt === 1 ? 60_000 : 500 }));
   await fixture.createRun("a", { timeout: "1s", retryPolicy: { maxAttempts: 2 } });
   await fixture.assign("a");
-  const first = await fixture.untilOver("a");
+  const first = await fixture.untilFinished("a");
   expect(first).toMatchObject({ phase: "Pending", attempts: [{ number: 1, reason: "Timeout" }] });
   await fixture.until(() => fixture.clock.now() >= Date.parse(first.nextAttemptTime ?? ""));
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 2 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 2 });
 });
 
 test.each<[string, SimulatedProgram["onSigterm"], string]>([
@@ -94,7 +94,7 @@ test.each<[string, SimulatedProgram["onSigterm"], string]>([
   ["handles SIGTERM", { afterMs: 500, exitCode: 3 }, "the program exited with code 3 after SIGTERM"],
   ["ignores SIGTERM", "ignores", "the program did not exit after SIGTERM and was killed with SIGKILL"],
 ])(
-  "cancelling a running Run ends its program first, and the message says how: one that %s",
+  "cancelling a running Run ends its program first, and the message reports how: one that %s",
   async (_, onSigterm, how) => {
     start();
     fixture.programs.set("a", () => ({ durationMs: 60_000, ...(onSigterm && { onSigterm }) }));
@@ -103,7 +103,7 @@ test.each<[string, SimulatedProgram["onSigterm"], string]>([
     await fixture.until(() => fixture.executor.running.length === 1);
     const termination = { mode: "Immediate", message: "not needed" };
     await fixture.client.of(runs).patch({ name: "a", namespace }, { spec: { termination } });
-    expect(await fixture.untilOver("a")).toMatchObject({ phase: "Cancelled", message: `not needed; ${how}` });
+    expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Cancelled", message: `not needed; ${how}` });
     expect(fixture.executor.running).toEqual([]);
   },
 );
@@ -125,7 +125,7 @@ test("cancelling at any point of an attempt ends it once and leaves nothing runn
       void fixture.client.of(runs).patch({ name: "a", namespace }, patch);
     };
     await fixture.assign("a");
-    const { phase, artifactRefs } = await fixture.untilOver("a");
+    const { phase, artifactRefs } = await fixture.untilFinished("a");
     expect(["Cancelled", "Succeeded"]).toContain(phase);
     // A partial artifact is never reported as complete.
     if (phase === "Succeeded") expect(artifactRefs).toHaveLength(1);
@@ -168,7 +168,7 @@ test("a Run that exceeds the Pod's capacity is handed back without an attempt", 
   await fixture.until(() => fixture.executor.running.length === 1);
   await fixture.createRun("b", { resources: { requests: { runs: 2 } } });
   await fixture.assign("b");
-  const status = await fixture.untilOver("b");
+  const status = await fixture.untilFinished("b");
   expect(status).toMatchObject({ phase: "Pending", reason: "HandedBack" });
   expect(status.attempt ?? 0).toBe(0);
   expect(status.message).toContain("runs: 2 requested, 3 of 4 in use");
@@ -182,10 +182,10 @@ test("a Run that was handed back can be assigned to the same Pod again", async (
   await fixture.until(() => fixture.executor.running.length === 1);
   await fixture.createRun("b", { resources: { requests: { runs: 1 } } });
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Pending" });
-  await fixture.untilOver("a");
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Pending" });
+  await fixture.untilFinished("a");
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded", attempt: 1, assignmentEpoch: 2 });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Succeeded", attempt: 1, assignmentEpoch: 2 });
 });
 
 test("a draining agent hands back unclaimed Runs and waits for claimed Runs", async () => {
@@ -200,9 +200,9 @@ test("a draining agent hands back unclaimed Runs and waits for claimed Runs", as
   });
   await fixture.createRun("b");
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Pending", reason: "HandedBack" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Pending", reason: "HandedBack" });
   expect(drained).toBe(false);
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
   await fixture.until(() => drained);
 });
 
@@ -241,7 +241,7 @@ test.each(Object.entries(endings))(
     }));
     await fixture.createRun("a", { retryPolicy: { maxAttempts: 5 } });
     await fixture.assign("a");
-    const status = await fixture.untilOver("a");
+    const status = await fixture.untilFinished("a");
     expect(status).toMatchObject({ phase: "Failed", reason });
     expect(status.message).toContain(expectedMessage);
   },
@@ -262,7 +262,7 @@ test("an unavailable store is retried until the timeout, then reported as Artifa
   }));
   await fixture.createRun("a", { timeout: "30s" });
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
   expect(requested).toBeGreaterThan(3);
 });
 
@@ -277,7 +277,7 @@ test("storing artifacts is abandoned soon after the time limit, before the agent
   }));
   await fixture.createRun("a", { timeout: "10s" });
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable", outputs: { made: "1" } });
   expect(status.message).toMatch(/was still unfinished 50s after the Run's timeout; increase spec.timeout/);
   // The controller reclaims a Run 60 s after its time limit.
@@ -287,7 +287,7 @@ test("storing artifacts is abandoned soon after the time limit, before the agent
   fixture.programs.set("b", () => ({ durationMs: 9000, writesFiles }));
   await fixture.createRun("b");
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a workspace that is deleted is removed from the Pod only when no Run refers to it any more", async () => {
@@ -299,7 +299,7 @@ test("a workspace that is deleted is removed from the Pod only when no Run refer
   await fixture.until(() => fixture.executor.running.length === 1);
   await fixture.client.of(persistentWorkspaces).delete({ name: "ws", namespace });
   await fixture.until(async () => (await fixture.files.stat("/workspace/persistent/ws/kept")) !== undefined);
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
   await fixture.until(async () => (await fixture.files.stat("/workspace/persistent/ws")) === undefined);
   await fixture.until(() =>
     fixture.client
@@ -317,10 +317,10 @@ test("a Run in a used workspace whose directory is missing fails with WorkspaceL
   await fixture.createWorkspace("ws");
   for (const name of ["a", "b"]) await fixture.createRun(name, { workspace: { name: "ws" } });
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded" });
   await fixture.files.remove("/workspace/persistent/ws");
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("a starting agent ends the execution of a deleted Run and removes its files", async () => {
@@ -354,7 +354,7 @@ test("a lost response to the claim is resolved by a live read, and the attempt s
       { status: { phase: "Scheduled", assignedPod: "runtime-bash-1", assignedPodUID: "pod-uid", assignmentEpoch: 1 } },
       { subresource: "status" },
     );
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(lost).toBe(true);
   expect(fixture.executor.starts.get(`${run.metadata.uid}#1`)).toBe(1);
 });
@@ -367,7 +367,7 @@ test("a program's output is logged in order under its Run and attempt, followed 
   }));
   const run = await fixture.createRun("a");
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   expect(
     fixture.sink.records.map(({ run: uid, attempt, seq, stream, message }) => [uid, attempt, seq, stream, message]),
   ).toEqual([
@@ -382,7 +382,7 @@ test("a Run without a workspace leaves nothing in the Pod", async () => {
   start();
   const run = await fixture.createRun("a");
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   await fixture.until(async () => (await fixture.executor.list()).length === 0);
   await fixture.until(async () => (await fixture.files.stat(`/workspace/runs/${run.metadata.uid}`)) === undefined);
   await fixture.until(
@@ -405,7 +405,7 @@ test("an agent that restarts while the program runs continues masking", async ()
   await fixture.until(() => fixture.executor.running.length === 1);
   fixture.crash();
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(messages()).toContain("it is ***");
 });
 
@@ -419,7 +419,7 @@ test("a restarted agent that cannot find the Secret reports that it no longer ma
   fixture.crash();
   fixture.references.put("Secret", "db");
   fixture.start();
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(messages()).toContain(
     "a Secret that this Run uses is no longer available; if the program prints its value, the value will not be masked",
   );
@@ -429,14 +429,14 @@ test("a Run that refers to something its Pod lacks gets an error at its first as
   start();
   await fixture.createRun("a", { env: fromDb });
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Failed", reason: "SecretNotAvailable", attempt: 1 });
 });
 test("a Run in a workspace is advised that a new workspace gets a Pod with the added reference", async () => {
   start();
   await fixture.createWorkspace("ws");
   await fixture.createRun("a", { env: fromDb, workspace: { name: "ws" } });
   await fixture.assign("a");
-  expect((await fixture.untilOver("a")).message).toContain(
+  expect((await fixture.untilFinished("a")).message).toContain(
     "add it to spec.secrets of the Runtime, then use a new workspace, because the Pod of workspace ws does not receive the change",
   );
 });

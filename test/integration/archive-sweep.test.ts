@@ -22,14 +22,14 @@ function sweep(
 ): Promise<number> {
   const fixture = new AgentFixture();
   let hasScanned = false;
-  function request<T>(each: ApiRequest): Promise<T> {
-    if (isArchived && each.path === referenceReviewsPath(namespace)) {
+  function request<T>(apiRequest: ApiRequest): Promise<T> {
+    if (isArchived && apiRequest.path === referenceReviewsPath(namespace)) {
       const referencedEntries = async (_: string, entries: readonly string[]) =>
         entries.filter((entry) => isArchived(entry, hasScanned));
-      return reviewReferences({ referencedEntries, visitExpiring }, namespace, each.body) as Promise<T>;
+      return reviewReferences({ referencedEntries, visitExpiring }, namespace, apiRequest.body) as Promise<T>;
     }
     hasScanned = true;
-    return fixture.client.transport.request(each);
+    return fixture.client.transport.request(apiRequest);
   }
   const store = {
     ...fixture.store,

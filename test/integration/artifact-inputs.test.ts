@@ -112,13 +112,13 @@ const rejectedCases: Record<string, { inputs: () => Promise<Run["spec"]["artifac
 
 test.each(Object.entries(rejectedCases))(
   "%s permanently fails the Run before its program starts",
-  async (what, one) => {
+  async (what, testCase) => {
     const name = `no-${what.replaceAll(" ", "-")}`.slice(0, 60);
-    const artifactInputs = (await one.inputs()) ?? [];
+    const artifactInputs = (await testCase.inputs()) ?? [];
     const status = await outcome(name, "true", { artifactInputs, retryPolicy: { maxAttempts: 3 } });
     expect(status).toMatchObject({ phase: "Failed", reason: "ArtifactInputFailed", attempt: 1 });
     expect(status).not.toHaveProperty("exitCode");
-    expect(status?.message).toMatch(one.expectedMessage);
+    expect(status?.message).toMatch(testCase.expectedMessage);
   },
 );
 

@@ -95,7 +95,7 @@ test("unreferenced data is removed, and data that may still be read is kept", as
   await fixture.client.of(workflowRuns).delete({ namespace, name: owningRun.metadata.name });
   await fixture.client.of(runs).delete({ namespace, name: liveRun.metadata.name });
   await fixture.assign(consumer.metadata.name);
-  await fixture.untilOver(consumer.metadata.name);
+  await fixture.untilFinished(consumer.metadata.name);
   await nextSweep();
   await fixture.until(async () => (await left()).length === 0, 2 * hour);
 });

@@ -121,7 +121,7 @@ test("processes survive other commands and the cleanup after other Runs, until t
   await expect.poll(() => survivors("deleted")).toEqual([]);
 });
 
-test("a session that opens right after another was closed starts when the other's processes are gone", async () => {
+test("a session that opens right after another was closed starts when the other's processes have exited", async () => {
   const first = await sessionWithDaemons("first");
   const lock = `${directory}/lock`;
   // Like a server that holds its port until SIGKILL.

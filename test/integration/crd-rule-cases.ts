@@ -235,7 +235,7 @@ const runtimeCases: Record<string, RuleCase> = {
     by("spec.saveWorkspaces", /requires an artifact store/),
   ),
   "one Secret twice": runtime({ secrets: ["a", "a"] }, by("spec.secrets[1]", /Duplicate value/)),
-  "a name that Pods have no room for": runtime({}, by("metadata.name", /Too long/), "a".repeat(41)),
+  "a name that is too long for Pods": runtime({}, by("metadata.name", /Too long/), "a".repeat(41)),
 };
 
 const step = (fields: object, name = "a") => ({ name, ...fields });
@@ -297,13 +297,13 @@ const workflowRun = (spec: object, rejected?: RuleCase["rejected"], old?: object
 
 const workflowRunCases: Record<string, RuleCase> = {
   "a reference": workflowRun({ workflowRef: { name: "w" }, inputs: { a: 1, b: { c: [true] } } }),
-  "jobs of its own": workflowRun(inline),
+  "inline jobs": workflowRun(inline),
   "a reference and jobs": workflowRun(
     { ...inline, workflowRef: { name: "w" } },
     by("spec", /exactly one of workflowRef and jobs/),
   ),
   "nothing to run": workflowRun({}, by("spec", /exactly one of workflowRef and jobs/)),
-  "inputs for jobs of its own": workflowRun(
+  "inputs for inline jobs": workflowRun(
     { ...inline, inputs: { a: 1 } },
     by("spec.inputs", /inputs requires workflowRef/),
   ),

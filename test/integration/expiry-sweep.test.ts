@@ -88,8 +88,10 @@ async function archived(name: string, options: RunOptions): Promise<void> {
 
 function sweep(review = (body: unknown) => reviewReferences(archive, namespace, body)): Promise<number> {
   const { transport } = fixture.client;
-  const request = <T>(each: ApiRequest) =>
-    each.path === referenceReviewsPath(namespace) ? (review(each.body) as Promise<T>) : transport.request<T>(each);
+  const request = <T>(apiRequest: ApiRequest) =>
+    apiRequest.path === referenceReviewsPath(namespace)
+      ? (review(apiRequest.body) as Promise<T>)
+      : transport.request<T>(apiRequest);
   const client = createClient({ ...transport, request });
   const { clock, store } = fixture;
   return sweepExpiredArtifacts({ client, clock, store, namespace, logger, hasArchive: true }, marginMs, signal);
@@ -239,7 +241,7 @@ test("the save of a workspace sweeps a full store", async () => {
   }));
   await fixture.createRun("a", { workspace: { name: "ws" } });
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   const api = fixture.client.of(persistentWorkspaces);
   const read = () => api.get({ name: "ws", namespace });
   const workspace = await read();
@@ -257,7 +259,7 @@ test("an upload to a full store succeeds before the periodic sweep, if expired a
   }));
   await fixture.createRun("new", { timeout: "1m" });
   await fixture.assign("new");
-  expect(await fixture.untilOver("new")).toMatchObject({ phase: "Succeeded", artifactRefs: [{ sizeBytes }] });
+  expect(await fixture.untilFinished("new")).toMatchObject({ phase: "Succeeded", artifactRefs: [{ sizeBytes }] });
   expect(await isKept(ref)).toBe(false);
 });
 
@@ -272,5 +274,5 @@ test("a Run that finds the store full does not wait forever for a sweep that han
   }));
   await fixture.createRun("new", { timeout: "1m" });
   await fixture.assign("new");
-  expect(await fixture.untilOver("new")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
+  expect(await fixture.untilFinished("new")).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
 });

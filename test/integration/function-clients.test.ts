@@ -64,14 +64,14 @@ async function responsesDuring(
 ): Promise<unknown[]> {
   const seen = new Set<unknown>();
   const call = async () => seen.add(await client.callFunction(name).catch(String));
-  let isOver = false;
+  let isFinished = false;
   await call();
   const callers = Array.from({ length: count }, async () => {
-    while (!isOver) await call();
+    while (!isFinished) await call();
     await call();
   });
   await change().finally(() => {
-    isOver = true;
+    isFinished = true;
   });
   await Promise.all(callers);
   return [...seen];
@@ -353,8 +353,10 @@ describe("programs from before the Function kind", () => {
     const connect: Environment["connect"] = async () => {
       const connection = await systemConnect({ file: server.cluster.kubeconfig });
       const { transport } = connection.client;
-      const request = <T>(one: ApiRequest) =>
-        /\/functions(\/|$)/.test(one.path) ? Promise.reject(new StatusError(status)) : transport.request<T>(one);
+      const request = <T>(apiRequest: ApiRequest) =>
+        /\/functions(\/|$)/.test(apiRequest.path)
+          ? Promise.reject(new StatusError(status))
+          : transport.request<T>(apiRequest);
       return { ...connection, client: createClient({ ...transport, request }) };
     };
     const run = (args: string) => krt(args, { connect });

@@ -52,9 +52,9 @@ async function replicasOf(name: string) {
   return items.filter(acceptsCalls);
 }
 
-async function expectAnswers(load: CallLoad, response: string): Promise<void> {
+async function expectResponses(load: CallLoad, response: string): Promise<void> {
   load.forget();
-  await expect.poll(() => load.answers).toEqual([response]);
+  await expect.poll(() => load.responses).toEqual([response]);
 }
 
 const call = (name: string, headers: Record<string, string> = { authorization: `Bearer ${token}` }) =>
@@ -65,21 +65,21 @@ test("no call fails during a redeploy, a failed deploy, or the replacement of a 
   const redeploy = (result: string) =>
     cluster.client.of(functions).patch({ namespace, name: "steady" }, { spec: { template: templateOf(result) } });
   await using load = new CallLoad([...routesTo("steady"), ...routesTo("steady")]);
-  await expectAnswers(load, "1");
+  await expectResponses(load, "1");
 
   await redeploy("2");
   await settled("steady", "Deployed");
-  await expectAnswers(load, "2");
+  await expectResponses(load, "2");
 
   await redeploy("(");
   await settled("steady", "Failed");
-  await expectAnswers(load, "2");
+  await expectResponses(load, "2");
 
   const name = (await replicasOf("steady"))[0]?.status?.assignedPod ?? "";
   await cluster.client.of(pods).delete({ namespace, name });
   const elsewhere = async () => (await replicasOf("steady")).map(({ status }) => status?.assignedPod !== name);
   await expect.poll(elsewhere).toEqual([true, true]);
-  await expectAnswers(load, "2");
+  await expectResponses(load, "2");
   expect(load.failures).toEqual([]);
 });
 

@@ -187,7 +187,7 @@ test("a task that is resubmitted with its idempotency key runs once", async () =
   const body = JSON.stringify({ ...hello, ...variables("0") });
   const responses = await Promise.all([1, 2, 3].map(() => send(tasks, { headers, body })));
   expect(responses.map(({ code }) => code).sort()).toEqual([200, 200, 201]);
-  expect(new Set(responses.map((one) => one.json().name)).size).toBe(1);
+  expect(new Set(responses.map((response) => response.json().name)).size).toBe(1);
   const other = await send(tasks, { headers, body: JSON.stringify({ ...hello, ...variables("1") }) });
   expect(other.json()).toMatchObject({ code: 409, message: expect.stringContaining("Idempotency-Key") });
 });

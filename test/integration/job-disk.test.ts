@@ -78,7 +78,7 @@ test("a download that cannot fit fails without filling the Pod, and finished job
   await cluster.create(runs, bashRun("producer", produce));
   const { status } = await cluster.finished("producer");
   async function consume(name: string) {
-    const ref = status?.artifactRefs?.find((one) => one.name === name) ?? expect.unreachable();
+    const ref = status?.artifactRefs?.find((ref) => ref.name === name) ?? expect.unreachable();
     await cluster.create(runs, bashRun(name, "test -s in/file", { artifactInputs: [{ ref, path: "in" }] }));
     return (await cluster.finished(name)).status;
   }

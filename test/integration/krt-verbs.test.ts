@@ -169,9 +169,9 @@ describe.each(Object.keys(cases) as (keyof typeof kinds)[])("%s", (plural) => {
         interrupted: interrupt.signal,
       });
       await expect.poll(() => out.text).toContain(`${name}=`);
-      const seen = String(line.length);
-      await cluster.client.of(resource).patch({ name, namespace }, { metadata: { labels: { seen } } });
-      await expect.poll(() => out.text).toContain(`${name}=${seen};`);
+      const lineLength = String(line.length);
+      await cluster.client.of(resource).patch({ name, namespace }, { metadata: { labels: { seen: lineLength } } });
+      await expect.poll(() => out.text).toContain(`${name}=${lineLength};`);
       interrupt.abort();
       expect((await watching).code).toBe(130);
     }

@@ -48,7 +48,7 @@ async function printed(when: "before" | "after", kills: readonly number[]) {
   };
   await newFixture.assign("a");
   newFixture.start();
-  expect(await newFixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await newFixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   const lines = newFixture.sink.records.map((record) => encodeRecord({ ...record, run: "run-a" }));
   newFixture.crash();
   newFixture.api.close();

@@ -133,10 +133,10 @@ const run = (client: ToolCaller, command: string) =>
 test("HTTP clients need the token, and each gets a separate sandbox", async () => {
   const { server, connect } = await overHttp();
   await expect(connect("wrong")).rejects.toThrow();
-  const one = await connect("secret");
+  const connection = await connect("secret");
   const other = await connect("secret");
-  await run(one, "touch mine");
-  expect((await run(one, "ls")).text).toContain("mine");
+  await run(connection, "touch mine");
+  expect((await run(connection, "ls")).text).toContain("mine");
   expect((await run(other, "ls")).text).toBe("exit code 0");
   await server.close();
   await allClosed();
@@ -166,14 +166,14 @@ test("excessive output loses no files, and a truncated file reports where to con
 
 test("the name in the URL selects the sandbox in every revision, until the sandbox is deleted or expires", async () => {
   const { server, clock, connect, connectCurrent } = await overHttp();
-  const one = await connectCurrent("/one");
+  const connection = await connectCurrent("/one");
   const other = await connectCurrent("/other");
-  await run(one, "touch first");
+  await run(connection, "touch first");
   await run(other, "touch second");
   expect((await run(await connect("secret", "/one"), "ls")).text).toBe("exit code 0\nstandard output:\nfirst\n");
   const deleted = await fetch(`${server.url}/one`, { method: "DELETE", headers: { authorization: "Bearer secret" } });
   expect(deleted.status).toBe(204);
-  expect((await run(one, "ls")).text).toBe("exit code 0");
+  expect((await run(connection, "ls")).text).toBe("exit code 0");
   expect((await run(other, "ls")).text).toContain("second");
   clock.advance(idleTimeoutSeconds * 1000);
   await allClosed();
@@ -183,10 +183,10 @@ test("the name in the URL selects the sandbox in every revision, until the sandb
 test("without a name in the URL, clients fall back to a revision with sessions and never share a sandbox", async () => {
   const { server, connectCurrent } = await overHttp();
   await expect(connectCurrent("")).rejects.toThrow();
-  const one = await connectCurrent("", anyRevision);
+  const connection = await connectCurrent("", anyRevision);
   const other = await connectCurrent("", anyRevision);
-  await run(one, "touch mine");
-  expect((await run(one, "ls")).text).toContain("mine");
+  await run(connection, "touch mine");
+  expect((await run(connection, "ls")).text).toContain("mine");
   expect((await run(other, "ls")).text).toBe("exit code 0");
   await server.close();
   await allClosed();

@@ -35,12 +35,12 @@ test("when the kernel kills the container, the largest Run gets OutOfMemory and 
   const greedy = await fixture.createRun("greedy");
   await fixture.createRun("modest");
   await endContainer(fixture, ["greedy", "modest"], "OOMKilled", greedy.metadata.uid);
-  expect(await fixture.untilOver("greedy")).toMatchObject({ phase: "Failed", reason: "OutOfMemory" });
+  expect(await fixture.untilFinished("greedy")).toMatchObject({ phase: "Failed", reason: "OutOfMemory" });
   for (const attempt of [1, 2, 3]) {
-    expect(await fixture.untilOver("modest")).toMatchObject({ phase: "Pending", attempt });
+    expect(await fixture.untilFinished("modest")).toMatchObject({ phase: "Pending", attempt });
     await endContainer(fixture, ["modest"], "OOMKilled");
   }
-  expect(await fixture.untilOver("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory" });
+  expect(await fixture.untilFinished("modest")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory" });
 });
 
 test("afterwards a Run still has all its attempts, and a container exit for another reason costs one", async () => {
@@ -49,7 +49,7 @@ test("afterwards a Run still has all its attempts, and a container exit for anot
   const phases = [];
   for (const reason of ["OOMKilled", "Error", "Error"]) {
     await endContainer(fixture, ["one"], reason, reason === "Error" ? metadata.uid : "");
-    phases.push((await fixture.untilOver("one")).phase);
+    phases.push((await fixture.untilFinished("one")).phase);
   }
   expect([...phases, (await fixture.status("one")).reason]).toEqual(["Pending", "Pending", "Failed", "AttemptLost"]);
 });
@@ -59,7 +59,7 @@ test("a program that is killed alone reports OutOfMemory, which a policy for Exi
   await fixture.createRun("one", { retryPolicy: { maxAttempts: 2, retryableReasons: ["ExitNonZero"] } });
   fixture.programs.set("one", () => ({ durationMs: 10, signal: "SIGKILL", outOfMemory: true }));
   await fixture.assign("one");
-  expect((await fixture.untilOver("one")).attempts).toMatchObject([{ reason: "OutOfMemory", exitCode: 137 }]);
+  expect((await fixture.untilFinished("one")).attempts).toMatchObject([{ reason: "OutOfMemory", exitCode: 137 }]);
 });
 
 test("a step that specifies one attempt does not start again after a neighbour exhausts the memory", async () => {
@@ -68,6 +68,6 @@ test("a step that specifies one attempt does not start again after a neighbour e
   await fixture.client.of(runs).patch(step.metadata, { metadata: { labels: { [labels.workflowRunUID]: "uid" } } });
   await fixture.createRun("defaulted", { retryPolicy: { maxAttempts: 1, backoff: "5s" } });
   await endContainer(fixture, ["once", "defaulted"], "OOMKilled");
-  expect(await fixture.untilOver("defaulted")).toMatchObject({ phase: "Pending", attempt: 1 });
-  expect(await fixture.untilOver("once")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
+  expect(await fixture.untilFinished("defaulted")).toMatchObject({ phase: "Pending", attempt: 1 });
+  expect(await fixture.untilFinished("once")).toMatchObject({ phase: "Failed", reason: "PodOutOfMemory", attempt: 1 });
 });

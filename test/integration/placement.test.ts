@@ -337,9 +337,9 @@ test("many waiting Runs cost one status write each, and changed counts at most o
   await fixture.elapse(31_000);
   expect(fixture.statusWrites() - writes).toBe(20);
   for (let minute = 0; minute < 10; minute++) {
-    const [one] = (await fixture.client.of(pods).list({ namespace })).items;
-    const { name: _, uid: __, resourceVersion: ___, ...metadata } = (one as Pod).metadata;
-    await fixture.client.of(pods).create({ ...(one as Pod), metadata: { ...metadata, name: `more-${minute}` } });
+    const [pod] = (await fixture.client.of(pods).list({ namespace })).items;
+    const { name: _, uid: __, resourceVersion: ___, ...metadata } = (pod as Pod).metadata;
+    await fixture.client.of(pods).create({ ...(pod as Pod), metadata: { ...metadata, name: `more-${minute}` } });
     await fixture.elapse(60_000);
   }
   // Only the first Run in the queue gets the new Pod count. The others wait for the same reason.

@@ -106,8 +106,8 @@ describe("the embedded API server responds as recorded", () => {
   ])("unless it returns %s", async (_sentence, change, difference) => {
     const [first] = kubectl;
     const at = first?.exchanges.findIndex(({ request }) => request.method === "POST") ?? -1;
-    const exchanges = first?.exchanges.map((one, index) =>
-      index === at ? { ...one, answer: change(one.answer) } : one,
+    const exchanges = first?.exchanges.map((exchange, index) =>
+      index === at ? { ...exchange, answer: change(exchange.answer) } : exchange,
     );
     const found = await replay([{ scenario: "changed", exchanges: exchanges ?? [] }], true);
     expect(found).toEqual([expect.stringContaining(difference)]);

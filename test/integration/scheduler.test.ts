@@ -49,7 +49,7 @@ test("many Runs fill the Pods evenly within capacity, and the rest follow as slo
   expect(fixture.statusWrites()).toBe(10);
 });
 
-test("a higher priority goes first", async () => {
+test("a higher priority is scheduled first", async () => {
   await fixture.pool(1, 1);
   await fixture.run("low");
   await fixture.run("high", { priority: 5 });

@@ -45,7 +45,7 @@ const job = (more: string) => `runs-on: bash, ${more}`;
 const plain = job("steps: [{name: s, run: x}]");
 const taking = (...artifacts: string[]) =>
   `{jobs: {far: {${plain}}, make: {needs: [far], ${plain}}, call: {uses: d4}, take: {needs: [make, call], ${job(
-    `steps: [{name: s, run: x}, {name: t, run: x, artifacts: [${artifacts.map((each) => `{${each}}`).join(", ")}]}]`,
+    `steps: [{name: s, run: x}, {name: t, run: x, artifacts: [${artifacts.map((artifact) => `{${artifact}}`).join(", ")}]}]`,
   )}}}}`;
 const at = "spec.jobs.take.steps[1].artifacts";
 

@@ -263,9 +263,9 @@ describe("a forwarded port", () => {
 test("neither the agent's ports nor the cluster's own ports can be reached", async () => {
   const own = [cluster.cluster.url, gateway.url, address.origin].map((url) => Number(new URL(url).port));
   const reserved = { code: 403, message: expect.stringContaining("is reserved for kruntimes") };
-  for (const one of [...Object.values(podPorts), ...own]) {
-    await expect(session.forwardPort(one)).rejects.toMatchObject(reserved);
-    const result = session.portUrl(one).then(
+  for (const port of [...Object.values(podPorts), ...own]) {
+    await expect(session.forwardPort(port)).rejects.toMatchObject(reserved);
+    const result = session.portUrl(port).then(
       async ({ url }) => json(await send(url)),
       (error: unknown) => error,
     );

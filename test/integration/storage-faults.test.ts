@@ -30,7 +30,7 @@ test("a one-minute store outage delays a Run but costs no attempt", async () => 
   );
   fixture.start();
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Succeeded", attempt: 1, artifactRefs: [{ name: "f" }] });
   expect(fixture.clock.now()).toBeGreaterThanOrEqual(back);
 });
@@ -49,10 +49,10 @@ test("a slow store delays only the Runs that use it", async () => {
   await fixture.assign("slow");
   await fixture.until(() => storing);
   await fixture.assign("quick");
-  expect(await fixture.untilOver("quick")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("quick")).toMatchObject({ phase: "Succeeded" });
   expect((await fixture.status("slow")).phase).toBe("Running");
   ended.resolve();
-  expect(await fixture.untilOver("slow")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("slow")).toMatchObject({ phase: "Succeeded" });
 });
 
 /** A Run that stages an input. */
@@ -75,7 +75,7 @@ test("a one-minute store outage while staging inputs delays a Run but costs no a
   );
   fixture.start();
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
   expect(fixture.clock.now()).toBeGreaterThanOrEqual(back);
 });
 
@@ -94,10 +94,10 @@ test("a slow store delays only the Runs that wait for their inputs", async () =>
   for (const name of waiting) await fixture.assign(name);
   await fixture.until(() => opening === waiting.length);
   await fixture.assign("quick");
-  expect(await fixture.untilOver("quick")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("quick")).toMatchObject({ phase: "Succeeded" });
   for (const name of waiting) expect((await fixture.status(name)).phase).toBe("Running");
   ended.resolve();
-  for (const name of waiting) expect(await fixture.untilOver(name)).toMatchObject({ phase: "Succeeded" });
+  for (const name of waiting) expect(await fixture.untilFinished(name)).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a hanging store blocks neither a cancelled Run nor a timed-out Run", async () => {
@@ -117,12 +117,12 @@ test("a hanging store blocks neither a cancelled Run nor a timed-out Run", async
   await fixture.until(() => calls === 2);
   const patch = { spec: { termination: { mode: "Immediate" as const } } };
   await fixture.client.of(runs).patch({ name: "unwanted", namespace: "default" }, patch);
-  expect(await fixture.untilOver("unwanted")).toMatchObject({ phase: "Cancelled" });
-  const late = await fixture.untilOver("late");
+  expect(await fixture.untilFinished("unwanted")).toMatchObject({ phase: "Cancelled" });
+  const late = await fixture.untilFinished("late");
   expect(late).toMatchObject({ phase: "Failed", reason: "ArtifactStoreUnavailable" });
   expect(late.message).toContain("the artifact store is not responding");
   await fixture.assign("beside");
-  expect(await fixture.untilOver("beside")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("beside")).toMatchObject({ phase: "Succeeded" });
   // A late response from the store does not change the finished Runs.
   hanging.resolve();
   await fixture.until(async () => (await fixture.executor.list()).length === 0);
@@ -148,7 +148,7 @@ test("a cancelled Run stores its small artifacts first, and does not wait for a 
   await fixture.assign("a");
   await fixture.until(() => fixture.executor.running.length === 1);
   await terminate("a");
-  expect(await fixture.untilOver("a")).toMatchObject({
+  expect(await fixture.untilFinished("a")).toMatchObject({
     phase: "Cancelled",
     artifactRefs: [{ name: "report" }],
     message: expect.stringContaining("not all artifacts were stored: a Run that was stopped has only 10s"),
@@ -165,7 +165,7 @@ test.each([
   await fixture.createRun("a");
   fixture.start();
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Failed", reason: "ExitNonZero", ...expected });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Failed", reason: "ExitNonZero", ...expected });
 });
 
 test("a full store is retried until it has space", async () => {
@@ -178,7 +178,7 @@ test("a full store is retried until it has space", async () => {
   );
   fixture.start();
   await fixture.assign("a");
-  expect(await fixture.untilOver("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+  expect(await fixture.untilFinished("a")).toMatchObject({ phase: "Succeeded", attempt: 1 });
 });
 
 test("a full workspace volume fails the Run before it starts, and the next Run works once there is space", async () => {
@@ -190,12 +190,12 @@ test("a full workspace volume fails the Run before it starts, and the next Run w
   for (const name of ["a", "b"]) await fixture.createRun(name);
   fixture.start();
   await fixture.assign("a");
-  const status = await fixture.untilOver("a");
+  const status = await fixture.untilFinished("a");
   expect(status).toMatchObject({ phase: "Failed", reason: "StartFailed" });
   expect(status.message).toContain("no space left on the volume");
   full = false;
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("an in-memory workspace is lost after a node restart, and the next Run reports that instead of starting over", async () => {
@@ -205,9 +205,9 @@ test("an in-memory workspace is lost after a node restart, and the next Run repo
   await fixture.createRun("a", { workspace: { name: "ws" } });
   fixture.start();
   await fixture.assign("a");
-  await fixture.untilOver("a");
+  await fixture.untilFinished("a");
   await fixture.files.remove("/workspace/persistent/ws");
   await fixture.createRun("b", { workspace: { name: "ws" } });
   await fixture.assign("b");
-  expect(await fixture.untilOver("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(await fixture.untilFinished("b")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });

@@ -61,7 +61,7 @@ test.each(Object.entries(faults))(
     await fixture.until(() => fixture.executor.running.length === 2);
 
     await api.delete({ name: "ws", namespace });
-    expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+    expect(await fixture.untilFinished("writer")).toMatchObject({ phase: "Succeeded", attempt: 1 });
     // Wait longer than any event's delay. The workspace is still in use.
     const since = fixture.clock.now();
     await fixture.until(() => fixture.clock.now() > since + 20_000);
@@ -69,7 +69,7 @@ test.each(Object.entries(faults))(
     await fixture.client
       .of(runs)
       .patch({ name: "endless", namespace }, { spec: { termination: { mode: "Immediate", message: "enough" } } });
-    expect(await fixture.untilOver("endless")).toMatchObject({ phase: "Cancelled", attempt: 1 });
+    expect(await fixture.untilFinished("endless")).toMatchObject({ phase: "Cancelled", attempt: 1 });
     await fixture.until(async () => (await ignoreNotFound(api.get({ name: "ws", namespace }))) === undefined);
     expect(await fixture.files.stat("/workspace/persistent/ws")).toBeUndefined();
     expect([...fixture.executor.starts.values()]).toEqual([1, 1, 1]);
@@ -122,9 +122,9 @@ test.each(Object.entries(faults))(
       await plane.create(runs, { metadata: { name: `of-${name}`, namespace }, spec: run });
     };
     const endUse = async (name: string) => {
-      const one = await plane.client.of(runs).get({ name: `of-${name}`, namespace });
+      const run = await plane.client.of(runs).get({ name: `of-${name}`, namespace });
       const status = { phase: "Cancelled" as const, completionTime: timestamp(plane.clock.now()) };
-      await plane.client.of(runs).update({ ...one, status }, "status");
+      await plane.client.of(runs).update({ ...run, status }, "status");
       return plane.clock.now();
     };
     for (const name of ["used", "lost", "deleted"]) await use(name);

@@ -19,7 +19,7 @@ beforeAll(async () => {
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime({ replicas: 2, capacity: { resources: { runs: 16 } } }));
   await cluster.ready("bash", 2);
-  for (const [name, each] of cases) started.set(name, start(cluster.client, { namespace, name }, each));
+  for (const [name, testCase] of cases) started.set(name, start(cluster.client, { namespace, name }, testCase));
 });
 afterAll(() => cluster.stop());
 
@@ -27,13 +27,13 @@ test("there are enough cases", () => {
   expect(cases.length).toBeGreaterThanOrEqual(60);
 });
 
-test.each(cases)("%s", async (name, each) => {
+test.each(cases)("%s", async (name, testCase) => {
   const rejection = await started.get(name);
-  if (each.refused !== undefined) {
-    expect(rejection).toContain(each.refused);
+  if (testCase.refused !== undefined) {
+    expect(rejection).toContain(testCase.refused);
     return;
   }
   expect(rejection).toBeUndefined();
   const run = await cluster.workflowFinished(name);
-  expect(summaryOf(run)).toMatchObject(each.expect);
+  expect(summaryOf(run)).toMatchObject(testCase.expect);
 });

@@ -45,22 +45,22 @@ test.each([
 ])("with the controller's clock %s, the next Run finds the previous Run's files", async (_, aheadMs) => {
   await note({ boundTime: timestamp(fixture.clock.now() + aheadMs) });
   await fixture.assign("writer");
-  expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("writer")).toMatchObject({ phase: "Succeeded" });
   await note({ lastUsedTime: timestamp(fixture.clock.now() + aheadMs) });
   await cleanOwned();
   await restart();
   await fixture.assign("reader");
-  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Succeeded" });
   expect(await isKept()).toBe(true);
 });
 
 test("files are kept if the controller has not yet recorded that the workspace was used", async () => {
   await fixture.assign("writer");
-  expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("writer")).toMatchObject({ phase: "Succeeded" });
   await cleanOwned();
   await restart();
   await fixture.assign("reader");
-  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Succeeded" });
   expect(await isKept()).toBe(true);
 });
 
@@ -71,7 +71,7 @@ test("a running Run keeps its files while its agent is replaced", async () => {
   await cleanOwned();
   await restart();
   await fixture.assign("reader");
-  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Succeeded" });
   expect(await isKept()).toBe(true);
 });
 
@@ -85,19 +85,19 @@ test("in-memory files are lost in a node restart, even for a Run that was waitin
   fixture.clock.advance(30_000);
   fixture.executor.boot();
   fixture.start();
-  expect(await fixture.untilOver("writer")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
+  expect(await fixture.untilFinished("writer")).toMatchObject({ phase: "Failed", reason: "AttemptLost" });
   await fixture.assign("reader");
-  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("lost files are detected before the controller has recorded that the workspace was used", async () => {
   await fixture.assign("writer");
-  await fixture.untilOver("writer");
+  await fixture.untilFinished("writer");
   await fixture.files.remove("/workspace/persistent");
   await cleanOwned();
   await restart();
   await fixture.assign("reader");
-  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
+  expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
 });
 
 test("a Run on an earlier Pod with the same name does not count as a use of this Pod's workspace", async () => {
@@ -107,12 +107,12 @@ test("a Run on an earlier Pod with the same name does not count as a use of this
   await fixture.move("writer", { type: "CANCEL", message: "not needed", now });
   await note({ lastUsedTime: timestamp(now) });
   await fixture.assign("reader");
-  expect(await fixture.untilOver("reader")).toMatchObject({ phase: "Succeeded" });
+  expect(await fixture.untilFinished("reader")).toMatchObject({ phase: "Succeeded" });
 });
 
 test("a removal that fails is tried again", async () => {
   await fixture.assign("writer");
-  await fixture.untilOver("writer");
+  await fixture.untilFinished("writer");
   let failures = 0;
   fixture.hold = (point) => (point === "files.remove" && failures++ < 2 ? Promise.reject(new Error("EIO")) : undefined);
   const workspaces = fixture.client.of(persistentWorkspaces);

@@ -32,15 +32,15 @@ const maxFollowing = 12;
 /** For every scenario, returns the shortest path to each reachable snapshot, extended by each event that the scenario offers there. */
 export function arrangedPaths(of: ModelledStatechart, arrangements: AnyArrangements): ArrangedPath[] {
   return arrangements.scenarios.flatMap((scenario) => {
-    const essence = (snapshot: AnyMachineSnapshot) => stableJson(of.walk.essence(snapshot));
-    const known = new Set([essence(scenario.start)]);
+    const stateKey = (snapshot: AnyMachineSnapshot) => stableJson(of.walk.essence(snapshot));
+    const known = new Set([stateKey(scenario.start)]);
     const open: PathPrefix[] = [{ snapshot: scenario.start, steps: [] }];
     const paths: ArrangedPath[] = [];
     for (let prefix = open.shift(); prefix !== undefined; prefix = open.shift()) {
       for (const event of scenario.events(prefix.snapshot)) {
         const end = follow(of, scenario, prefix, event);
         paths.push({ scenario, steps: end.steps });
-        const key = essence(end.snapshot);
+        const key = stateKey(end.snapshot);
         if (known.has(key)) continue;
         known.add(key);
         open.push(end);

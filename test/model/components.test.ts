@@ -9,7 +9,7 @@ import { Replay } from "./replay.ts";
 /** Whether to run all paths that can be arranged (`.ci/full model`), or only enough to cover everything. */
 const isFull = process.env.KRT_MODEL === "full";
 
-const replays = new Map(modelled.map((each) => [each.name, new Replay(each)]));
+const replays = new Map(modelled.map((lifecycle) => [lifecycle.name, new Replay(lifecycle)]));
 const played = new Map<string, number>();
 afterAll(() => {
   const rows = [...replays].map(([statechart, replay]) =>
@@ -22,11 +22,11 @@ test("every statechart has arrangements, and none are obsolete", () => {
   expect([...arrangedStatecharts].sort()).toEqual(modelled.map(({ name }) => name).sort());
 });
 
-describe.each(modelled)("$name", (each) => {
-  const { name } = each;
+describe.each(modelled)("$name", (lifecycle) => {
+  const { name } = lifecycle;
   const arrangements = arrangementsOf(name);
-  const replay = new Replay(each);
-  const all = arrangedPaths(each, arrangements);
+  const replay = new Replay(lifecycle);
+  const all = arrangedPaths(lifecycle, arrangements);
   const paths = isFull ? all : cover(all);
 
   test("the statechart's events and arrangements match one to one", () => {
@@ -40,7 +40,7 @@ describe.each(modelled)("$name", (each) => {
   });
 
   test.each(paths.map((path) => [nameOf(path), path] as const))("%s", async (_, path) => {
-    judge(await play(each, arrangements, path), replays);
+    judge(await play(lifecycle, arrangements, path), replays);
     played.set(name, (played.get(name) ?? 0) + 1);
   });
 

@@ -9,7 +9,7 @@ export function coverageOf(kind: "pure" | "components", replay: Replay, paths: n
   const parts = [
     `${replay.states.size}/${states.length}`,
     `${replay.taken.size}/${transitions.length}`,
-    `${replay.refused.size}/${replay.rejectable.size}`,
+    `${replay.rejected.size}/${replay.rejectable.size}`,
   ];
   return [name, kind, ...parts, String(paths), String(replay.steps)];
 }

@@ -28,7 +28,7 @@ export interface Write {
 export function denials(name: string, write: Write): string[] {
   const { operation = "CREATE", resource, namespace = "n", username = controller, isAuthorized = false } = write;
   const { pod = { name: "own-pod", uid: "own-uid" }, object = null, oldObject = null } = write;
-  const policy = policies.find((each) => each.name === name);
+  const policy = policies.find((policy) => policy.name === name);
   if (policy === undefined) throw new RangeError(name);
   const extra = pod && {
     "authentication.kubernetes.io/pod-name": [pod.name],

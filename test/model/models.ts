@@ -69,8 +69,8 @@ const models: Readonly<Record<string, Model>> = {
 };
 
 /** Every statechart with its model. A statechart without a model fails the run. */
-export const modelled: readonly (Lifecycle & Model)[] = lifecycles.map((each) => {
-  const model = models[each.name];
-  if (model === undefined) throw new RangeError(`test/model has no model of the ${each.name} chart`);
-  return { ...each, ...model };
+export const modelled: readonly (Lifecycle & Model)[] = lifecycles.map((lifecycle) => {
+  const model = models[lifecycle.name];
+  if (model === undefined) throw new RangeError(`test/model has no model of the ${lifecycle.name} chart`);
+  return { ...lifecycle, ...model };
 });

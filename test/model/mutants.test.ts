@@ -22,9 +22,9 @@ test("a statechart that rejects an expired deadline is detected", async () => {
   expect(await isFoundByComponents(gate, mutant, arrangedPaths(gate, arrangementsOf(gate.name)))).toBe(true);
 });
 
-describe.each(modelled)("$name", (each) => {
-  const tester = new MutantTester(each);
-  const control = unchanged(each).filter((_, index) => index % 5 === 0);
+describe.each(modelled)("$name", (lifecycle) => {
+  const tester = new MutantTester(lifecycle);
+  const control = unchanged(lifecycle).filter((_, index) => index % 5 === 0);
   const survivors = (mutants: readonly Mutant[]) =>
     mutants.filter((mutant) => !tester.finds(mutant, "memory")).map(({ name }) => name);
 
@@ -33,34 +33,34 @@ describe.each(modelled)("$name", (each) => {
   });
 
   test("detects a deleted transition", () => {
-    const mutants = deleted(each);
-    expect(mutants.length).toBe(describeChart(each.machine).transitions.length);
+    const mutants = deleted(lifecycle);
+    expect(mutants.length).toBe(describeChart(lifecycle.machine).transitions.length);
     expect(survivors(mutants)).toEqual([]);
   });
 
   test("detects a transition with a wrong target", () => {
-    const mutants = sample(retargeted(each), Object.keys(each.machine.states).length);
-    expect(mutants.length).toBe(describeChart(each.machine).transitions.length);
+    const mutants = sample(retargeted(lifecycle), Object.keys(lifecycle.machine.states).length);
+    expect(mutants.length).toBe(describeChart(lifecycle.machine).transitions.length);
     expect(survivors(mutants)).toEqual([]);
   });
 
   test("also detects a wrong target through the status", () => {
-    if (each.persistence === undefined) return;
-    const few = retargeted(each).filter((_, index) => index % 20 === 0);
+    if (lifecycle.persistence === undefined) return;
+    const few = retargeted(lifecycle).filter((_, index) => index % 20 === 0);
     expect(few.filter((mutant) => !tester.finds(mutant, "status")).map(({ name }) => name)).toEqual([]);
   });
 
   test("the real components fail with a deleted transition", async () => {
-    const mutants = deleted(each);
+    const mutants = deleted(lifecycle);
     const [mutant] = mutants.slice(Math.floor(mutants.length / 2));
-    if (mutant === undefined) throw new RangeError(each.name);
-    const paths = arrangedPaths(each, arrangementsOf(each.name));
-    expect(await isFoundByComponents(each, mutant, paths), mutant.name).toBe(true);
+    if (mutant === undefined) throw new RangeError(lifecycle.name);
+    const paths = arrangedPaths(lifecycle, arrangementsOf(lifecycle.name));
+    expect(await isFoundByComponents(lifecycle, mutant, paths), mutant.name).toBe(true);
   });
 
   test("detects a negated or always-true guard", () => {
-    const mutants = [...negated(each), ...unguarded(each)];
-    expect(mutants.length > 0).toBe(describeChart(each.machine).guards.length > 0);
+    const mutants = [...negated(lifecycle), ...unguarded(lifecycle)];
+    expect(mutants.length > 0).toBe(describeChart(lifecycle.machine).guards.length > 0);
     expect(survivors(mutants)).toEqual([]);
   });
 });

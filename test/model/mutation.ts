@@ -73,7 +73,7 @@ export async function isFoundByComponents(
   paths: readonly ArrangedPath[],
 ): Promise<boolean> {
   const passing = cover(
-    paths.filter(({ steps }) => steps.some((each) => each.from === state && each.event.type === event)),
+    paths.filter(({ steps }) => steps.some((step) => step.from === state && step.event.type === event)),
     (id) => id.startsWith(`${state} ${event}`),
   );
   const replays = new Map([[of.name, new Replay(of)]]);

@@ -31,7 +31,7 @@ const children: Record<string, { write: Omit<Write, "resource">; denied: unknown
     write: { username: "ann", operation: "UPDATE", object: ofWorkflow, oldObject: ofWorkflow },
     denied: [],
   },
-  "a Run that goes with a WorkflowRun, which does not control it": {
+  "a Run that is deleted with a WorkflowRun, which does not control it": {
     write: { username: "ann", object: owned(owner("WorkflowRun", "1", false)) },
     denied: [],
   },

@@ -14,11 +14,11 @@ afterAll(() => {
   process.stdout.write(coverageTable(rows));
 });
 
-describe.each(modelled)("$name", (each) => {
-  const { machine, walk } = each;
-  const starts = [each.initial(), ...(walk.starts ?? [])];
+describe.each(modelled)("$name", (lifecycle) => {
+  const { machine, walk } = lifecycle;
+  const starts = [lifecycle.initial(), ...(walk.starts ?? [])];
   const covering = coveringPaths(machine, walk, starts);
-  const replay = new Replay(each);
+  const replay = new Replay(lifecycle);
   /** The final statuses of the paths on the pure machine, computed once for all tests. */
   let ends: string[][] | undefined;
   const pureEnds = () => {
@@ -39,7 +39,7 @@ describe.each(modelled)("$name", (each) => {
   test("the paths cover every state, transition and guard outcome", () => {
     expect([...replay.states].sort()).toEqual(replay.statechart.states.map((state) => state.name).sort());
     expect([...replay.taken].sort()).toEqual(replay.statechart.transitions.map((transition) => transition.id).sort());
-    expect([...replay.refused].sort()).toEqual([...replay.rejectable].sort());
+    expect([...replay.rejected].sort()).toEqual([...replay.rejectable].sort());
   });
 
   test("every reachable path is walked", () => {
@@ -51,9 +51,9 @@ describe.each(modelled)("$name", (each) => {
   });
 
   // The attempt's statechart has no status. restart.test.ts crashes its agent at every step instead.
-  if (each.persistence === undefined) return;
+  if (lifecycle.persistence === undefined) return;
   test("a path ends the same when each step goes through the status", () => {
-    const stored = new Replay(each);
+    const stored = new Replay(lifecycle);
     for (const [index, paths] of covering.entries()) {
       if (index % statusShare !== 0) continue;
       const storedEnds = stored.run(paths, "status").map((end) => stableJson(stored.statusOf(end)));

@@ -28,14 +28,14 @@ export async function play(
     fixture = await path.scenario.build();
     const begin = recorder.records.length;
     let cursor = begin;
-    for (const each of path.steps) {
-      await arrangements.perform(fixture, each.event);
-      const find = () => recorder.records.findIndex((record, index) => index >= cursor && isStep(of, each, record));
+    for (const step of path.steps) {
+      await arrangements.perform(fixture, step.event);
+      const find = () => recorder.records.findIndex((record, index) => index >= cursor && isStep(of, step, record));
       try {
         await fixture.until(() => find() >= 0, limitMs);
       } catch (cause) {
         const found = new Set(recorder.records.slice(cursor).map((record) => summarize(of, record)));
-        throw new Error(`${describeStep(each)} did not happen; since then: ${[...found].join(", ")}`, { cause });
+        throw new Error(`${describeStep(step)} did not happen; since then: ${[...found].join(", ")}`, { cause });
       }
       cursor = find() + 1;
     }

@@ -45,7 +45,7 @@ interface Decision {
 
 /** Evaluates a policy as an API server does. An evaluation error rejects the request. */
 function review(name: string, { username, object, oldObject, pod, override = false }: Request): Decision {
-  const policy = policies.find((each) => each.name === name);
+  const policy = policies.find((policy) => policy.name === name);
   if (policy === undefined) throw new RangeError(name);
   const extra = pod && {
     "authentication.kubernetes.io/pod-name": [pod.name],
@@ -187,7 +187,7 @@ const report = { annotations: { [annotations.transferReport]: "{}" } };
 
 const workspaceFence: Record<string, { request: Omit<Request, "username">; denied: string[] }> = {
   "the agent takes its finalizer away": { request: { object: after, oldObject: before, pod: own }, denied: [] },
-  "the last finalizer goes with the list": {
+  "the last finalizer is removed with the list": {
     request: {
       object: workspace({ deletionTimestamp: deleted }),
       oldObject: workspace({ deletionTimestamp: deleted, finalizers: [workspaceFinalizer] }),

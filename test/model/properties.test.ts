@@ -25,14 +25,14 @@ function anyEvent(samples: Readonly<Record<string, readonly Event[]>>): fc.Arbit
     }));
 }
 
-describe.each(modelled)("$name", (each) => {
-  const { walk, persistence } = each;
-  const replay = new Replay(each);
+describe.each(modelled)("$name", (lifecycle) => {
+  const { walk, persistence } = lifecycle;
+  const replay = new Replay(lifecycle);
 
   test("no sequence of events leaves the statechart, throws or breaks an invariant", () => {
     fc.assert(
       fc.property(fc.array(anyEvent(walk.samples), { minLength: 5, maxLength: 30 }), (events) => {
-        let snapshot = each.initial();
+        let snapshot = lifecycle.initial();
         for (const event of events) snapshot = replay.step(replay.throughStatus(snapshot), event);
       }),
       { numRuns: 150 },
@@ -45,7 +45,7 @@ describe.each(modelled)("$name", (each) => {
   test("every reachable status is restored exactly as it was stored", () => {
     fc.assert(
       fc.property(fc.array(anyEvent(walk.samples), { maxLength: 20 }), (events) => {
-        let snapshot = each.initial();
+        let snapshot = lifecycle.initial();
         for (const event of events) {
           snapshot = replay.step(snapshot, event);
           const stored: unknown = JSON.parse(JSON.stringify(toStatus(snapshot)));
@@ -57,18 +57,18 @@ describe.each(modelled)("$name", (each) => {
   });
 
   test("fields that the statechart does not use are preserved", () => {
-    const phases = fc.constantFrom(...Object.keys(each.machine.states));
+    const phases = fc.constantFrom(...Object.keys(lifecycle.machine.states));
     const status = fc.record({ name: fc.constant("step"), phase: phases, observedGeneration: fc.nat() });
     fc.assert(
       fc.property(status, (fields) => {
-        const stored = { ...toStatus(each.initial()), ...fields };
+        const stored = { ...toStatus(lifecycle.initial()), ...fields };
         expect(toStatus(restore(stored))).toEqual(stored);
       }),
     );
   });
 
   test("any other value is rejected with an error that gives its location", () => {
-    const known = Object.keys(each.machine.states);
+    const known = Object.keys(lifecycle.machine.states);
     fc.assert(
       fc.property(
         fc.oneof(
@@ -81,7 +81,7 @@ describe.each(modelled)("$name", (each) => {
             restore(value);
           } catch (error) {
             expect(error instanceof UnknownPhaseError || error instanceof MalformedStatusError).toBe(true);
-            expect(String(error)).toContain(each.name);
+            expect(String(error)).toContain(lifecycle.name);
           }
         },
       ),

@@ -4,7 +4,7 @@ import { describe, type StatechartModel, type TransitionModel } from "#machines/
 import { step } from "#machines/lib/settle.ts";
 import { currentSubstate } from "#machines/lib/substates.ts";
 import type { modelled } from "./models.ts";
-import { mustTake, type Status, wrongEnd } from "./oracles/oracle.ts";
+import { endStateProblems, mustTake, type Status } from "./oracles/oracle.ts";
 import type { Paths } from "./walk.ts";
 
 type ModelledStatechart = (typeof modelled)[number];
@@ -41,13 +41,15 @@ export function drawnTransition(
   const statechart = statecharts.get(machine) ?? describe(machine);
   statecharts.set(machine, statechart);
   const index = machine.states[state]?.transitions.get(event.type)?.indexOf(picked) ?? -1;
-  const drawn = statechart.transitions.filter((each) => each.from === state && each.event === event.type)[index];
+  const drawn = statechart.transitions.filter(
+    (transition) => transition.from === state && transition.event === event.type,
+  )[index];
   if (drawn === undefined) throw new Error(`${state} ${event.type} is taken and not drawn`);
   return drawn;
 }
 
 /** A substate is derived from the status, so a wrong status update can contradict the diagram. */
-function wrongSubstate(
+function substateProblems(
   drawn: TransitionModel | undefined,
   before: AnyMachineSnapshot,
   after: AnyMachineSnapshot,
@@ -66,7 +68,7 @@ export class Replay {
   /** Ids of the transitions taken. */
   readonly taken = new Set<string>();
   /** Each `STATE EVENT` at which the guards of all branches rejected the event. */
-  readonly refused = new Set<string>();
+  readonly rejected = new Set<string>();
   readonly states = new Set<string>();
   /** Each `STATE EVENT` at which every branch has a guard, so that the event may be rejected. */
   readonly rejectable: ReadonlySet<string>;
@@ -125,7 +127,7 @@ export class Replay {
     this.lastEffects = types;
     const problems = [
       ...this.#checkAgainstStatechart(drawn, before, after, types, changed),
-      ...wrongSubstate(drawn, snapshot, next),
+      ...substateProblems(drawn, snapshot, next),
     ];
     const expected = mustTake(this.#of.oracle, before, event);
     if (expected !== (drawn !== undefined)) {
@@ -133,7 +135,7 @@ export class Replay {
     }
     if (drawn !== undefined) {
       const move = { before, event, after, effects: types };
-      problems.push(...this.#of.oracle.check(move), ...wrongEnd(this.#of.oracle, move));
+      problems.push(...this.#of.oracle.check(move), ...endStateProblems(this.#of.oracle, move));
       const writers = this.#of.oracle.writersOf(move);
       if (String(drawn.writers) !== String(writers)) {
         problems.push(`${drawn.id} names the writer ${drawn.writers}, and it is ${writers} who may do that`);
@@ -152,8 +154,12 @@ export class Replay {
   #drawn(snapshot: AnyMachineSnapshot, event: { readonly type: string }): TransitionModel | undefined {
     const drawn = drawnTransition(this.#of.machine, snapshot, event);
     if (drawn !== undefined) this.taken.add(drawn.id);
-    else if (this.statechart.transitions.some((each) => each.from === snapshot.value && each.event === event.type)) {
-      this.refused.add(`${String(snapshot.value)} ${event.type}`);
+    else if (
+      this.statechart.transitions.some(
+        (transition) => transition.from === snapshot.value && transition.event === event.type,
+      )
+    ) {
+      this.rejected.add(`${String(snapshot.value)} ${event.type}`);
     }
     return drawn;
   }

@@ -49,7 +49,7 @@ class SimulatedAgent {
     this.#plan = plan;
   }
 
-  get isOver(): boolean {
+  get isFinished(): boolean {
     return this.#attempt.value === "Done";
   }
 
@@ -158,7 +158,7 @@ const maxTicks = 60;
 function live(plan: Plan, crashes: ReadonlyMap<number, Crash>): { agent: SimulatedAgent; ticks: number } {
   const agent = new SimulatedAgent(plan);
   for (let tick = 0; tick < maxTicks; tick++) {
-    if (agent.isOver) return { agent, ticks: tick };
+    if (agent.isFinished) return { agent, ticks: tick };
     agent.tick(crashes.get(tick));
   }
   throw new Error(`not over after ${maxTicks} ticks: ${agent}`);
@@ -181,15 +181,15 @@ test.each(Object.entries(plans))("%s ends once, wherever agent and executor cras
   const kinds: readonly Crash[] = ["agent", "both"];
   let histories = 0;
   for (let first = 0; first < ticks; first++) {
-    for (const one of kinds) {
-      check(live(plan, new Map([[first, one]])));
+    for (const kind of kinds) {
+      check(live(plan, new Map([[first, kind]])));
       for (let second = first + 1; second < ticks + 10; second++) {
         for (const two of kinds) {
           check(
             live(
               plan,
               new Map<number, Crash>([
-                [first, one],
+                [first, kind],
                 [second, two],
               ]),
             ),

@@ -58,31 +58,31 @@ const kinds = [
 test.each(kinds)(
   "for every pair of phases of $kind, the rule matches the machine's behaviour",
   ({ kind, statechart, phases }) => {
-    const each = modelled.find(({ name }) => name === statechart);
-    if (each === undefined) throw new RangeError(statechart);
+    const lifecycle = modelled.find(({ name }) => name === statechart);
+    if (lifecycle === undefined) throw new RangeError(statechart);
     // Collect every phase that events lead to from each phase, however it was reached, without consulting a model.
     const reached = new Set<string>();
-    const starts = [each.initial(), ...(each.walk.starts ?? [])];
-    const paths = coveringPaths(each.machine, each.walk, starts);
+    const starts = [lifecycle.initial(), ...(lifecycle.walk.starts ?? [])];
+    const paths = coveringPaths(lifecycle.machine, lifecycle.walk, starts);
     for (const { start, prefix, tails } of paths) {
       const passed = new Set([String(start.value)]);
       let snapshot = start;
       for (const event of prefix) {
         const before = snapshot;
-        snapshot = step(each.machine, before, event).snapshot;
+        snapshot = step(lifecycle.machine, before, event).snapshot;
         // A new attempt is validated by its number, not by the previous attempt's phase.
         if (isReopened(before, snapshot)) passed.clear();
         passed.add(String(snapshot.value));
       }
       for (const tail of tails) {
-        const after = step(each.machine, snapshot, tail).snapshot;
+        const after = step(lifecycle.machine, snapshot, tail).snapshot;
         const to = String(after.value);
         if (isReopened(snapshot, after)) continue;
         for (const from of passed) reached.add(`${from} ${to}`);
       }
     }
     // A write may also leave the phase as it is.
-    for (const state of Object.keys(each.machine.states)) reached.add(`${state} ${state}`);
+    for (const state of Object.keys(lifecycle.machine.states)) reached.add(`${state} ${state}`);
     const together = closure(reached);
     const admits = evaluator(statusRules()[kind]?.rule ?? "");
     for (const from of phases) {
@@ -95,23 +95,23 @@ test.each(kinds)(
 
 test.each(modelled)(
   "for every pair of phases and every writer of $name, the table matches the actual transitions",
-  (each) => {
+  (lifecycle) => {
     // The machine's transitions, grouped by the writer that the oracle, not the statechart, assigns them to.
     const transitions = new Map<string, Set<string>>();
-    const replay = new Replay(each);
+    const replay = new Replay(lifecycle);
     const note = (before: AnyMachineSnapshot, event: { readonly type: string }) => {
-      const { snapshot: after, effects } = step(each.machine, before, event);
-      if (drawnTransition(each.machine, before, event) === undefined || isReopened(before, after)) return after;
+      const { snapshot: after, effects } = step(lifecycle.machine, before, event);
+      if (drawnTransition(lifecycle.machine, before, event) === undefined || isReopened(before, after)) return after;
       const [from, to] = [before, after].map((snapshot) => replay.statusOf(snapshot));
       if (from === undefined || to === undefined) throw new RangeError("unreachable");
       const types = effects.map((effect) => (effect as { type: string }).type);
-      for (const writer of each.oracle.writersOf({ before: from, event, after: to, effects: types })) {
+      for (const writer of lifecycle.oracle.writersOf({ before: from, event, after: to, effects: types })) {
         transitions.set(writer, (transitions.get(writer) ?? new Set()).add(`${from.phase} ${to.phase}`));
       }
       return after;
     };
-    const starts = [each.initial(), ...(each.walk.starts ?? [])];
-    for (const { start, prefix, tails } of coveringPaths(each.machine, each.walk, starts)) {
+    const starts = [lifecycle.initial(), ...(lifecycle.walk.starts ?? [])];
+    for (const { start, prefix, tails } of coveringPaths(lifecycle.machine, lifecycle.walk, starts)) {
       const end = prefix.reduce((snapshot, event) => note(snapshot, event), start);
       for (const tail of tails) note(end, tail);
     }

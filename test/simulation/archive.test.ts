@@ -254,6 +254,6 @@ test("with faults, restored runs satisfy all rules", async () => {
   const options = { seed: 1, archive: true };
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
-  expect([...result.seen.keys()]).toContain("WorkflowAction Pending ArchiveUnavailable");
+  expect([...result.eventCounts.keys()]).toContain("WorkflowAction Pending ArchiveUnavailable");
   expect(permissionMismatches(result.usedPermissions).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });

@@ -54,6 +54,8 @@ test.each([1, 2])("with faults, each finished index has exactly one result: seed
   const options = { seed, batches: true, seconds: 60 };
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
-  expect([...result.seen.keys()].filter((state) => /^Batch (Succeeded|Failed|Cancelled)/.test(state))).not.toEqual([]);
+  expect(
+    [...result.eventCounts.keys()].filter((state) => /^Batch (Succeeded|Failed|Cancelled)/.test(state)),
+  ).not.toEqual([]);
   expect(permissionMismatches(result.usedPermissions).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });

@@ -270,7 +270,7 @@ test.each([1, 2])("seed %i satisfies all rules with Functions and faults", async
   const options = { seed, functions: true, seconds: 100 };
   const result = await simulate(options);
   if (result.violations.length > 0) expect.fail(await explainFailure(result, options));
-  expect([...result.seen.keys()]).toContain("Function Deployed");
+  expect([...result.eventCounts.keys()]).toContain("Function Deployed");
   expect(permissionMismatches(result.usedPermissions).filter((mismatch) => mismatch.includes("may not"))).toEqual([]);
 });
 

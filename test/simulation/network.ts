@@ -9,7 +9,7 @@ import type { SimulatedProcess } from "./process.ts";
 /** How a process's connection is broken. Requests either fail immediately or get no response. */
 interface Cut {
   readonly until: number;
-  readonly refuses: boolean;
+  readonly refusesConnections: boolean;
 }
 
 /** The default deadline of a call (`kube/call-limit.ts`). */
@@ -52,8 +52,8 @@ export class Network {
   }
 
   /** Cuts a process's connection for the given time, or all connections if no process is named. */
-  cut(ms: number, refuses: boolean, processName = ""): void {
-    this.#cuts.set(processName, { until: this.#clock.monotonic() + ms, refuses });
+  cut(ms: number, refusesConnections: boolean, processName = ""): void {
+    this.#cuts.set(processName, { until: this.#clock.monotonic() + ms, refusesConnections });
   }
 
   /** Reports whether the write that is being committed to the object was sent by a process that has since died. */
@@ -107,7 +107,7 @@ export class Network {
     await this.#pause(proc);
     const cut = this.#cutOf(proc.name);
     if (cut !== undefined) {
-      if (!cut.refuses) await sleep(proc.clock, request.timeoutMs ?? defaultTimeoutMs, request.signal);
+      if (!cut.refusesConnections) await sleep(proc.clock, request.timeoutMs ?? defaultTimeoutMs, request.signal);
       throw new TransportError(`${request.method} ${request.path}: no connection`);
     }
     if (request.signal?.aborted) throw new TransportError(`${request.method} ${request.path}: aborted`);
@@ -123,7 +123,7 @@ export class Network {
     const fault = this.#faults.onWatchEvent(watch, type);
     const cut = this.#cutOf(watch.user?.username ?? "");
     if (watch.user === undefined || cut === undefined || fault?.drop || fault?.disconnect) return fault;
-    if (cut.refuses) return { disconnect: true };
+    if (cut.refusesConnections) return { disconnect: true };
     return { ...fault, delayMs: (fault?.delayMs ?? 0) + cut.until - this.#clock.monotonic() };
   }
 

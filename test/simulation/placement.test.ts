@@ -157,7 +157,7 @@ test("waiting for the job's slot after a gate does not use up the timeout", asyn
   expect(simulation.status("gated")?.phase).toBe("Succeeded");
 });
 
-test("a job that has to move goes before new jobs, and its wait does not use up the timeout", async () => {
+test("a job that has to move is scheduled before new jobs, and its wait does not use up the timeout", async () => {
   const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "store" } } as const;
   using simulation = await createSimulation({ ...pool(2, 1), artifactStore, saveWorkspaces: true }, 200_000);
   await simulation.cluster.user.of(persistentVolumeClaims).create({

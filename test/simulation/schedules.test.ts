@@ -3,7 +3,12 @@ import { faultKinds } from "./faults.ts";
 import { simulate } from "./simulate.ts";
 
 test.each([7, 9, 10])("without faults, the edited schedule of seed %i starts every run on time", async (seed) => {
-  const { violations, seen } = await simulate({ seed, maxOperations: 0, seconds: 300, without: new Set(faultKinds) });
+  const { violations, eventCounts } = await simulate({
+    seed,
+    maxOperations: 0,
+    seconds: 300,
+    without: new Set(faultKinds),
+  });
   expect(violations).toEqual([]);
-  expect(seen.get("WorkflowRun Running")).toBeGreaterThan(1);
+  expect(eventCounts.get("WorkflowRun Running")).toBeGreaterThan(1);
 });

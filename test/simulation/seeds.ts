@@ -71,7 +71,7 @@ export function testSeeds(from: number, count: number, { isWhole }: { readonly i
 
   async function checkSeed(seed: number): Promise<void> {
     const result = await simulate({ seed });
-    for (const what of result.seen.keys()) seen.add(what);
+    for (const what of result.eventCounts.keys()) seen.add(what);
     for (const kind of result.faults.keys()) faults.add(kind);
     for (const check of result.applied.keys()) applied.add(check);
     for (const permission of result.usedPermissions) usedPermissions.add(permission);

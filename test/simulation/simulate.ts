@@ -81,7 +81,7 @@ export interface SimulationResult {
   /** Virtual milliseconds. */
   readonly durationMs: number;
   /** How often kruntimes objects were written with each phase and reason, such as `Run Failed ExitNonZero`. */
-  readonly seen: ReadonlyMap<string, number>;
+  readonly eventCounts: ReadonlyMap<string, number>;
   /** How often each check of a guarantee applied. */
   readonly applied: ReadonlyMap<string, number>;
   /** The API permissions that the processes used. */
@@ -107,8 +107,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const cluster = new SimulatedCluster(seed, new Set([...without, ...disabledFaults]), archive);
   if (defect.faults !== undefined) cluster.faults.focusOn(defect.faults);
   const node = new SimNode(cluster, defect);
-  const seen = new Map<string, number>();
-  const count = (key: string) => void seen.set(key, (seen.get(key) ?? 0) + 1);
+  const eventCounts = new Map<string, number>();
+  const count = (key: string) => void eventCounts.set(key, (eventCounts.get(key) ?? 0) + 1);
   const elapse = (ms: number) => runUntil(cluster, cluster.clock.monotonic() + ms);
   const schedules = new ScheduleRules(cluster, cluster.report, options.saving ? retentionSeconds : undefined);
   const alerts = new AlertRule(cluster);
@@ -202,7 +202,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     faults: cluster.faults.counts,
     operationCount: Math.max(workload.done, operations.done),
     durationMs: cluster.clock.monotonic(),
-    seen,
+    eventCounts,
     applied: cluster.applied,
     usedPermissions: cluster.network.usedPermissions,
   };

@@ -25,12 +25,12 @@ function statusText(resource: string, status: unknown): string {
     }
     case "workflowruns.kruntimes.io": {
       const { phase, reason, suspended, shutdown, attempt, appliedActions, jobs = {} } = status as WorkflowRunStatus;
-      const each = Object.entries(jobs).map(
+      const jobSummaries = Object.entries(jobs).map(
         ([id, job]) =>
           `${id}=${job.phase}${job.reason === undefined ? "" : `(${job.reason})`}[${(job.steps ?? []).map((step) => step.phase).join()}]`,
       );
       const records = appliedActions?.map(({ name, outcome }) => `${name}:${outcome}`).join();
-      return `${words({ phase, reason, suspended, shutdown, attempt, records })} ${each.join(" ")}`;
+      return `${words({ phase, reason, suspended, shutdown, attempt, records })} ${jobSummaries.join(" ")}`;
     }
     case "workflowactions.kruntimes.io": {
       const { phase, reason } = status as WorkflowActionStatus;

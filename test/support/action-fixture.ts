@@ -123,7 +123,7 @@ export class ActionFixture {
 
   /** Returns the child Run of a step's last attempt. */
   async child(of: string, jobId: string, stepName: string): Promise<Run | undefined> {
-    const name = (await this.status(of)).jobs?.[jobId]?.steps?.find((each) => each.name === stepName)?.runName;
+    const name = (await this.status(of)).jobs?.[jobId]?.steps?.find((step) => step.name === stepName)?.runName;
     return name === undefined ? undefined : this.plane.find(runs, name);
   }
 
@@ -149,7 +149,7 @@ export class ActionFixture {
     phase: "Succeeded" | "Failed" | "Cancelled" = "Succeeded",
   ): Promise<void> {
     const user = (await this.status(of)).jobs?.[jobId]?.steps?.find(({ name }) => name === stepName);
-    const name = user?.steps?.find((each) => each.name === inner)?.runName;
+    const name = user?.steps?.find((step) => step.name === inner)?.runName;
     const child = name === undefined ? undefined : await this.plane.find(runs, name);
     if (child === undefined) throw new Error(`${of}: ${jobId}/${stepName}/${inner} has no Run`);
     await this.#end(child, phase, {});

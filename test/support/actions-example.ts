@@ -20,7 +20,7 @@ export interface ExampleFixture {
 }
 
 /** Returns a variant of the example whose gate waits until it is resumed, for slow tests. */
-export async function patientExample(): Promise<string> {
+export async function exampleWithLongTimeouts(): Promise<string> {
   const text = await readFile(join(actionsExample, "workflow.yaml"), "utf8");
   expect(text).toContain("duration: 5s\n");
   return text.replace("duration: 5s\n", "duration: 1h\n");

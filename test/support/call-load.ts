@@ -31,7 +31,7 @@ export class CallLoad implements AsyncDisposable {
   }
 
   /** The distinct latest responses of the callers. It includes undefined while a caller has had no response. */
-  get answers(): (string | undefined)[] {
+  get responses(): (string | undefined)[] {
     return [...new Set(this.#latest)];
   }
 

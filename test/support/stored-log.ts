@@ -17,7 +17,7 @@ export class StoredLog {
   open = 0;
   restarts = 0;
   /** The queries received. */
-  readonly asked: Query[] = [];
+  readonly queries: Query[] = [];
   /** While set, following streams deliver nothing, like a kubelet that has missed the end of a file. */
   silent = false;
   /** The size of the chunks in which lines are sent, in bytes. */
@@ -98,7 +98,7 @@ export class StoredLog {
 
   /** Returns the response to `GET .../log`, or undefined if that container run does not exist. */
   read(query: Query, signal: AbortSignal | undefined): AsyncIterable<Buffer> | undefined {
-    this.asked.push(query);
+    this.queries.push(query);
     const file = query.previous === "true" ? this.#previous : this.#current;
     if (file === undefined) return undefined;
     const tail = query.tailLines === undefined ? file.length : Number(query.tailLines);

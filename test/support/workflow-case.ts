@@ -61,6 +61,6 @@ export function summaryOf({ status }: WorkflowRun): Record<string, unknown> {
   const job = (each: JobStatus) => (each.steps === undefined ? each : { ...each, steps: byName(each.steps) });
   return {
     ...status,
-    jobs: Object.fromEntries(Object.entries(status?.jobs ?? {}).map(([id, each]) => [id, job(each)])),
+    jobs: Object.fromEntries(Object.entries(status?.jobs ?? {}).map(([id, jobStatus]) => [id, job(jobStatus)])),
   };
 }

@@ -27,7 +27,7 @@ export function evaluateGit({ git: written, ref }: FetchWork, { inputs }: RunVal
 }
 
 export const findFetched = (sources: readonly FetchedSource[] | undefined, git: GitSource): FetchedSource | undefined =>
-  sources?.find((each) => jsonEqual(each.git, git));
+  sources?.find((source) => jsonEqual(source.git, git));
 
 /** Returns the commit of a ref that the run has fetched for any directory, Secret or Runtime. */
 export const resolvedCommit = (

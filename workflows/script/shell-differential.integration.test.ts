@@ -13,7 +13,7 @@ test.each(["bash", "sh"] as const)("%s parses every position as the reader does"
   let compared = 0;
   fc.assert(
     fc.property(fc.array(shellScripts, { minLength: 1, maxLength: 2 }), (scripts) => {
-      const script = scripts.map((each) => `${each}\nprintf ' %s\\n' @ '@'\n`).join("");
+      const script = scripts.map((script) => `${script}\nprintf ' %s\\n' @ '@'\n`).join("");
       const result = compileScript(templateOf(script), shell, "run");
       if (!result.ok) throw new Error(`${result.errors[0]?.message}\n${result.errors[0]?.advice}\n${script}`);
       const { printed } = runSource(shell, `set -e; ${script.replaceAll("@", "w")}`, ["w"]);

@@ -276,8 +276,8 @@ test("each value arrives unchanged at any nesting", () => {
   const value = "a\"'\\$(touch pwned)`touch pwned`*é";
   fc.assert(
     fc.property(fc.array(word(4), { minLength: 4, maxLength: 6 }), (words) => {
-      const script = words.map((each) => `printf '<%s>\\n' "${"$"}(printf '%s' ${each.script})" # it's\n`).join("");
-      const want = words.map((each) => `<${each.text.replaceAll("V", () => value)}>\n`).join("");
+      const script = words.map((word) => `printf '<%s>\\n' "${"$"}(printf '%s' ${word.script})" # it's\n`).join("");
+      const want = words.map((word) => `<${word.text.replaceAll("V", () => value)}>\n`).join("");
       expectPrinted("bash", script, () => want, [value]);
     }),
     { numRuns: 20, seed: 7, endOnFailure: true },

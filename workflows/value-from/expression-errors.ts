@@ -31,7 +31,8 @@ function stepErrors({ if: condition, continueOnError, env, work, path }: StepPla
   if (outer.size === 0 && visibleNames.size === 0) return [];
   const flag = typeof continueOnError === "boolean" ? [] : [continueOnError.expression];
   const evaluatedIn = (template: Template): readonly Expression[] => {
-    if (work.kind === "run" && template === work.run) return template.expressions.filter((each) => !variableOf(each));
+    if (work.kind === "run" && template === work.run)
+      return template.expressions.filter((expression) => !variableOf(expression));
     return work.kind === "builtIn" && aliasOf(template) ? [] : template.expressions;
   };
   return [

@@ -42,7 +42,7 @@ function typeViolations(node: Structural): string[] {
   if (intOrString && node.type !== undefined) violations.push("a type beside int-or-string");
   if (node.anyOf !== undefined && !intOrString) violations.push("anyOf without int-or-string");
   if (node.anyOf !== undefined && JSON.stringify(node.anyOf) !== '[{"type":"integer"},{"type":"string"}]') {
-    violations.push("anyOf says more than integer or string");
+    violations.push("anyOf allows more than integer or string");
   }
   return violations;
 }

@@ -66,7 +66,7 @@ export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): Live
       isLoaded:
         (!isArchived || archived !== undefined) &&
         planPaths.values().every((path) => plans.has(path)) &&
-        levels.every((one) => one.synced || one.error),
+        levels.every((level) => level.synced || level.error),
       archiveError: archived?.error,
       error: [...levels, stepRuns].find(({ error }) => error !== undefined)?.error,
     }),

@@ -19,5 +19,5 @@ export function earlierJobs(job: JobNode, jobs: readonly JobNode[]): JobNode[] {
     }
   }
   const earlier = new Set([job, ...flatten([...needed])]);
-  return jobs.filter((one) => earlier.has(one));
+  return jobs.filter((job) => earlier.has(job));
 }

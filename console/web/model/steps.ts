@@ -78,8 +78,8 @@ const isInteresting = (step: DisplayStep) =>
 export function chosenStep(steps: readonly DisplayStep[], path: string | undefined): DisplayStep | undefined {
   const withLog = ({ runName }: DisplayStep) => runName !== undefined;
   return (
-    steps.find((one) => one.path === path) ??
-    steps.find((one) => isInteresting(one) && withLog(one)) ??
+    steps.find((step) => step.path === path) ??
+    steps.find((step) => isInteresting(step) && withLog(step)) ??
     steps.find(isInteresting) ??
     steps.findLast(withLog)
   );

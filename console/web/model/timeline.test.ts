@@ -20,7 +20,9 @@ function rows(jobs: Record<string, JobStatus>, needs: Record<string, string[]> =
   return timelineOf(tree, start, 100)
     .filter(({ step }) => step === undefined)
     .map(({ job, spans, isCritical }) =>
-      [`${isCritical ? "*" : ""}${job.id}`, ...spans.map((one) => `${one.kind} ${one.start}-${one.end}`)].join(", "),
+      [`${isCritical ? "*" : ""}${job.id}`, ...spans.map((span) => `${span.kind} ${span.start}-${span.end}`)].join(
+        ", ",
+      ),
     );
 }
 

@@ -34,7 +34,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
       resource="runs"
       namespace={namespace}
       name={name}
-      notFound={<ToFunction namespace={namespace} name={name} />}
+      notFound={<RedirectToFunction namespace={namespace} name={name} />}
     >
       {(run) => {
         const { metadata, spec, status } = run;
@@ -110,7 +110,7 @@ export function RunPage({ namespace, name }: { readonly namespace: string; reado
 }
 
 /** Keeps a link to a function Run working after a Function has replaced that Run. */
-function ToFunction({ namespace, name }: { readonly namespace: string; readonly name: string }) {
+function RedirectToFunction({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const { route } = useLocation();
   const exists = useObject({ resource: "functions", namespace, name }).object !== undefined;
   useEffect(() => {

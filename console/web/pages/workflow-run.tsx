@@ -65,12 +65,12 @@ function RunDetails({
   const family = useFamily(run, query.attempt === undefined ? undefined : jobPath?.split("/").at(-1));
   const links = linksOf(run, name);
   const latest = useMemo(() => jobTree(run, family), [family]);
-  const shown = useMemo(
+  const displayed = useMemo(
     () => (query.attempt === undefined ? latest : jobTree(run, family, pinsIn(jobPath, query.attempt))),
     [latest, jobPath, query.attempt],
   );
   const jobs = flatten(latest);
-  const job = selectedJob(shown, jobPath, query.view);
+  const job = selectedJob(displayed, jobPath, query.view);
   const step =
     job?.steps.find(({ runName }) => runName !== undefined && runName === query.run) ??
     chosenStep(job?.steps ?? [], stepPath);
@@ -148,7 +148,7 @@ function RunDetails({
       />
       <Failures failures={failures} jobs={jobs} reports={reports} itemErrors={itemErrors} links={links} />
       <div class="run-body">
-        <JobList jobs={shown} selected={job} step={step} links={links} />
+        <JobList jobs={displayed} selected={job} step={step} links={links} />
         {job !== undefined ? (
           <JobPane
             key={revisits}

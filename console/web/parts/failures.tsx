@@ -32,13 +32,13 @@ export function Failures({ failures, jobs, reports, itemErrors, links }: Props) 
           const visibleCauses = causes.filter(({ label }, index) => index < maxCauses || label !== undefined);
           const hidden = causes.length - visibleCauses.length;
           const groups = itemErrors(job.status)?.value?.groups.slice(0, maxCauses) ?? [];
-          const shown = [
+          const visibleFailures = [
             ...groups.map(({ message, count }) => ({ text: message, line: undefined, label: itemCount(count) })),
             ...visibleCauses,
           ];
           return (
             <li key={`${job.path} ${step?.path}`}>
-              {shown.map(({ text, line, label }, index) => (
+              {visibleFailures.map(({ text, line, label }, index) => (
                 <a
                   key={index}
                   href={step && failure.log ? links.toLog(job, step, line) : links.to(job, step)}

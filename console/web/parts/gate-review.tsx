@@ -40,7 +40,7 @@ export function GateReview({ job, jobs, summaries, isOpenByDefault, isLoading }:
   if (stepSummaries.length === 0 && producers.length === 0) return unread;
 
   const hasReports = (producer: JobNode) =>
-    steps.slice(0, limit).every((one) => one.job !== producer || reports(one.log) !== undefined);
+    steps.slice(0, limit).every((step) => step.job !== producer || reports(step.log) !== undefined);
   const isInSummary = (producer: JobNode, name: string) =>
     stepSummaries.some((one) => one.job === producer && one.text.includes(name));
   const previewed = (ownerJobs: readonly JobNode[]) =>

@@ -78,7 +78,7 @@ test("a Retry of failed items decides for each instance of a matrix, and names t
       restartsNeed || end === "Cancelled" ? "all items" : end === "Failed" && "only the failed items",
     );
     expect((await batchNames()).map((name, n) => name !== before[n])).toEqual(
-      items.map((each) => each === "all items"),
+      items.map((item) => item === "all items"),
     );
     for (const selection of ["all items", "only the failed items"]) {
       const named =
@@ -86,7 +86,7 @@ test("a Retry of failed items decides for each instance of a matrix, and names t
           .split("; ")
           .find((part) => part.startsWith(selection))
           ?.match(/a\.\d/g) ?? [];
-      expect(named).toEqual(items.flatMap((each, n) => (each === selection ? [`a.${n}`] : [])));
+      expect(named).toEqual(items.flatMap((item, n) => (item === selection ? [`a.${n}`] : [])));
     }
   }));
 

@@ -159,7 +159,7 @@ class Fixture {
   /** Returns a step's child Run, looked up by the name in the status. */
   child(path: string): Run {
     const [jobId = "", name] = path.split("/");
-    const runName = this.run.status?.jobs?.[jobId]?.steps?.find((each) => each.name === name)?.runName ?? "";
+    const runName = this.run.status?.jobs?.[jobId]?.steps?.find((step) => step.name === name)?.runName ?? "";
     const found = this.runs.get(runName);
     if (found?.kind !== "owned") throw new Error(`step ${path} has no Run: ${JSON.stringify(this.run.status)}`);
     return found.object;
@@ -191,7 +191,7 @@ class Fixture {
 
   phases(): string {
     const jobs = Object.entries(this.run.status?.jobs ?? {}).map(([id, { phase, steps = [] }]) => {
-      return `${id} ${phase}${steps.length === 0 ? "" : `(${steps.map((each) => each.phase).join(" ")})`}`;
+      return `${id} ${phase}${steps.length === 0 ? "" : `(${steps.map((step) => step.phase).join(" ")})`}`;
     });
     return [this.run.status?.phase, ...jobs].join(", ");
   }

@@ -39,7 +39,7 @@ test("a summary lists the first 16 instances that failed, wait at a gate or call
   const property = fc.property(largeJobs, (jobs) => {
     const first = (phase: string) =>
       Object.entries(jobs)
-        .filter(([, each]) => each.phase === phase)
+        .filter(([, status]) => status.phase === phase)
         .slice(0, 16);
     const expected = ["Failed", "Suspended", "Running"]
       .flatMap(first)

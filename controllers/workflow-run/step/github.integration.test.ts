@@ -136,7 +136,7 @@ test.each([
   );
   const scopes = [...started].map(([key, { spec }]) => [key, spec.mode?.task?.cache?.scopes]);
   const expectedScopes = expected.map((ref) => `https://example.com/a/b ${ref}`);
-  expect(scopes.filter(([, one]) => one !== undefined)).toEqual(
+  expect(scopes.filter(([, scope]) => scope !== undefined)).toEqual(
     ["a/c", "a/own", "a/post-own", "a/post-c", "a/complete-job"].map((key) => [key, expectedScopes]),
   );
 });

@@ -60,9 +60,9 @@ export class MemoryFiles implements Files {
    * Creates an entry that no method of {@link Files} can create, such as a device or a name that is not UTF-8. It can also
    * create a link.
    */
-  plant(path: string, kind: "Symlink" | "Other"): void;
-  plant(path: string, kind: "File", content: Uint8Array, rawName?: Uint8Array): void;
-  plant(path: string, kind: EntryKind, content?: Uint8Array, rawName?: Uint8Array): void {
+  addEntry(path: string, kind: "Symlink" | "Other"): void;
+  addEntry(path: string, kind: "File", content: Uint8Array, rawName?: Uint8Array): void;
+  addEntry(path: string, kind: EntryKind, content?: Uint8Array, rawName?: Uint8Array): void {
     const { parent, leaf } = splitLeaf(this.root, path);
     const node = this.#node(kind, kind === "Symlink" ? 0o777 : 0o644);
     node.content = content ?? node.content;
@@ -71,7 +71,7 @@ export class MemoryFiles implements Files {
   }
 
   /** Gives a file a second name. */
-  plantHardLink(from: string, to: string): void {
+  addHardLink(from: string, to: string): void {
     const node = this.#require(from);
     node.links += 1;
     const { parent, leaf } = splitLeaf(this.root, to);

@@ -66,7 +66,7 @@ export function parseReport(text: string): Static<typeof Report>["functions"] {
 export function summarize(allMinutes: readonly Minute[], now: number): FunctionMetrics {
   const minutes = allMinutes.filter((one) => isRecent(one, now));
   const calls = callsOf(minutes);
-  const buckets = minutes.flatMap((one) => Object.entries(one.buckets)).sort(([a], [b]) => Number(a) - Number(b));
+  const buckets = minutes.flatMap((minute) => Object.entries(minute.buckets)).sort(([a], [b]) => Number(a) - Number(b));
   const percentile = (share: number): number => {
     let cumulativeCount = 0;
     for (const [bucket, count] of buckets) {

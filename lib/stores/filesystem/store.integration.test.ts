@@ -378,7 +378,7 @@ test("a link planted in the volume is a permanent error", async () => {
   const store = createMemoryStore({ owner, random: systemRandom, now: () => 0 }, files);
   const { location } = await store.put(target, stream("x"), { maxBytes });
   await files.remove(`${files.root}/${location.filesystem?.path}`);
-  files.plant(`${files.root}/${location.filesystem?.path}`, "Symlink");
+  files.addEntry(`${files.root}/${location.filesystem?.path}`, "Symlink");
   await expect(store.open({ driver: "Filesystem", location })).rejects.toThrow(ArtifactInvalidError);
 });
 

@@ -204,7 +204,7 @@ const rejections: Record<
     code: 412,
     expectedMessage: "has a different digest",
   },
-  "bytes that are gone from the store": {
+  "bytes that were deleted from the store": {
     before: () => store.delete(uid),
     code: 404,
     expectedMessage: "nothing is stored",
@@ -224,7 +224,7 @@ const rejections: Record<
 };
 
 test.each(Object.entries(rejections))(
-  "refused: %s",
+  "rejects %s",
   async (_, { before, headers, method, code, expectedMessage, ...rest }) => {
     await before?.();
     const response = await sendRequest((rest.path ?? path)(), headers, method);

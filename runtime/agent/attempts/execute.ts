@@ -8,7 +8,7 @@ import { podContainers } from "#api/runtimes/pod-layout.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
 import { sharesIn } from "#runtime/agent/sharing/background.ts";
 import {
-  AttemptOverError,
+  AttemptEndedError,
   BootIdChangedError,
   type ExecuteRequest,
   type ExecutionExit,
@@ -87,7 +87,7 @@ export async function start(deps: AgentDeps, request: ExecuteRequest, signal: Ab
   } catch (error) {
     signal.throwIfAborted();
     const message = errorMessage(error);
-    if (error instanceof BootIdChangedError || error instanceof AttemptOverError) {
+    if (error instanceof BootIdChangedError || error instanceof AttemptEndedError) {
       return { type: "FAILED", reason: "AttemptLost", message };
     }
     if (error instanceof InvalidExecuteRequestError) return { type: "FAILED", reason: "StartFailed", message };

@@ -81,7 +81,7 @@ const belowPrefix = (path: string, prefix: string): string =>
 /** Keeps a cookie from replacing the cookies of the host, and from being sent to other applications or hosts. */
 function confinedCookie(cookie: string, prefix: string): string {
   const [pair, ...attributes] = cookie.split(";").map((part) => part.trim());
-  const path = attributes.map((one) => /^path\s*=\s*(\/.+)/i.exec(one)?.[1]).findLast(Boolean);
-  const kept = attributes.filter((one) => !/^(?:(?:path|domain)\s*(?:=|$)|$)/i.test(one));
+  const path = attributes.map((attribute) => /^path\s*=\s*(\/.+)/i.exec(attribute)?.[1]).findLast(Boolean);
+  const kept = attributes.filter((attribute) => !/^(?:(?:path|domain)\s*(?:=|$)|$)/i.test(attribute));
   return [appCookiePrefix + pair, `Path=${belowPrefix(path ?? "", prefix) || "/"}`, ...kept].join("; ");
 }

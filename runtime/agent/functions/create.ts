@@ -7,7 +7,7 @@ import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { AgentDeps } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { AttemptOverError, BootIdChangedError } from "#runtime/executor-client.ts";
+import { AttemptEndedError, BootIdChangedError } from "#runtime/executor-client.ts";
 import { parseDuration } from "#util/duration.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
@@ -101,7 +101,7 @@ export const functionOf = (service: Service | undefined): FunctionService | unde
 
 /** Returns why a handler could not be loaded, if the error is a load failure. */
 export function loadFailure(error: unknown): { reason: RunFailureReason; message: string } | undefined {
-  if (error instanceof BootIdChangedError || error instanceof AttemptOverError) {
+  if (error instanceof BootIdChangedError || error instanceof AttemptEndedError) {
     return { reason: "AttemptLost", message: error.message };
   }
   if (error instanceof InstallFailedError) return { reason: "InstallFailed", message: error.message };

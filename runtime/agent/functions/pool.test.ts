@@ -133,7 +133,7 @@ test("a call that waits too long leaves the queue, and its worker is available t
 });
 
 test.each([
-  ["has answered its number of calls", { maxCalls: 1 }, () => {}],
+  ["has served its maximum number of calls", { maxCalls: 1 }, () => {}],
   [
     "has needed too much memory",
     { maxMemoryBytes: 10 },

@@ -17,7 +17,7 @@ export class WorkerLink implements Worker {
   app: AppLink | undefined;
   readonly #connection: WorkerConnection;
   readonly #reader: FrameReader;
-  readonly #maxAnswerBytes: number;
+  readonly #maxResponseBytes: number;
   readonly #disconnected = Promise.withResolvers<string>();
   /** Set when the worker is lost. */
   #loss: CallFailedError | undefined;
@@ -27,10 +27,10 @@ export class WorkerLink implements Worker {
   #memoryBytes = 0;
   #calls = 0;
 
-  constructor(connection: WorkerConnection, maxAnswerBytes: number) {
+  constructor(connection: WorkerConnection, maxResponseBytes: number) {
     this.#connection = connection;
-    this.#maxAnswerBytes = maxAnswerBytes;
-    this.#reader = new FrameReader(maxAnswerBytes);
+    this.#maxResponseBytes = maxResponseBytes;
+    this.#reader = new FrameReader(maxResponseBytes);
   }
 
   get disconnected(): Promise<string> {
@@ -179,7 +179,7 @@ export class WorkerLink implements Worker {
       case "InvalidInput":
         return new CallFailedError("InvalidInput", message);
       case "AnswerTooLarge":
-        return new CallFailedError("AnswerTooLarge", `${message}; the limit is ${this.#maxAnswerBytes} bytes`);
+        return new CallFailedError("AnswerTooLarge", `${message}; the limit is ${this.#maxResponseBytes} bytes`);
       default:
         return new CallFailedError("HandlerFailed", message, body.toString("utf8", traceAt) || undefined);
     }

@@ -35,7 +35,7 @@ const maxUnauthenticated = 64;
  */
 export async function listenForWorkers(
   path: string,
-  maxAnswerBytes: number,
+  maxResponseBytes: number,
   clock: Clock,
   isAbstract = hidesSockets(dirname(path)),
 ): Promise<WorkerPort> {
@@ -51,7 +51,7 @@ export async function listenForWorkers(
     }
     unauthenticated++;
     open.add(socket);
-    const link = new WorkerLink(socket, maxAnswerBytes);
+    const link = new WorkerLink(socket, maxResponseBytes);
     socket.on("data", (chunk: Buffer) => link.receive(chunk));
     socket.on("close", () => {
       open.delete(socket);

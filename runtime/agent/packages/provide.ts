@@ -5,7 +5,7 @@ import { isInstalling } from "#api/runs/spec.ts";
 import type { RunFailureReason } from "#api/status/reasons.ts";
 import { isFilesError } from "#files/port.ts";
 import type { AttemptEvent } from "#machines/attempt/machine.ts";
-import { AttemptOverError, BootIdChangedError, type ExecuteRequest } from "#runtime/executor-client.ts";
+import { AttemptEndedError, BootIdChangedError, type ExecuteRequest } from "#runtime/executor-client.ts";
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
@@ -94,7 +94,7 @@ function reasonOf(error: unknown): RunFailureReason | undefined {
   if (error instanceof InstallInterruptedError) return error.reason;
   if (error instanceof MissingReferenceError) return "SecretNotAvailable";
   if (error instanceof StoreUnavailableError) return "ArtifactStoreUnavailable";
-  if (error instanceof BootIdChangedError || error instanceof AttemptOverError) return "AttemptLost";
+  if (error instanceof BootIdChangedError || error instanceof AttemptEndedError) return "AttemptLost";
   const isOfArtifact = error instanceof ArtifactInvalidError || error instanceof ArtifactMissingError;
   return error instanceof InstallFailedError || isFilesError(error) || isOfArtifact ? "InstallFailed" : undefined;
 }

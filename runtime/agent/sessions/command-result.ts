@@ -2,12 +2,12 @@
 import { constants } from "node:os";
 import type { SessionFailure } from "#api/sessions/api.ts";
 import type { StopCause } from "#machines/session-operation/machine.ts";
-import { AttemptOverError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
+import { AttemptEndedError, type ExecutionExit, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 import { errorMessage } from "#util/error-message.ts";
 import type { OperationEvent } from "./operation.ts";
 
 export function startFailureOf(error: unknown): { reason: SessionFailure; message: string } {
-  if (error instanceof AttemptOverError) {
+  if (error instanceof AttemptEndedError) {
     return {
       reason: "AlreadyDone",
       message:

@@ -48,7 +48,7 @@ export class Extraction {
         `the archive is a ${otherFormats[magic]} file; send a tar archive, plain or compressed with gzip, or unpack it with a command`,
       );
     }
-    await (magic.startsWith("1f8b") ? readTarGz : readTar)(rejoined(head, reader), (entry, content) => {
+    await (magic.startsWith("1f8b") ? readTarGz : readTar)(prependHead(head, reader), (entry, content) => {
       signal.throwIfAborted();
       return this.#add(entry, content, signal);
     });
@@ -137,7 +137,7 @@ function invalidEntry(name: string, problem: string): InvalidOperationError {
   return new InvalidOperationError(`the archive entry ${quote(name)} ${problem}`);
 }
 
-async function* rejoined(head: Uint8Array, reader: BlockReader): AsyncGenerator<Uint8Array> {
+async function* prependHead(head: Uint8Array, reader: BlockReader): AsyncGenerator<Uint8Array> {
   for (let piece: Uint8Array | undefined = head; piece !== undefined; piece = await reader.readUpTo(Infinity))
     yield piece;
 }

@@ -63,7 +63,7 @@ test("a file that is being uploaded appears only when it is complete", async () 
 
 test("a directory with too many entries is reported as dropped, and the rest is still watched", async () => {
   const { files, events, initial } = await watching({ recursive: true }, async (fixture) => {
-    for (let n = 0; n < maxTreeEntries; n++) fixture.files.plant(`/w/d/sub/${n}`, "Other");
+    for (let n = 0; n < maxTreeEntries; n++) fixture.files.addEntry(`/w/d/sub/${n}`, "Other");
   });
   expect(initial).toEqual(["Dropped sub"]);
   await files.writeFile("/w/d/a", bytes("1"));
@@ -77,7 +77,7 @@ test("a directory with too many entries is reported as dropped, and the rest is 
 
 test("a burst of changes arrives whole in several chunks", async () => {
   const { files, client, events } = await watching({});
-  for (let n = 0; n < 1000; n++) files.plant(`/w/d/${String(n).padStart(100, "0")}`, "Other");
+  for (let n = 0; n < 1000; n++) files.addEntry(`/w/d/${String(n).padStart(100, "0")}`, "Other");
   expect(await events()).toHaveLength(1000);
   expect(Math.max(...client.of("w").map(({ text }) => text.length))).toBeLessThanOrEqual(64 * 1024);
 });

@@ -38,7 +38,7 @@ export async function reviewSharing(
   return {
     values: [...values, ...secrets],
     warnings: problems
-      .filter((each) => each !== fatal)
+      .filter((problem) => problem !== fatal)
       .map(({ message }) => `warning: an entry is ignored: ${message}`),
     failure: fatal?.message,
   };

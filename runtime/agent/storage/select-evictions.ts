@@ -25,7 +25,9 @@ export function selectEvictions(usage: Usage, candidates: readonly EvictionCandi
   const selected: string[] = [];
   let freed = 0;
   for (const threshold of evictionThresholds) {
-    const oldestFirst = candidates.filter((one) => one.threshold === threshold).sort((a, b) => a.lastUsed - b.lastUsed);
+    const oldestFirst = candidates
+      .filter((candidate) => candidate.threshold === threshold)
+      .sort((a, b) => a.lastUsed - b.lastUsed);
     const { large = [], small = [] } = Object.groupBy(oldestFirst, ({ bytes }) =>
       bytes < reserve / 1000 ? "small" : "large",
     );

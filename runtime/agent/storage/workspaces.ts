@@ -185,7 +185,7 @@ export class Workspaces {
       await removeWorkspace(files, workspaceLayout(files.root, name));
       this.#used.delete(uid);
       if (live.status?.save?.archive !== undefined) this.#moved.add(name);
-      const finalizers = live.metadata.finalizers?.filter((one) => one !== workspaceFinalizer);
+      const finalizers = live.metadata.finalizers?.filter((finalizer) => finalizer !== workspaceFinalizer);
       const { resourceVersion } = live.metadata;
       await client.of(persistentWorkspaces).patch(live.metadata, { metadata: { uid, resourceVersion, finalizers } });
       logger.info("workspace removed", { workspace: keyOf(live) });

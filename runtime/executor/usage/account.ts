@@ -69,7 +69,7 @@ export class Account {
    */
   update(processes: readonly ProcessSample[], reaped?: Counters & { readonly pid: number }): void {
     const next = new Map<number, Counters>([...processes, ...(reaped ? [reaped] : [])].map((one) => [one.pid, one]));
-    const last = new Map(this.processes.map((one) => [one.pid, one]));
+    const last = new Map(this.processes.map((child) => [child.pid, child]));
     const reaperOf = ({ parent }: ProcessSample): number => {
       const above = last.get(parent);
       return above === undefined || next.has(parent) ? parent : reaperOf(above);

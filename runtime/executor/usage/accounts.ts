@@ -84,7 +84,7 @@ export class Accounts {
 
   /** Records what the kernel reported about a main process and the descendants that it waited for. */
   noteExit(account: Account, pid: number, usage: ResourceUsage, durationMs: number): void {
-    const left = account.processes.filter((one) => one.pid !== pid && this.#deps.sampler.isRunning(one.pid));
+    const left = account.processes.filter((child) => child.pid !== pid && this.#deps.sampler.isRunning(child.pid));
     account.update(left, { ...usage, pid });
     const wasMissed = durationMs < briefMs || account.peakMemoryBytes === 0;
     const estimate = wasMissed ? Math.min(usage.touchedBytes, usage.maxResidentBytes) : 0;

@@ -51,7 +51,7 @@ export class DirectoryMeter {
   async measure(read: () => Promise<DirectorySize>, writers: readonly Account[], headroom: number) {
     const start = this.#clock.monotonic();
     const written = writers.map((account) => ({ account, bytes: this.writtenBy(account) }));
-    this.#before = { written: new Map(writers.map((one) => [one, one.counters.writtenBytes])), headroom };
+    this.#before = { written: new Map(writers.map((writer) => [writer, writer.counters.writtenBytes])), headroom };
     this.wasUsed = writers.length > 0;
     const { bytes, recentBytes, entries } = await read();
     // A Run is not charged for the files that its workspace already had, even if they were not measured before it started.

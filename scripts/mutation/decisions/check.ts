@@ -94,7 +94,7 @@ async function begin({ only, decisions = 0, seed }: DecisionOptions): Promise<Pr
 
 function select(mutants: readonly Mutant[], ids: readonly string[]): Mutant[] {
   return ids.map((id) => {
-    const mutant = mutants.find((each) => each.id === id);
+    const mutant = mutants.find((mutant) => mutant.id === id);
     if (mutant === undefined) throw new Error(`there is no mutant "${id}"; its line may have changed`);
     return mutant;
   });

@@ -21,7 +21,7 @@ export async function collect(declare: () => unknown): Promise<Declaration[]> {
 type Body = (...args: unknown[]) => unknown;
 
 function declarer(kind: Declaration["kind"]) {
-  const bodyIn = (args: readonly unknown[]) => args.find((each) => typeof each === "function") as Body;
+  const bodyIn = (args: readonly unknown[]) => args.find((arg) => typeof arg === "function") as Body;
   const declare = (title: string, ...args: unknown[]) => declared.push({ kind, title, body: bodyIn(args) });
   const each =
     (rows: readonly unknown[]) =>

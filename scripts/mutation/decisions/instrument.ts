@@ -51,7 +51,7 @@ export function instrument(text: string, mutants: readonly Mutant[]): string {
 /** Returns the nodes that contain a mutant, innermost first. */
 function nodesAround(node: ESTree.Node, mutant: Mutant): ESTree.Node[] {
   const children: ESTree.Node[] = Object.values(node).flat();
-  const child = children.find((each) => each?.start <= mutant.start && mutant.end <= each.end);
+  const child = children.find((child) => child?.start <= mutant.start && mutant.end <= child.end);
   return child === undefined ? [node] : [...nodesAround(child, mutant), node];
 }
 
@@ -65,7 +65,7 @@ function wrapperOf(text: string, nodes: readonly ESTree.Node[], mutant: Mutant):
     return { start, end: node.end, open: `{ if (!${reach}) {`, close: "}}" };
   }
   // Parentheses inside `a?.b().c()` would end the optional chain, so the switch goes around the whole chain.
-  const chain = nodes.filter((each) => each.start === mutant.start && each.type === "ChainExpression");
+  const chain = nodes.filter((node) => node.start === mutant.start && node.type === "ChainExpression");
   const { start, end } = chain[0] ?? mutant;
   const mutated = `(${replacement}${text.slice(mutant.end, end)})`;
   const mayHaveEffects = /[\w.)\]>]\(|\+\+|--|[^=!<>]=[^=>]|\b(await|yield|delete)\b/;

@@ -48,7 +48,7 @@ export async function collect(source: Source, side: Side, diffs: readonly Statec
         const location = statechart.sources[id];
         const actions = actionCalls.map(({ name }) => name);
         const change = changeOf(
-          changes.filter((each) => each.transitions.some((pair) => pair[side]?.id === id)),
+          changes.filter((change) => change.transitions.some((pair) => pair[side]?.id === id)),
           side,
           embed,
         );

@@ -105,7 +105,7 @@ beforeEach(async () => {
 afterEach(async () => {
   await transport.close();
   await listener.close();
-  await Promise.all(agents.map((one) => new Promise((resolve) => one.close(resolve))));
+  await Promise.all(agents.map((agent) => new Promise((resolve) => agent.close(resolve))));
   await rm(directory, { recursive: true, force: true });
 });
 

@@ -20,18 +20,22 @@ export async function usedTemplates<T extends Definition>(
   definitions: readonly T[],
   { client, namespace }: Pick<ClientContext, "client" | "namespace">,
 ): Promise<T[]> {
-  const templates = definitions.filter((each) => isTemplate(each) && each.object.metadata.namespace === namespace);
+  const templates = definitions.filter(
+    (definition) => isTemplate(definition) && definition.object.metadata.namespace === namespace,
+  );
   if (templates.length === 0) return [];
   const workflowNames = new Set(spec?.workflowRef ? [spec.workflowRef.name] : calledBy(spec));
   const actionNames = new Set(actionsOf(spec));
   for (const name of workflowNames) {
     const workflow =
-      templates.find((each) => isWorkflow(each) && each.object.metadata.name === name)?.object ??
+      templates.find((template) => isWorkflow(template) && template.object.metadata.name === name)?.object ??
       (await readStored({ resource: workflows, object: { metadata: { name, namespace } } }, client));
     for (const called of calledBy(Object(workflow).spec)) workflowNames.add(called);
     for (const action of actionsOf(Object(workflow).spec)) actionNames.add(action);
   }
-  return templates.filter((each) => (isWorkflow(each) ? workflowNames : actionNames).has(each.object.metadata.name));
+  return templates.filter((template) =>
+    (isWorkflow(template) ? workflowNames : actionNames).has(template.object.metadata.name),
+  );
 }
 
 export function asTrial(spec: WorkflowRunSpec | undefined, templates: readonly Definition[]): WorkflowRunSpec {

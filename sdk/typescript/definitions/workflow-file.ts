@@ -27,7 +27,7 @@ export async function prepareTrial(file: string, options: TrialOptions, deps: Cl
   const templates = await usedTemplates(spec, definitions, deps.context);
   const upload = await pack(file, templates, deps, options.signal);
   const missing: Definition[] = [];
-  for (const definition of definitions.filter((each) => !isTemplate(each) && !isWork(each))) {
+  for (const definition of definitions.filter((definition) => !isTemplate(definition) && !isWork(definition))) {
     if ((await readStored(definition, client)) !== undefined) continue;
     deps.route.requireApiServer(`creating ${labelOf(definition)}`);
     await createIfMissing(definition, dryRunClient(client));
@@ -74,7 +74,7 @@ export async function deployFile(file: string, deps: ClientDeps): Promise<Record
     outcomes[labelOf(definition)] = (await createOrReplace(definition, client)).outcome;
   }
   // Uploads need the Runtimes of the file, and can fail, so the templates are stored last.
-  for (const definition of definitions.filter((each) => !isTemplate(each))) await store(definition);
+  for (const definition of definitions.filter((definition) => !isTemplate(definition))) await store(definition);
   for (const template of await upload()) await store(template);
   for (const work of allDefinitions.filter(isWork)) outcomes[labelOf(work)] = "skipped";
   return outcomes;

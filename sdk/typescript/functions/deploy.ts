@@ -94,7 +94,7 @@ function runOnlyFeature(name: string, spec: RunSpec): string | undefined {
   if (name.length > 63 || name.includes(".")) return "the name of a Function has at most 63 characters and no dots";
   if (spec.mode?.function?.idleTimeoutSeconds !== undefined) return "a Function does not end when it is idle";
   const fields = ["workspace", "timeout", "termination", "retryPolicy", "ttlSecondsAfterFinished"] as const;
-  const field = fields.find((one) => spec[one] !== undefined);
+  const field = fields.find((field) => spec[field] !== undefined);
   return field && `a Function does not support ${field}`;
 }
 

@@ -162,11 +162,11 @@ export class FolderCopy {
 
 /** @throws the error, unless it affects only this entry */
 function problemOf(path: string, error: unknown): CopyProblem {
-  const isAboutEntry =
+  const isEntryError =
     error instanceof OperationFailedError
       ? ["Invalid", "NotFound", "AlreadyExists", "FileFailed"].includes(error.reason)
       : isLocalError(error) && error.code !== "ENOSPC";
-  if (!isAboutEntry) throw error;
+  if (!isEntryError) throw error;
   return failed(path, (error as Error).message);
 }
 

@@ -58,7 +58,9 @@ const cases: Record<string, { jobs: Record<string, JobStatus>; child?: WorkflowR
 
 test.each(Object.entries(cases))("%s", (_, { jobs, child, want }) => {
   const failures = failuresOf(aRun(jobs), new Map(child && [["child", child]]));
-  expect(failures.map((one) => `${[...one.jobs, ...one.steps].join("/")}: ${one.message}`)).toEqual(want);
+  expect(failures.map((failure) => `${[...failure.jobs, ...failure.steps].join("/")}: ${failure.message}`)).toEqual(
+    want,
+  );
 });
 
 test("the log explains an exit code, but any other reason comes before the log", () => {

@@ -47,7 +47,7 @@ function failuresIn(run: WorkflowRun, used: UsedRuns, callers: readonly string[]
       ...innermostSteps(job.steps, hasFailed).map(({ path, step }) => failure(jobs, job, step, path, step)),
     ];
     const instances = Array.from({ length: job.instances ?? 0 }, (_, index) => jobStatuses[`${id}.${index}`]);
-    const isExplained = inner.length > 0 || instances.some((one) => one !== undefined && hasFailed(one));
+    const isExplained = inner.length > 0 || instances.some((instance) => instance !== undefined && hasFailed(instance));
     if (isExplained || !hasFailed(job)) return inner;
     // A job that times out cancels its running step, and the log of that step shows where the job hung.
     const [cancelled] = innermostSteps(job.steps, ({ phase }) => phase === "Cancelled");

@@ -39,17 +39,17 @@ test("descendant runs are watched and read consistently at every level", async (
 test("shows jobs concurrently, including those of called Workflows, and each job's steps in order", async () => {
   await fixture.finish("ci", "own", "one");
   await fixture.plane.elapse(5000);
-  const shown: string[] = [];
+  const printed: string[] = [];
   const logs = Promise.withResolvers<void>();
   const streams = new StepStreams(({ path }) => {
-    shown.push(path.join("/"));
+    printed.push(path.join("/"));
     return logs.promise;
   }, context);
   streams.current(await fixture.target("ci"), watch.runs());
-  expect(shown.splice(0).sort()).toEqual(["call/deep/a/one", "call/deep/b/one", "own/one"]);
+  expect(printed.splice(0).sort()).toEqual(["call/deep/a/one", "call/deep/b/one", "own/one"]);
   logs.resolve();
   await streams.ended();
-  expect(shown).toEqual(["own/two"]);
+  expect(printed).toEqual(["own/two"]);
 });
 
 test("a wide run opens only a few watches for its new Runs, and still shows every step", async () => {
@@ -62,15 +62,15 @@ test("a wide run opens only a few watches for its new Runs, and still shows ever
     watches++;
     return transport.stream(request);
   };
-  const shown = new Set<string>();
+  const printed = new Set<string>();
   const client = createClient({ ...transport, stream });
-  const streams = new StepStreams(async ({ job }) => void shown.add(job), { ...context, client });
+  const streams = new StepStreams(async ({ job }) => void printed.add(job), { ...context, client });
   streams.current(justStarted, new Map());
   expect(watches).toBe(8);
   await fixture.plane.elapse(5000);
   streams.current(await fixture.target("wide"), new Map());
   await streams.ended();
-  expect(shown.size).toBe(20);
+  expect(printed.size).toBe(20);
 });
 
 test("attempts that were never observed are shown before the current attempt", async () => {
@@ -80,12 +80,12 @@ test("attempts that were never observed are shown before the current attempt", a
     await fixture.finish("flaky", "a", "one", "Failed");
   }
   await fixture.plane.elapse(5000);
-  const shown: number[] = [];
-  const streams = new StepStreams(async ({ attempt }) => void shown.push(attempt), context);
+  const printed: number[] = [];
+  const streams = new StepStreams(async ({ attempt }) => void printed.push(attempt), context);
   streams.current(await fixture.target("flaky"), new Map());
   await fixture.plane.elapse(1000);
   await streams.ended();
-  expect(shown).toEqual([1, 2, 3]);
+  expect(printed).toEqual([1, 2, 3]);
 });
 
 test.each([

@@ -18,7 +18,7 @@ const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].
 export class StepStreams {
   readonly #show: (step: StepRun) => Promise<void>;
   /** Keyed by Run name. */
-  readonly #shown = new Map<string, Promise<void>>();
+  readonly #streams = new Map<string, Promise<void>>();
   /** Output that is shown before each job's current attempt. */
   readonly #before = new Map<string, Promise<void>>();
   /** For each chain, the Run that has yet to be created and the most recently opened log. */
@@ -36,11 +36,11 @@ export class StepStreams {
   /** Shows the output of earlier attempts, in order for each job. Resolves when all of it is shown. */
   async earlier(steps: readonly StepRun[]): Promise<void> {
     for (const step of steps) {
-      if (!step.earlier || this.#shown.has(step.runName)) continue;
+      if (!step.earlier || this.#streams.has(step.runName)) continue;
       const next = this.#after(step);
       this.#before.set(step.job, next);
       this.#noteAttempt(step.job, step.attempt);
-      this.#shown.set(step.runName, next);
+      this.#streams.set(step.runName, next);
     }
     await Promise.all(this.#before.values());
   }
@@ -50,7 +50,7 @@ export class StepStreams {
     let family: Promise<Family> | undefined;
     const sharedFamily = () => (family ??= readFamily(run, this.#context));
     for (const step of stepRuns(run, { runs: [], workflowRuns: [...used.values()] }).steps) {
-      if (step.earlier || this.#shown.has(step.runName)) continue;
+      if (step.earlier || this.#streams.has(step.runName)) continue;
       if (attempt !== undefined && step.attempt !== attempt) continue;
       const awaited = this.#awaited.get(chainOf(step))?.step;
       // The Run started and finished before its watch reported it.
@@ -71,7 +71,7 @@ export class StepStreams {
 
   /** Resolves when everything that was printed has been shown. */
   async ended(): Promise<void> {
-    await Promise.all(this.#shown.values());
+    await Promise.all(this.#streams.values());
   }
 
   /** Queues the attempts of a job that started and finished between two observations, ahead of its current attempt. */
@@ -79,10 +79,10 @@ export class StepStreams {
     this.#noteAttempt(job, attempt - 1);
     const next = Promise.all([this.#before.get(job), this.#last.get(job)]).then(async () => {
       for (const step of stepRuns(run, await family()).steps) {
-        if (step.job !== job || !step.earlier || this.#shown.has(step.runName)) continue;
-        const shown = this.#show(step);
-        this.#shown.set(step.runName, shown);
-        await shown;
+        if (step.job !== job || !step.earlier || this.#streams.has(step.runName)) continue;
+        const stream = this.#show(step);
+        this.#streams.set(step.runName, stream);
+        await stream;
       }
     });
     // A failed log is reported by `ended`, and a failed list is repeated when the run ends.
@@ -110,7 +110,7 @@ export class StepStreams {
   }
 
   #open(step: StepRun): void {
-    if (this.#shown.has(step.runName)) return;
+    if (this.#streams.has(step.runName)) return;
     const chain = chainOf(step);
     this.#awaited.get(chain)?.watching.abort();
     this.#awaited.delete(chain);
@@ -122,7 +122,7 @@ export class StepStreams {
         ?.then(() => before)
         .then(() => this.#show(step)) ?? this.#after(step);
     this.#last.set(chain, next);
-    this.#shown.set(step.runName, next);
+    this.#streams.set(step.runName, next);
   }
 
   #after(step: StepRun): Promise<void> {

@@ -49,10 +49,10 @@ export function faultsOf(client: Client, { namespace, store, isLong }: Target): 
   const worker = () => anyPod(namespace, "kruntimes.io/runtime=bash");
   const replica = async (of: string) => (await anyPod(platformNamespace, `app.kubernetes.io/component=${of}`)).name;
   const leader = async (of: string) => ({ namespace: platformNamespace, name: await leaderOf(of) });
-  /** Keeps a dedicated Run going until `look` finishes. */
-  const withRun = async (script: string, look: (run: Run) => Promise<void>) => {
+  /** Keeps a dedicated Run going until `inspect` finishes. */
+  const withRun = async (script: string, inspect: (run: Run) => Promise<void>) => {
     const run = await client.of(runs).create(bashRun(namespace, `fault-${randomInt(1e9)}`, script));
-    await look(run).finally(() => vi.waitFor(() => ignoreNotFound(client.of(runs).delete(run.metadata)), 120_000));
+    await inspect(run).finally(() => vi.waitFor(() => ignoreNotFound(client.of(runs).delete(run.metadata)), 120_000));
   };
   const slow = {
     "etcd killed": () => crashControlPlane("etcd"),

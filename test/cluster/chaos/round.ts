@@ -81,9 +81,9 @@ async function disturbedWork(
         });
     }, polling);
   const faults = Object.entries(faultsOf(client, { namespace, store, isLong })).sort(() => Math.random() - 0.5);
-  for (const [turn, [, injectFault]] of faults.entries()) {
+  for (const [faultIndex, [, injectFault]] of faults.entries()) {
     const part = (length: number) =>
-      Array.from({ length }, (_, n) => `n${n}`).filter((_, n) => n % faults.length === turn);
+      Array.from({ length }, (_, n) => `n${n}`).filter((_, n) => n % faults.length === faultIndex);
     const names = part(runCount);
     const retryPolicy = { maxAttempts: 10, backoff: "100ms" };
     const created = Promise.all([
@@ -121,8 +121,8 @@ export async function round(size: Size): Promise<void> {
   const workflows = await all(workflowRuns);
   const pool = await vi.waitFor(() => readyPods(client, namespace, "bash", 2), polling);
   const podRefs = pool.map(({ metadata: { name } }) => ({ namespace, name }));
-  const [one = { namespace, name: "" }] = podRefs;
-  const starts = (await vi.waitFor(() => inPod(one, "cat /witness/starts"), polling)).trim().split("\n");
+  const [podRef = { namespace, name: "" }] = podRefs;
+  const starts = (await vi.waitFor(() => inPod(podRef, "cat /witness/starts"), polling)).trim().split("\n");
   const { plain = [], steps = [] } = Object.groupBy(ended, (run) => (run.metadata.ownerReferences ? "steps" : "plain"));
   // A job that loses its Pod before any step ran moves to another Pod and withdraws the waiting Run.
   const startedAt = steps.filter(({ status }) => status?.phase !== "Cancelled" || status.startTime !== undefined);
@@ -154,7 +154,7 @@ export async function round(size: Size): Promise<void> {
     )
       .join("")
       .trim(),
-    artifacts: (await besideAgent(one, 'console.log(fs.readdirSync("/artifacts/runs").length)')).stdout.trim(),
+    artifacts: (await besideAgent(podRef, 'console.log(fs.readdirSync("/artifacts/runs").length)')).stdout.trim(),
   });
   await expect
     .poll(left, { ...polling, timeout: 120_000 })

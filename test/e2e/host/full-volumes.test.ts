@@ -63,7 +63,7 @@ async function* bytes(content: string) {
 async function ended(name: string, spec: Parameters<AgentFixture["createRun"]>[1] = {}) {
   await fixture.createRun(name, spec);
   await fixture.assign(name);
-  return fixture.untilOver(name);
+  return fixture.untilFinished(name);
 }
 
 test.runIf(canMount)(
@@ -152,7 +152,7 @@ test.runIf(canMount)(
     expect((await fixture.status("second")).phase).toBe("Running");
     expect((await filesBelow(volume, `${volume.root}/runs`)).filter((name) => name.includes("incoming"))).toEqual([]);
     await freeSpace();
-    expect(await fixture.untilOver("second")).toMatchObject({ phase: "Succeeded", attempt: 1 });
+    expect(await fixture.untilFinished("second")).toMatchObject({ phase: "Succeeded", attempt: 1 });
     for (const { artifactRefs = [] } of [first, await fixture.status("second")]) {
       const [ref] = artifactRefs;
       expect(await fixture.store.stat(ref as ArtifactRef)).toEqual({ sizeBytes: ref?.sizeBytes });
@@ -163,7 +163,7 @@ test.runIf(canMount)(
 );
 
 test.runIf(canMount)(
-  "a store that stays full ends the Run at its timeout, and the message says what is wrong",
+  "a store that stays full ends the Run at its timeout, and the message explains the problem",
   async () => {
     const volume = await volumeOf(64 * kib);
     fixture = new AgentFixture({ volume });

@@ -35,12 +35,12 @@ const points: Record<string, Point> = {
     passes: "request.resource.resource == 'workflowactions'",
     isReached: (run, actions) => actions.every(isPending) && recorded(run) === 0,
   },
-  "after the status was written, before the actions are answered": {
+  "after the status was written, before the actions get their results": {
     purpose: "stored",
     passes: "request.resource.resource == 'workflowruns'",
     isReached: (run, actions) => actions.every(isPending) && recorded(run) === 2,
   },
-  "after the actions were answered, before their records go": {
+  "after the actions got their results, before their records are removed": {
     purpose: "answered",
     passes: `request.resource.resource == 'workflowactions' || ${records("object")} >= ${records("oldObject")}`,
     isReached: (run, actions) => !actions.some(isPending) && recorded(run) > 0,

@@ -5,7 +5,7 @@ import { leases } from "#kube/builtin.ts";
 import { sweepLease } from "#runtime/agent/storage/sweeper.ts";
 import { besideAgent, type PodRef } from "#test/cluster/inside.ts";
 import { bashRun, bashRuntime, finished, installPlatform, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, apply, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { parseTime } from "#util/time.ts";
 
@@ -86,7 +86,7 @@ test("sweeps keep the data of Runs, WorkflowRuns and waiting consumers, and dele
   await client.of(runs).delete(ref("plain"));
   await expect.poll(() => stored(on), { timeout: 60_000, interval: 500 }).toEqual([makeUid, takeUid].sort());
   await client.of(workflowRuns).delete(ref("flow"));
-  await untilGone(client, workflowRuns, ref("flow"));
+  await untilDeleted(client, workflowRuns, ref("flow"));
   await expect.poll(() => stored(on), { timeout: 60_000, interval: 500 }).toEqual([makeUid]);
   await sweeps();
   expect(await stored(on)).toEqual([makeUid]);

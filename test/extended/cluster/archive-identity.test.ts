@@ -11,7 +11,7 @@ import {
   platformValues,
   readyRuntime,
 } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, nodeAddress, testNamespace, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, kubectl, nodeAddress, testNamespace, untilDeleted } from "#test/cluster/support.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { startPostgres } from "#test/support/postgres.ts";
@@ -45,7 +45,7 @@ test.runIf(ownCluster)(
     const steps = [{ name: "s", run: 'echo 1 > "$KRUNTIME_ARTIFACTS_DIR/app"' }];
     const run = { name: "release", namespace };
     await client.of(workflowRuns).create({ metadata: run, spec: { jobs: { build: { "runs-on": "bash", steps } } } });
-    await untilGone(client, workflowRuns, run, polling.timeout);
+    await untilDeleted(client, workflowRuns, run, polling.timeout);
     await expect.poll(() => kubectl(["explain", "archivedworkflowruns.status"]), polling).toContain("restoredFrom");
 
     const doctor = async () => (await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace])).out;

@@ -9,7 +9,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { turnOffArchive } from "#test/cluster/archive.ts";
 import { crash, leaderOf } from "#test/cluster/leader.ts";
 import { bashRuntime, installPlatform, platformNamespace, readyRuntime, release } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, nodeAddress, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, kubectl, nodeAddress, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { type Postgres, startPostgres } from "#test/support/postgres.ts";
 
@@ -53,7 +53,7 @@ test("each run is archived once and leaves etcd, and a namespace can be deleted 
   await readyRuntime(client, bashRuntime(namespace, { capacity: { resources: { runs: 32 } } }));
   const jobs = { a: { "runs-on": "bash", steps: [{ name: "s", run: "true" }] } };
   await client.of(workflows).create({ metadata: { namespace, name: "flow" }, spec: { jobs } });
-  await untilGone(client, workflowRuns, { namespace: deletedNamespace.name, name: "kept" });
+  await untilDeleted(client, workflowRuns, { namespace: deletedNamespace.name, name: "kept" });
   expect.soft(await doctor(namespace)).toMatch(/ok +archive/);
 
   const uids: string[] = [];
@@ -74,7 +74,7 @@ test("each run is archived once and leaves etcd, and a namespace can be deleted 
   await crash(await leaderOf("controller"));
   await submitUpTo(total);
   expect.soft(await doctor(namespace)).toMatch(/BROKEN +archive/);
-  await untilGone(client, namespaces, deletedNamespace, 400_000);
+  await untilDeleted(client, namespaces, deletedNamespace, 400_000);
 
   const leader = await leaderOf("controller");
   await postgres.start();

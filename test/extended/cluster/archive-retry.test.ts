@@ -19,7 +19,7 @@ import {
   readyPods,
   readyRuntime,
 } from "#test/cluster/platform.ts";
-import { adminClient, apply, kubectl, nodeAddress, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, apply, kubectl, nodeAddress, testNamespace, until, untilDeleted } from "#test/cluster/support.ts";
 import { readAll, tokenWith } from "#test/cluster/users.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { startPostgres } from "#test/support/postgres.ts";
@@ -66,7 +66,7 @@ test.runIf(ownCluster)(
     );
     const demo = { name: "demo", namespace };
     await client.of(workflowRuns).create({ metadata: demo, spec: { workflowRef: { name: "ci-data-sharing-demo" } } });
-    await untilGone(client, workflowRuns, demo, polling.timeout);
+    await untilDeleted(client, workflowRuns, demo, polling.timeout);
     await expect.poll(() => inNamespace("get", "runs", "-o", "name"), polling).toBe("");
     await inNamespace("delete", "workflow", "ci-data-sharing-demo");
     await inNamespace("delete", "pods", "--all");
@@ -113,7 +113,7 @@ test.runIf(ownCluster)(
 
     const { status } = await until(client, workflowActions, action, (each) => each.status?.phase !== "Pending");
     expect(status).toMatchObject({ phase: "Succeeded", resultingWorkflow: { name: "demo" } });
-    await untilGone(client, workflowRuns, demo, polling.timeout);
+    await untilDeleted(client, workflowRuns, demo, polling.timeout);
     const after = await archived();
     expect(after).toMatchObject({
       metadata: status?.resultingWorkflow,

@@ -74,13 +74,13 @@ async function podsOfReplicas(): Promise<string[]> {
 async function serving(response: string): Promise<void> {
   await expect.poll(podsOfReplicas, polling).toHaveLength(2);
   load.forget();
-  await expect.poll(() => load.answers, polling).toEqual([response]);
+  await expect.poll(() => load.responses, polling).toEqual([response]);
 }
 
 /** Makes a change, and waits until all Pods that a namespace had before the change have been deleted. */
 async function replacingPods(namespaces: readonly string[], change: () => Promise<unknown>): Promise<void> {
   const uids = async () => {
-    const lists = await Promise.all(namespaces.map((one) => client.of(pods).list({ namespace: one })));
+    const lists = await Promise.all(namespaces.map((namespace) => client.of(pods).list({ namespace })));
     return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.uid));
   };
   const before = await uids();

@@ -8,7 +8,7 @@ import { history } from "#cli/doctor/history/check.ts";
 import type { Client } from "#kube/resource.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { clientAs } from "#test/cluster/platform.ts";
-import { adminClient, kubectl, until, untilGone } from "#test/cluster/support.ts";
+import { adminClient, kubectl, until, untilDeleted } from "#test/cluster/support.ts";
 import { install, uninstall } from "#test/cluster/two-command.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
@@ -93,7 +93,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
     const first = (await scheduledRuns("nightly"))[0]?.metadata ?? expect.unreachable();
     await upgrade({});
     await expect.poll(anyControllerHasFlag, polling).toBe(false);
-    await untilGone(client, workflowRuns, first, polling.timeout);
+    await untilDeleted(client, workflowRuns, first, polling.timeout);
     expect(await krt("doctor")).toMatch(/^warning +history: .* default history limits keep only .* nightly$/m);
   });
 
@@ -107,7 +107,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
         (run) => run.metadata.name > saturday.name && run.status?.phase === "Failed",
       );
     await expect.poll(laterFailures, polling).not.toEqual([]);
-    await untilGone(client, workflowRuns, limited, polling.timeout);
+    await untilDeleted(client, workflowRuns, limited, polling.timeout);
     expect(await krt("logs", `workflowrun/${saturday.name}`)).toContain("the disk is full");
     const report = await krt("doctor");
     expect(report).not.toContain("default history limits");
@@ -139,7 +139,7 @@ describe.runIf(ownCluster)("on the two-command installation", { timeout: 600_000
   // The retention spares work for 10 minutes, so this test takes that long.
   test("a busy Workflow does not displace a release", { timeout: 900_000 }, async () => {
     // The retention deletes the oldest run first, and the release is older than this run.
-    await untilGone(client, workflowRuns, { namespace, name: "inline" }, 800_000);
+    await untilDeleted(client, workflowRuns, { namespace, name: "inline" }, 800_000);
     expect(await krt("logs", "workflowrun/monthly")).toContain("release done");
   });
 });

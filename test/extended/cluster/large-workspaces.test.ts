@@ -78,7 +78,7 @@ const jobOf = async (name: string): Promise<JobStatus | undefined> =>
   (await client.of(workflowRuns).get({ namespace, name })).status?.jobs?.job;
 
 async function runOf(name: string, stepName: string): Promise<Run> {
-  const runName = (await jobOf(name))?.steps?.find((one) => one.name === stepName)?.runName ?? "missing";
+  const runName = (await jobOf(name))?.steps?.find((step) => step.name === stepName)?.runName ?? "missing";
   return client.of(runs).get({ namespace, name: runName });
 }
 

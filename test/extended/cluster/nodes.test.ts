@@ -118,7 +118,7 @@ spec:
   });
   afterAll(async () => {
     await kubectl(["delete", "pod", "shop", "-n", namespace, "--ignore-not-found"]); // `kubectl drain` rejects bare Pods
-    for (const one of cleanups) await one[Symbol.asyncDispose]();
+    for (const cleanup of cleanups) await cleanup[Symbol.asyncDispose]();
   });
 
   const podOf = async (runtime: string) => (await podsOf(client, namespace, runtime))[0] ?? expect.unreachable();

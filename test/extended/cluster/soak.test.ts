@@ -33,8 +33,13 @@ function sample() {
 test("memory stays flat, and file and process counts return to their baseline", {
   timeout: (minutes + 15) * 60_000,
 }, async () => {
-  const one = { replicas: 1 };
-  await installPlatform({ scheduler: one, controller: one, webhook: one, runExtensionAPI: one });
+  const singleReplica = { replicas: 1 };
+  await installPlatform({
+    scheduler: singleReplica,
+    controller: singleReplica,
+    webhook: singleReplica,
+    runExtensionAPI: singleReplica,
+  });
   const client = adminClient();
   const logs = createLogs({ transport: client.transport, clock, random });
   await using own = await testNamespace("soak");

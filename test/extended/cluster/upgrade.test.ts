@@ -23,7 +23,7 @@ import {
   nodeAddress,
   testNamespace,
   until,
-  untilGone,
+  untilDeleted,
 } from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { startLedger } from "#test/support/ledger.ts";
@@ -98,7 +98,7 @@ describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDu
     expect(continued.status?.phase, JSON.stringify(continued.status)).toBe("Succeeded");
     if (hasSchedule) await expectSchedule(client, namespace);
 
-    await untilGone(client, pods, old);
+    await untilDeleted(client, pods, old);
     const artifactInputs = (ended.status?.artifactRefs ?? []).map((ref) => ({ ref, path: "file" }));
     const next = await client.of(runs).create(bashRun(namespace, "next", "grep kept file", { artifactInputs }));
     expect((await finished(client, next)).status).toMatchObject({ phase: "Succeeded" });

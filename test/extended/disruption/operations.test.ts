@@ -19,7 +19,7 @@ import {
   readyRuntime,
   release,
 } from "#test/cluster/platform.ts";
-import { adminClient, helm, kubectl, testNamespace, untilGone } from "#test/cluster/support.ts";
+import { adminClient, helm, kubectl, testNamespace, untilDeleted } from "#test/cluster/support.ts";
 import { tokenWith } from "#test/cluster/users.ts";
 import { ownCluster } from "#test/cluster/volumes.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
@@ -178,6 +178,6 @@ test("while the service is down, logs return 503 and namespace deletion waits fo
     await kubectl(["scale", ...deployment, "--replicas=2"]);
   }
   await kubectl(["rollout", "status", ...deployment, "--timeout=60s"]);
-  await untilGone(client, namespaces, { name: deletedNamespace.name }, 90_000);
+  await untilDeleted(client, namespaces, { name: deletedNamespace.name }, 90_000);
   expect((await logs.getLogs(namespace.name, "done").do().snapshot()).items).toHaveLength(1);
 }, 240_000);

@@ -18,7 +18,16 @@ import {
   readyRuntime,
   small,
 } from "#test/cluster/platform.ts";
-import { adminClient, apply, attempt, image, kubectl, testNamespace, until, untilGone } from "#test/cluster/support.ts";
+import {
+  adminClient,
+  apply,
+  attempt,
+  image,
+  kubectl,
+  testNamespace,
+  until,
+  untilDeleted,
+} from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 
 beforeAll(() => installPlatform());
@@ -172,7 +181,7 @@ test.concurrent("generated objects that are restored without their owners neithe
   );
   const { metadata } = await client.of(runtimes).create(bashRuntime(name));
   await untilReady(name);
-  await untilGone(client, pods, { namespace: name, name: pod?.metadata.name ?? "" });
+  await untilDeleted(client, pods, { namespace: name, name: pod?.metadata.name ?? "" });
   const account = await client.of(serviceAccounts).get({ namespace: name, name: "runtime-bash" });
   expect(account.metadata.ownerReferences?.[0]?.uid).toBe(metadata.uid);
   expect((await generated()).map((one) => one.metadata.ownerReferences !== undefined)).toEqual(Array(6).fill(true));

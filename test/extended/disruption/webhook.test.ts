@@ -139,11 +139,11 @@ test("hundreds of reviews over one connection are admitted, including those with
     "a child Run of the controller": { object: child, username: usernameOf("controller") },
   };
   const rounds = await roundsOf(n, cases, 3);
-  for (const [what, each] of Object.entries(rounds)) {
+  for (const [what, round] of Object.entries(rounds)) {
     // The caller exits at the first rejection.
-    expect(each, what).toHaveLength(3);
+    expect(round, what).toHaveLength(3);
     console.log(
-      `${what}: p50 / p95 / p99 ms: ${each
+      `${what}: p50 / p95 / p99 ms: ${round
         .at(-1)
         ?.map((ms) => ms.toFixed(1))
         .join(" / ")}`,

@@ -113,7 +113,9 @@ const readingInput = ["run --file -", "workflow run -f -", "workflow lint -", "w
 
 test("every command is covered", () => {
   const leaves = (command: Command, path: string): string[] =>
-    command.commands.length === 0 ? [path] : command.commands.flatMap((one) => leaves(one, `${path}${one.name()} `));
+    command.commands.length === 0
+      ? [path]
+      : command.commands.flatMap((command) => leaves(command, `${path}${command.name()} `));
   const tested = [...usingTheCluster, ...readingAFifo, "session shell", "local up"];
   const program = createProgram(fakeEnvironment().env, () => {});
   // `krt KIND VERB` runs the same code as `krt VERB`.

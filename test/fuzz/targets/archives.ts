@@ -78,9 +78,9 @@ export const archiveFiles = (unpack: typeof unpackTarGz = unpackTarGz) =>
   defineTarget({
     name: "archives",
     holds:
-      "any archive is unpacked below its directory and within its limits, as files and directories only, or refused; packed again it unpacks to the same",
+      "any archive is unpacked below its directory and within its limits, as files and directories only, or rejected; packed again it unpacks to the same",
     sliceRuns: 120,
-    outcomes: ["unpacked", "refused"],
+    outcomes: ["unpacked", "rejected"],
     inputs: fc.record({
       archive: mutatedBytes(
         archives,
@@ -110,7 +110,7 @@ export const archiveFiles = (unpack: typeof unpackTarGz = unpackTarGz) =>
       if (rejected !== undefined) {
         if (!(rejected instanceof ArtifactInvalidError)) throw rejected;
         assert.notEqual(rejected.message, "");
-        return "refused";
+        return "rejected";
       }
       const tree = () => walkTree(files, "/w/target", limits, "tree");
       for await (const { info } of tree()) assert(info.kind === "File" || info.kind === "Directory", info.kind);

@@ -56,8 +56,8 @@ const tokens = [
 export const bodies = (read: typeof readBody = readBody) =>
   defineTarget({
     name: "bodies",
-    holds: "any bytes that are sent to the local API server are a JSON value, or a 4xx that says why; soon",
-    outcomes: ["a value", "refused"],
+    holds: "any bytes that are sent to the local API server are a JSON value, or a 4xx with a message; soon",
+    outcomes: ["a value", "rejected"],
     inputs: fc.oneof(
       ...Object.entries(examples).map(([type, texts]) =>
         fc.record({
@@ -81,7 +81,7 @@ export const bodies = (read: typeof readBody = readBody) =>
       } catch (error) {
         if (!(error instanceof StatusError) || error.code < 400 || error.code >= 500) throw error;
         assert.notEqual(error.message, "");
-        return "refused";
+        return "rejected";
       }
     },
   });

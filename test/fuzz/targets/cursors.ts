@@ -24,7 +24,7 @@ type Decode = typeof decodeCursor;
 export const cursors = (decode: Decode = decodeCursor) =>
   defineTarget({
     name: "cursors",
-    holds: "any text is a cursor of its Run, or a 400 or 410; a cursor that is written again means the same place",
+    holds: "any string is a cursor of its Run, or a 400 or 410; a cursor that is written again means the same place",
     outcomes: ["a place", "400", "410"],
     inputs: mutatedText(examples, ["-", "~", ".", "0", "1-", run, "999999999999999", "start", "\n", "é"]),
     check(text) {
@@ -54,7 +54,7 @@ const query = fc.dictionary(
 export const logQueries = (parse: typeof parseLogQuery = parseLogQuery) =>
   defineTarget({
     name: "log-queries",
-    holds: "any query of the log API is read with sound numbers, or a 400 that says why",
+    holds: "any query of the log API is read with sound numbers, or a 400 with a message",
     outcomes: ["read", "400"],
     inputs: query,
     check(parameters) {

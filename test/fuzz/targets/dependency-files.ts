@@ -32,7 +32,7 @@ export const dependencyFiles = (plan: typeof planInstall = planInstall) =>
     name: "dependency-files",
     holds:
       "any files give a plan or a short error, and the requirements that the agent writes contain no options of pip",
-    outcomes: ["planned", "nothing", "refused"],
+    outcomes: ["planned", "nothing", "rejected"],
     inputs: fc.oneof(
       fc.tuple(fc.constant("python" as const), fc.record({ "pyproject.toml": text(project), "uv.lock": text(lock) })),
       fc.tuple(
@@ -52,7 +52,7 @@ export const dependencyFiles = (plan: typeof planInstall = planInstall) =>
       } catch (error) {
         if (!(error instanceof InstallFailedError)) throw error;
         assert(error.message.length < 1000, "the message fits in a status");
-        return "refused";
+        return "rejected";
       }
     },
   });

@@ -86,8 +86,7 @@ const credentials = (isAuthentic: boolean) => ({
 export const e2bRequests = (change: Partial<E2bServerOptions> = {}) =>
   defineTarget({
     name: "e2b-requests",
-    holds:
-      "any request to the E2B API is answered without an internal error, and is served only with valid credentials",
+    holds: "any request to the E2B API is handled without an internal error, and is served only with valid credentials",
     outcomes: ["served", "rejected", "unauthenticated"],
     sliceRuns: 100,
     inputs,

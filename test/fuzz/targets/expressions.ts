@@ -76,8 +76,8 @@ export const expressions = (
   defineTarget({
     name: "expressions",
     holds:
-      "any text compiles or is refused at a place inside it; what compiles finds every name that the compiler found, within its bounds, and soon",
-    outcomes: ["a value", "no value", "refused"],
+      "any string compiles or is rejected at a position inside it; what compiles finds every name that the compiler found, within its bounds, and soon",
+    outcomes: ["a value", "no value", "rejected"],
     inputs: fc.record({
       source: fc.oneof(
         { weight: 3, arbitrary: mutatedText(examples, tokens) },
@@ -115,7 +115,7 @@ function checkRejection(errors: readonly { readonly message: string }[], text: s
     const at = lines[Number(line) - 1];
     assert(at !== undefined && Number(column) >= 1 && Number(column) <= at.length + 1, message);
   }
-  return "refused";
+  return "rejected";
 }
 
 /** Every declared name has a value, so only a computed key or a key inside a value can be missing. */

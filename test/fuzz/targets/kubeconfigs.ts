@@ -54,9 +54,9 @@ type Load = typeof loadClusterAccess;
 export const kubeconfigs = (load: Load = loadClusterAccess) =>
   defineTarget({
     name: "kubeconfigs",
-    holds: "any kubeconfig gives a cluster to talk to or an error that says what is wrong with it",
+    holds: "any kubeconfig gives a cluster to talk to or an error that explains the problem",
     sliceRuns: 120,
-    outcomes: ["a cluster", "refused"],
+    outcomes: ["a cluster", "rejected"],
     inputs: mutatedText(examples, tokens),
     async check(text) {
       const directory = mkdtempSync(join(tmpdir(), "kubeconfig-"));
@@ -68,7 +68,7 @@ export const kubeconfigs = (load: Load = loadClusterAccess) =>
           // Built-in JavaScript errors do not tell the user what to fix in the file.
           assert(!(whole instanceof TypeError || whole instanceof RangeError), whole.stack);
           assert.notEqual(whole.message, "");
-          return "refused";
+          return "rejected";
         }
         assert.equal(typeof whole.server, "string");
         assert.equal(typeof whole.namespace, "string");

@@ -71,9 +71,9 @@ function parsed(line: string): LogRecord[] {
     if (messages === undefined) return [rest];
     let end = rest.end ?? 0;
     const lastFirst = messages.toReversed().map((message, index) => {
-      const one = { ...rest, message, seq: rest.seq + messages.length - 1 - index, end };
+      const record = { ...rest, message, seq: rest.seq + messages.length - 1 - index, end };
       end -= Buffer.byteLength(message) + 1;
-      return one;
+      return record;
     });
     return lastFirst.reverse();
   } catch {
@@ -89,12 +89,12 @@ export const recordLines = ({ decode, read }: Records = realRecords) =>
     outcomes: ["a record", "records", "no record"],
     inputs: mutatedText(lines, tokens),
     check(line) {
-      const wholes = decode(line);
+      const decoded = decode(line);
       const quicks = read(line);
       // The fast decoder is meant for the agent's lines. It may misread others, such as lines with a duplicate member.
-      if (!isWritten(wholes, line)) return "no record";
-      assert.equal(quicks.length, wholes.length, "what one reader takes, the other takes");
-      for (const [index, whole] of wholes.entries()) {
+      if (!isWritten(decoded, line)) return "no record";
+      assert.equal(quicks.length, decoded.length, "what one reader takes, the other takes");
+      for (const [index, whole] of decoded.entries()) {
         const quick = quicks[index];
         assert(quick !== undefined);
         for (const name of ["attempt", "seq", "time", "stream", "end"] as const)
@@ -105,7 +105,7 @@ export const recordLines = ({ decode, read }: Records = realRecords) =>
         const { run: _, end: _end, last: _last, ...shown } = whole;
         assert.deepEqual(JSON.parse(`{${quick.members}}`), shown);
       }
-      return wholes.length > 1 ? "records" : "a record";
+      return decoded.length > 1 ? "records" : "a record";
     },
   });
 

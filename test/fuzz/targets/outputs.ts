@@ -38,7 +38,7 @@ export const outputs = (parse: typeof parseOutputs = parseOutputs) =>
   defineTarget({
     name: "outputs",
     holds:
-      "any file is outputs within their limits or refused in one short printable line; what was read is read again when it is written",
+      "any file is outputs within their limits or rejected in one short printable line; what was read is read again when it is written",
     outcomes: ["read", "OutputsInvalid", "OutputsTooLarge"],
     inputs: fc.oneof(
       {

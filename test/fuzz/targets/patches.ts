@@ -75,8 +75,8 @@ export const patches = (patched: Patches = realPatches) =>
   defineTarget({
     name: "patches",
     holds:
-      "any patch gives an object or is refused, changes nothing in place, and a merge that is applied again changes nothing more",
-    outcomes: ["json", "merge", "strategic", "refused"],
+      "any patch gives an object or is rejected, changes nothing in place, and a merge that is applied again changes nothing more",
+    outcomes: ["json", "merge", "strategic", "rejected"],
     inputs: fc.oneof(
       ...(["json", "merge", "strategic"] as const).map((kind) =>
         fc.record({
@@ -88,12 +88,12 @@ export const patches = (patched: Patches = realPatches) =>
     ),
     check({ kind, current, patch }) {
       // The server copies its input, and rejects deeper nesting.
-      if (isDeeper(current, 512) || isDeeper(patch, 512)) return "refused";
+      if (isDeeper(current, 512) || isDeeper(patch, 512)) return "rejected";
       deepFreeze(current);
       deepFreeze(patch);
       const apply = () => patched[kind](current, patch);
       const once = orRejected(apply);
-      if (once === undefined) return "refused";
+      if (once === undefined) return "rejected";
       assert.deepEqual(orRejected(apply), once, "it does the same again");
       if (kind === "json") return kind;
       const merged = deepFreeze(once.value);

@@ -98,8 +98,8 @@ export const requests = (handler: ApiHandler = server()) =>
   defineTarget({
     name: "requests",
     holds:
-      "any request to the local API server is answered, or refused by a 4xx that says why; what it stored can be read and deleted",
-    outcomes: ["answered", "refused"],
+      "any request to the local API server is served, or rejected with a 4xx with a message; what it stored can be read and deleted",
+    outcomes: ["served", "rejected"],
     inputs: request,
     sliceRuns: 200,
     async check({ before: { resource, object }, method, named, subresource, type, body, query }) {
@@ -135,14 +135,14 @@ async function outcomeOf(handler: ApiHandler, apiRequest: ApiRequest): Promise<s
   try {
     const response = await handler.handle(apiRequest);
     assert(typeof response === "object" && response !== null);
-    return "answered";
+    return "served";
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     // The server waits for a version that it has not reached yet, and then returns 504 like a real API server.
     const isEarly = error.code === 504 && error.status.reason === "Timeout";
     assert(isEarly || (error.code >= 400 && error.code < 500), `${error.code}: ${error.message}`);
     assert.notEqual(error.message, "");
-    return "refused";
+    return "rejected";
   }
 }
 

@@ -38,12 +38,12 @@ export const scripts = (compile: typeof compileScript = compileScript) =>
   defineTarget({
     name: "scripts",
     holds:
-      "any script with values in it is refused at a place inside it, or becomes one whose text keeps everything around the values and none of them",
-    outcomes: ["a script", "refused"],
+      "any script with values in it is rejected at a position inside it, or becomes one whose text keeps everything around the values and none of them",
+    outcomes: ["a script", "rejected"],
     inputs: fc.record({ text: mutatedText(examples, tokens), language: fc.constantFrom(...languages) }),
     check({ text, language }) {
       const { template, errors } = compileTemplate(text, scope, "run");
-      if (errors.length > 0) return "refused";
+      if (errors.length > 0) return "rejected";
       const result = compile(template, language, "run");
       if (!result.ok) {
         const lines = text.split("\n").length;
@@ -51,13 +51,13 @@ export const scripts = (compile: typeof compileScript = compileScript) =>
           const [, line] = /^(\d+):\d+: \S/.exec(message) ?? [];
           assert(line === undefined ? /^the script has/.test(message) : Number(line) <= lines, message);
         }
-        return "refused";
+        return "rejected";
       }
       const { variables } = result.script;
       // The option that makes a shell exit at the first failed command.
       const source = result.script.source.replace("set -e; ", "");
       assert(!source.includes("${{"), "no expression is left");
-      assert.equal(variables.length, new Set(template.expressions.map((each) => each.source.trim())).size);
+      assert.equal(variables.length, new Set(template.expressions.map((expression) => expression.source.trim())).size);
       let from = 0;
       let end = 0;
       for (const part of [...template.expressions, { start: text.length, end: text.length }]) {

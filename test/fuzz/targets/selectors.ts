@@ -36,23 +36,24 @@ type ParseLabels = (text: string) => LabelSelector;
 export const labelSelectors = (parse: ParseLabels = parseLabelSelector) =>
   defineTarget({
     name: "label-selectors",
-    holds: "any text is a selector or refused; two with a comma between them select what both select, in either order",
-    outcomes: ["selected", "not selected", "refused"],
+    holds:
+      "any string is a selector or rejected; two with a comma between them select what both select, in either order",
+    outcomes: ["selected", "not selected", "rejected"],
     inputs: fc.record({
       first: mutatedText(labelExamples, tokens),
       second: fc.oneof(fc.constantFrom("app=web", "!size", "env notin (x)"), mutatedText(labelExamples, tokens)),
       labels: fc.option(labels, { nil: undefined }),
     }),
     check({ first, second, labels: own }) {
-      const one = orRejected(() => parse(first));
-      const two = orRejected(() => parse(second));
+      const firstSelector = orRejected(() => parse(first));
+      const secondSelector = orRejected(() => parse(second));
       const both = [`${first},${second}`, `${second},${first}`].map((text) => orRejected(() => parse(text)));
       // An empty selector matches everything, but is invalid next to a comma.
-      if (one === undefined || two === undefined || first.trim() === "" || second.trim() === "") {
-        if (one === undefined) return "refused";
-        return one(own) ? "selected" : "not selected";
+      if (firstSelector === undefined || secondSelector === undefined || first.trim() === "" || second.trim() === "") {
+        if (firstSelector === undefined) return "rejected";
+        return firstSelector(own) ? "selected" : "not selected";
       }
-      const want = one(own) && two(own);
+      const want = firstSelector(own) && secondSelector(own);
       for (const selector of both) assert.equal(selector?.(own), want);
       return want ? "selected" : "not selected";
     },
@@ -68,12 +69,12 @@ const printed = (terms: readonly FieldRequirement[]) =>
 export const fieldSelectors = (parse: ParseFields = parseFieldSelector) =>
   defineTarget({
     name: "field-selectors",
-    holds: "any text is a selector or refused; a selector that is printed is read back as the same one",
-    outcomes: ["read", "refused"],
+    holds: "any string is a selector or rejected; a selector that is printed is read back as the same one",
+    outcomes: ["read", "rejected"],
     inputs: mutatedText(fieldExamples, [..."=,!\\ ", "==", "!=", "\\,", "\\\\", "\\="]),
     check(text) {
       const terms = orRejected(() => parse(text));
-      if (terms === undefined) return "refused";
+      if (terms === undefined) return "rejected";
       assert.deepEqual(parse(printed(terms)), terms);
       return "read";
     },

@@ -36,7 +36,7 @@ const message = fc.oneof(
   {
     weight: 1,
     arbitrary: mutatedText(
-      examples.map((one) => JSON.stringify(one)),
+      examples.map((example) => JSON.stringify(example)),
       ["\n", "null", "../", "\0", "é"],
     ),
   },
@@ -55,7 +55,7 @@ export const sessionMessages = (through: Connect = (session) => session) =>
       const fixture = new SessionFixture();
       const session = await fixture.open();
       const client = fixture.connect(through(session));
-      for (const one of messages) await client.sendMessage(one);
+      for (const message of messages) await client.sendMessage(message);
       const isClosed = client.closes.length > 0;
       if (isClosed) assert.deepEqual(client.closes, [sessionCloseCodes.malformed]);
       else {

@@ -66,9 +66,10 @@ const ofMutated = fc
 export const webhookBodies = (handler: Handler = webhook()) =>
   defineTarget({
     name: "webhook",
-    holds: "any body of an admission review gets an answer with its uid, or a 4xx that says why; soon, and never a 5xx",
+    holds:
+      "any body of an admission review gets a response with its uid, or a 4xx with a message; soon, and never a 5xx",
     sliceRuns: 120,
-    outcomes: ["admitted", "refused", "no review"],
+    outcomes: ["admitted", "rejected", "no review"],
     inputs: fc.oneof(
       { weight: 6, arbitrary: ofMutated.map(jsonText) },
       { weight: 2, arbitrary: mutatedJson(reviews).map(jsonText) },
@@ -85,8 +86,8 @@ export const webhookBodies = (handler: Handler = webhook()) =>
       assert.equal(patch, undefined, "nothing is changed");
       if (allowed === true) return "admitted";
       assert.equal(allowed, false);
-      assert(typeof why.message === "string" && why.message !== "", "a refusal says why");
+      assert(typeof why.message === "string" && why.message !== "", "a rejection has a message");
       assert([403, 422, 503].includes(why.code), `code ${why.code}`);
-      return "refused";
+      return "rejected";
     },
   });

@@ -23,7 +23,7 @@ export const workflowSpecs = (compile: typeof compileWorkflow = compileWorkflow)
   defineTarget({
     name: "workflows",
     holds:
-      "any Workflow that its schema allows becomes a plan or errors with a path, soon; what is wrong by itself is wrong with what it uses",
+      "any Workflow that its schema allows becomes a plan or errors with a path, soon; a Workflow that is invalid alone is also invalid with its dependencies",
     outcomes: ["a plan", "errors", "not allowed by the schema"],
     inputs: fc.record({ spec: mutatedJson(workflows), flow: mutatedJson(workflows), action: mutatedJson(actions) }),
     show: (input) => JSON.stringify(input),
@@ -41,7 +41,7 @@ export const workflowSpecs = (compile: typeof compileWorkflow = compileWorkflow)
         assert.match(message, /\S/);
         assert.doesNotMatch(message, /is not a function|Cannot read|call stack|\[object/, message);
       }
-      assert(alone.length === 0 || !result.ok, `refused alone, but not with what it uses: ${alone[0]?.message}`);
+      assert(alone.length === 0 || !result.ok, `rejected alone, but not with what it uses: ${alone[0]?.message}`);
       return result.ok ? "a plan" : "errors";
     },
   });

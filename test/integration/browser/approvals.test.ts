@@ -155,15 +155,15 @@ test("HTML and SVG artifacts cannot run scripts or load other addresses", async 
   // Without the page's own policy, nothing but the way in which the artifacts are shown protects the user.
   const unprotected = await fixture.open("/ns/default/runs/hostile", { bypassCSP: true });
   onTestFinished(() => unprotected.context().close());
-  for (const one of [page, unprotected]) {
-    await button(one, "Preview a.svg").click();
-    expect(await widthOf(one, "a.svg")).toBe(80);
-    await button(one, "Preview a.html").click();
-    await one.getByText(html).waitFor();
-    await button(one, "Preview a.csv").click();
-    await one.getByRole("cell", { name: "<script>" }).waitFor();
-    await button(one, "Preview html.png").click();
-    await one.getByText("could not read it as an image").waitFor();
+  for (const tab of [page, unprotected]) {
+    await button(tab, "Preview a.svg").click();
+    expect(await widthOf(tab, "a.svg")).toBe(80);
+    await button(tab, "Preview a.html").click();
+    await tab.getByText(html).waitFor();
+    await button(tab, "Preview a.csv").click();
+    await tab.getByRole("cell", { name: "<script>" }).waitFor();
+    await button(tab, "Preview html.png").click();
+    await tab.getByText("could not read it as an image").waitFor();
   }
 
   // This is what "Open image in new tab" does.

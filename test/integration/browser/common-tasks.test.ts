@@ -390,17 +390,17 @@ describe("the page of a Run", () => {
     }
     expect(await post("files", trusted, { path: 7 })).toBe(400);
     const cookie = (await page.context().cookies()).map(({ name, value }) => `${name}=${value}`).join("; ");
-    const firstAnswer = (headers: Record<string, string>) =>
+    const firstResponse = (headers: Record<string, string>) =>
       new Promise<string>((resolve) => {
         const url = `wss://localhost:${shared.port}/api/terminal/default/lab`;
         const socket = new WebSocket(url, { headers, ca: certificate.cert });
         socket.on("error", ({ message }) => resolve(message)).on("message", (data) => resolve(String(data)));
         onTestFinished(() => socket.terminate());
       });
-    expect(await firstAnswer({ origin })).toContain("401");
-    expect(await firstAnswer({ origin: "https://other.test", cookie })).toContain("403");
+    expect(await firstResponse({ origin })).toContain("401");
+    expect(await firstResponse({ origin: "https://other.test", cookie })).toContain("403");
     tokens.set("eve", []);
-    expect(await firstAnswer({ origin, cookie })).toBe('{"error":"you may not look into default"}');
+    expect(await firstResponse({ origin, cookie })).toBe('{"error":"you may not look into default"}');
     expect([await post("cancel", trusted), await post("files", trusted)]).toEqual([403, 403]);
   });
 });

@@ -152,17 +152,17 @@ const rejections: Record<string, { spec: string; expectedMessage: string }> = {
 };
 
 test.each(Object.entries(rejections))("create rejects %s", async (_, { spec, expectedMessage }) => {
-  expect(await cluster.refused("create -f -", manifest("ci", spec === "{}" ? "" : spec))).toContain(expectedMessage);
+  expect(await cluster.failureOf("create -f -", manifest("ci", spec === "{}" ? "" : spec))).toContain(expectedMessage);
 });
 
 test("an action cannot be changed, but can be deleted", async () => {
   await kubectl("create -f -", manifest("later", "action: Stop", "name: fixed"));
   const change = (spec: object) => ["patch", "wfa", "fixed", "--type=merge", "-p", JSON.stringify({ spec })];
-  expect(await cluster.refused(change({ action: "Terminate" }))).toContain(
+  expect(await cluster.failureOf(change({ action: "Terminate" }))).toContain(
     "spec.action: Forbidden: action cannot be changed",
   );
-  expect(await cluster.refused(change({ workflowRef: { name: "ci" } }))).toContain("workflowRef cannot be changed");
-  expect(await cluster.refused(change({ stop: { message: "x" } }))).toContain("stop cannot be changed");
+  expect(await cluster.failureOf(change({ workflowRef: { name: "ci" } }))).toContain("workflowRef cannot be changed");
+  expect(await cluster.failureOf(change({ stop: { message: "x" } }))).toContain("stop cannot be changed");
   expect(await kubectl("label wfa fixed reviewed=yes")).toContain("labeled");
   expect(await kubectl("delete wfa fixed")).toContain('workflowaction.kruntimes.io "fixed" deleted');
 });

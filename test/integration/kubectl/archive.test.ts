@@ -12,10 +12,10 @@ test("kubectl reads and deletes archived runs, and an unavailable archive is not
 
   await archive.close();
   const errorOf = async (...args: string[]) => (await krtInProcess(fixture.cluster.cluster.kubeconfig, args)).err;
-  expect(await fixture.refused("get archivedworkflowruns")).toContain("the archive is unavailable");
+  expect(await fixture.failureOf("get archivedworkflowruns")).toContain("the archive is unavailable");
   expect(await errorOf("workflow", "get", "twin")).toContain("the archive is unavailable");
   // Clients that follow a workflow rely on a 404 for a step that has not started.
-  expect(await fixture.refused("get --raw /apis/logs.kruntimes.io/v1alpha1/namespaces/default/runs/later/log")).toMatch(
-    /NotFound.*could not check the archive/,
-  );
+  expect(
+    await fixture.failureOf("get --raw /apis/logs.kruntimes.io/v1alpha1/namespaces/default/runs/later/log"),
+  ).toMatch(/NotFound.*could not check the archive/);
 });

@@ -105,10 +105,10 @@ test("lists can be filtered, sorted, paged and formatted", async () => {
 });
 
 test("missing objects are reported with the usual messages", async () => {
-  expect(await cluster.refused("get run nobody")).toBe(
+  expect(await cluster.failureOf("get run nobody")).toBe(
     'Error from server (NotFound): runs.kruntimes.io "nobody" not found\n',
   );
-  expect(await cluster.refused("get deployments")).toContain(`the server doesn't have a resource type "deployments"`);
+  expect(await cluster.failureOf("get deployments")).toContain(`the server doesn't have a resource type "deployments"`);
   expect((await cluster.run(["get", "runs", "-n", "empty"])).err).toContain("No resources found in empty namespace");
 });
 
@@ -160,7 +160,7 @@ test("explain describes fields of kruntimes kinds and built-in kinds", async () 
   expect(await kubectl("explain wfr.spec.jobs.steps --recursive")).toContain("continue-on-error");
   expect(await kubectl("explain pod.spec.containers.env.valueFrom")).toContain("secretKeyRef");
   expect(await kubectl("explain events.regarding --api-version=events.k8s.io/v1")).toContain("fieldPath");
-  expect(await cluster.refused("explain run.spec.nothing")).toContain('field "nothing" does not exist');
+  expect(await cluster.failureOf("explain run.spec.nothing")).toContain('field "nothing" does not exist');
 });
 
 test("api-resources and api-versions list what is served", async () => {
@@ -177,7 +177,7 @@ test("auth reports the user's permissions and identity", async () => {
   expect(await kubectl("auth can-i get runs.logs.kruntimes.io --subresource=log")).toBe("yes\n");
   expect(await kubectl("auth whoami")).toContain("krt-local");
   expect(await kubectl("auth can-i --list")).toMatch(/\*\.\* /);
-  expect(await cluster.refused("get runs --as somebody")).toContain("impersonation is not supported");
+  expect(await cluster.failureOf("get runs --as somebody")).toContain("impersonation is not supported");
 });
 
 test("logs shows what the agent of a Pod printed", async () => {
@@ -196,14 +196,14 @@ test("logs shows what the agent of a Pod printed", async () => {
   } finally {
     await follow.stop();
   }
-  expect(await cluster.refused(`logs ${pod?.[0]} -c nothing`)).toContain("container nothing is not valid for pod");
+  expect(await cluster.failureOf(`logs ${pod?.[0]} -c nothing`)).toContain("container nothing is not valid for pod");
 });
 
 test("features that the local cluster lacks are clearly rejected", async () => {
-  expect(await cluster.refused("top pods")).toContain("Metrics API not available");
-  expect(await cluster.refused("get nodes")).toContain(`doesn't have a resource type "nodes"`);
+  expect(await cluster.failureOf("top pods")).toContain("Metrics API not available");
+  expect(await cluster.failureOf("get nodes")).toContain(`doesn't have a resource type "nodes"`);
   const [, pod] = table(await kubectl("get pods"));
-  expect(await cluster.refused(`exec ${pod?.[0]} -c runtime -- true`)).toMatch(
+  expect(await cluster.failureOf(`exec ${pod?.[0]} -c runtime -- true`)).toMatch(
     /exec does not support connection upgrades/,
   );
 });

@@ -20,7 +20,7 @@ test("wait --for=condition=Finished returns when a Run ends in any phase", async
     "run.kruntimes.io/waited condition met\n",
   );
   expect(await kubectl("wait run/waited --for=condition=Succeeded=False --timeout=5s")).toContain("condition met");
-  expect(await cluster.refused("wait run/waited --for=condition=Succeeded --timeout=1s")).toContain("timed out");
+  expect(await cluster.failureOf("wait run/waited --for=condition=Succeeded --timeout=1s")).toContain("timed out");
 });
 
 test("wait --for=jsonpath returns when a field has a given value, or any value", async () => {

@@ -146,7 +146,9 @@ test("containers of a Pod are patched one by one", async () => {
 
 test("create creates objects from manifests and rejects duplicates", async () => {
   expect(await kubectl("create -f -", run("created"))).toBe("run.kruntimes.io/created created\n");
-  expect(await cluster.refused("create -f -", run("created"))).toContain('runs.kruntimes.io "created" already exists');
+  expect(await cluster.failureOf("create -f -", run("created"))).toContain(
+    'runs.kruntimes.io "created" already exists',
+  );
   const generated = run("x").replace("name: x", "generateName: many-");
   expect(await kubectl("create -f - -o name", generated)).toMatch(/^run.kruntimes.io\/many-[a-z0-9]{5}\n$/);
 });
@@ -167,19 +169,19 @@ test("create's subcommands work for the simple kinds", async () => {
 
 test("a misspelled field is rejected, and can be ignored", async () => {
   const typo = run("typo", "timeut: 5m");
-  expect(await cluster.refused("apply -f -", typo)).toContain('unknown field "spec.timeut"');
+  expect(await cluster.failureOf("apply -f -", typo)).toContain('unknown field "spec.timeut"');
   const warned = await cluster.run(["apply", "--validate=warn", "-f", "-"], typo);
   expect(warned).toMatchObject({ code: 0, err: expect.stringContaining('Warning: unknown field "spec.timeut"') });
   expect(await kubectl("apply --validate=ignore -f -", run("typo2", "timeut: 5m"))).toContain("created");
   const pod = "{apiVersion: v1, kind: Pod, metadata: {name: t}, spec: {containrs: []}}";
-  expect(await cluster.refused("apply -f -", pod)).toContain('unknown field "spec.containrs"');
+  expect(await cluster.failureOf("apply -f -", pod)).toContain('unknown field "spec.containrs"');
 });
 
 test("an invalid Run is rejected with the field", async () => {
-  expect(await cluster.refused("apply -f -", run("wrong", "timeout: soon"))).toContain("spec.timeout: Invalid value");
+  expect(await cluster.failureOf("apply -f -", run("wrong", "timeout: soon"))).toContain("spec.timeout: Invalid value");
   await kubectl("create -f -", run("fixed"));
   const change = ["patch", "run", "fixed", "--type=merge", "-p", '{"spec":{"runtime":"x"}}'];
-  expect(await cluster.refused(change)).toContain("spec.runtime: Forbidden: runtime cannot be changed");
+  expect(await cluster.failureOf(change)).toContain("spec.runtime: Forbidden: runtime cannot be changed");
 });
 
 test("edit changes an object", async () => {
@@ -203,7 +205,7 @@ test("patch accepts merge and JSON patches for kruntimes kinds, but not strategi
   const operations =
     '[{"op":"test","path":"/spec/replicas","value":0},{"op":"add","path":"/metadata/labels","value":{"x":"y"}}]';
   expect(await kubectl(["patch", "runtime", "other", "--type=json", "-p", operations])).toContain("patched");
-  expect(await cluster.refused(["patch", "runtime", "other", "-p", "{}"])).toContain("application/merge-patch+json");
+  expect(await cluster.failureOf(["patch", "runtime", "other", "-p", "{}"])).toContain("application/merge-patch+json");
 });
 
 test("replace requires the version that it read", async () => {
@@ -215,7 +217,7 @@ test("replace requires the version that it read", async () => {
     expect(await kubectl("replace -f -", JSON.stringify(object))).toContain("replaced");
     return JSON.stringify(object);
   });
-  expect(await cluster.refused("replace -f -", manifest)).toContain("the object has been modified");
+  expect(await cluster.failureOf("replace -f -", manifest)).toContain("the object has been modified");
   await kubectl("delete runtime other");
 });
 
@@ -224,7 +226,7 @@ test("label and annotate change only metadata", async () => {
   const before = await cluster.cluster.get(runtimes, "other");
   expect(await kubectl("label runtime other a=b")).toBe("runtime.kruntimes.io/other labeled\n");
   expect(await kubectl("annotate runtime other c=d")).toBe("runtime.kruntimes.io/other annotated\n");
-  expect(await cluster.refused("label runtime other a=c")).toContain("already has a value");
+  expect(await cluster.failureOf("label runtime other a=c")).toContain("already has a value");
   expect(await kubectl("label runtime other a-")).toBe("runtime.kruntimes.io/other unlabeled\n");
   const after = await cluster.cluster.get(runtimes, "other");
   expect(after.metadata.annotations).toMatchObject({ c: "d" });
@@ -235,7 +237,9 @@ test("scale changes the replicas of a Runtime through its subresource", async ()
   await apply(runtime(0));
   expect(await kubectl("scale runtime other --replicas=2")).toBe("runtime.kruntimes.io/other scaled\n");
   await cluster.cluster.ready("other", 2);
-  expect(await cluster.refused("scale runtime other --current-replicas=5 --replicas=1")).toContain("Expected replicas");
+  expect(await cluster.failureOf("scale runtime other --current-replicas=5 --replicas=1")).toContain(
+    "Expected replicas",
+  );
   expect(await kubectl("scale runtime other --replicas=0")).toContain("scaled");
   await cluster.cluster.ready("other", 0).catch(() => {});
 });
@@ -262,7 +266,7 @@ test("a server-side dry run of each write changes nothing", async () => {
   expect(await kubectl(`label ${dry} runtime other dry=yes`)).toContain("labeled");
   expect(await kubectl(`delete ${dry} runtime other`)).toMatch(/deleted.*\(server dry run\)/);
   expect(await kubectl(`scale ${dry} runtime other --replicas=1`)).toContain("scaled (server dry run)");
-  expect(await cluster.refused(`apply ${dry} -f -`, run("dry", "timeout: soon"))).toContain("spec.timeout");
+  expect(await cluster.failureOf(`apply ${dry} -f -`, run("dry", "timeout: soon"))).toContain("spec.timeout");
   expect(await writtenFields()).toEqual(before);
 });
 
@@ -275,13 +279,13 @@ test("diff shows what apply would change", async () => {
 });
 
 test("server-side apply suggests an alternative", async () => {
-  const expected = await cluster.refused("apply --server-side -f -", runtime(0));
+  const expected = await cluster.failureOf("apply --server-side -f -", runtime(0));
   expect(expected).toContain(
     "server-side apply is not supported by this API server: use kubectl apply without --server-side",
   );
 });
 
-test("delete waits until objects are gone, by name, label, file and all at once", async () => {
+test("delete waits until objects are deleted, by name, label, file and all at once", async () => {
   const api = cluster.cluster;
   for (const name of ["d1", "d2", "d3", "d4"]) {
     const newRun = bashRun(name, "true");
@@ -291,7 +295,7 @@ test("delete waits until objects are gone, by name, label, file and all at once"
     });
   }
   expect(await kubectl("delete run d1")).toBe('run.kruntimes.io "d1" deleted from default namespace\n');
-  expect(await cluster.refused("delete run d1")).toContain('runs.kruntimes.io "d1" not found');
+  expect(await cluster.failureOf("delete run d1")).toContain('runs.kruntimes.io "d1" not found');
   expect(await kubectl("delete run d1 --ignore-not-found")).toBe("");
   expect((await kubectl("delete runs -l group=b")).split("\n")).toHaveLength(4);
   await apply(run("d5"));
@@ -311,6 +315,6 @@ test("deleting a namespace empties it", async () => {
   await kubectl("create namespace gone");
   await kubectl("create configmap inside -n gone");
   expect(await kubectl("delete namespace gone")).toContain('namespace "gone" deleted');
-  expect(await cluster.refused("get configmap inside -n gone")).toContain("not found");
-  expect(await cluster.refused("delete namespace default")).toContain("this namespace may not be deleted");
+  expect(await cluster.failureOf("get configmap inside -n gone")).toContain("not found");
+  expect(await cluster.failureOf("delete namespace default")).toContain("this namespace may not be deleted");
 });

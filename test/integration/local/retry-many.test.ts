@@ -114,7 +114,7 @@ test.each([2, 60, 310, 590])(
   async (writes) => {
     await createAction();
     const first = new ControllerProcess(plane, writes);
-    await plane.until(() => claim().then(() => first.isOver));
+    await plane.until(() => claim().then(() => first.isFinished));
     const second = new ControllerProcess(plane);
     await plane.until(isAnswered);
     await untilRunning(count);

@@ -43,7 +43,7 @@ const defects: Record<string, InjectedDefect> = {
     rule: "files go only with their workspace",
     options: 3,
   },
-  "an agent that takes every Run for gone when it sweeps": {
+  "an agent that treats every Run as deleted when it sweeps": {
     defect: runsUnseenBySweep,
     rule: "artifacts are deleted only when nothing refers to them",
     options: 6,

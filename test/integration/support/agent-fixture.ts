@@ -239,7 +239,7 @@ export class AgentFixture {
   }
 
   /** Waits until the Run has finished or is waiting to be scheduled again. */
-  async untilOver(name: string): Promise<RunStatus> {
+  async untilFinished(name: string): Promise<RunStatus> {
     await this.until(async () => !["Scheduled", "Running"].includes((await this.status(name)).phase));
     return this.status(name);
   }

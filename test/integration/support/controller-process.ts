@@ -57,7 +57,7 @@ export class ControllerProcess {
       .catch(() => {});
   }
 
-  get isOver(): boolean {
+  get isFinished(): boolean {
     return this.#ending.signal.aborted;
   }
 

@@ -33,11 +33,11 @@ export interface GitServerOptions {
   /** The address that the server listens on and clients connect to. Defaults to 127.0.0.1. */
   readonly host?: string;
   /** The message for clients that fail to log in. */
-  readonly refusal?: string;
+  readonly denialMessage?: string;
 }
 
 export async function startGitServer(options: GitServerOptions): Promise<GitServer> {
-  const { login, host = "127.0.0.1", refusal = "log in first" } = options;
+  const { login, host = "127.0.0.1", denialMessage = "log in first" } = options;
   const base = await mkdtemp(join(tmpdir(), "git-server-"));
   const repository = join(base, "project.git");
   const commits = await makeRepository(join(base, "work"), repository, options.commits);
@@ -51,7 +51,7 @@ export async function startGitServer(options: GitServerOptions): Promise<GitServ
     }
     if (authorization === wanted) return serve(base, request, response);
     response.writeHead(401, { "www-authenticate": 'Basic realm="git"', "content-type": "text/plain" });
-    response.end(`${refusal}\n`);
+    response.end(`${denialMessage}\n`);
   });
   await new Promise<void>((done) => server.listen(0, host, done));
   return {

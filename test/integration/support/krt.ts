@@ -72,16 +72,16 @@ export class Krt {
    */
   async until(text: string): Promise<void> {
     const found = Promise.withResolvers<void>();
-    const look = () => this.#out.includes(text) && found.resolve();
-    this.#listeners.add(look);
-    look();
+    const checkOutput = () => this.#out.includes(text) && found.resolve();
+    this.#listeners.add(checkOutput);
+    checkOutput();
     const timer = setTimeout(() => found.reject(new Error(`no ${text} in ${this.#out}${this.#err}`)), 60_000);
     void this.ended.then(() => found.reject(new Error(`no ${text} in ${this.#out}${this.#err}`)));
     try {
       await found.promise;
     } finally {
       clearTimeout(timer);
-      this.#listeners.delete(look);
+      this.#listeners.delete(checkOutput);
     }
   }
 

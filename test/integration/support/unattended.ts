@@ -37,7 +37,7 @@ export class UnattendedPlane extends ControlPlane {
   }
 
   startAll(retention?: RetentionSettings): Promise<void> {
-    const event = (_about: unknown, _type: string, reason: string, message: string) =>
+    const event = (_object: unknown, _type: string, reason: string, message: string) =>
       void this.events.push(`${reason}: ${message}`);
     return this.start((deps, informers) => {
       this.#informers = informers;
@@ -55,11 +55,11 @@ export class UnattendedPlane extends ControlPlane {
 
   /** Lets the controllers react to each timer before the next timer fires. */
   async wait(seconds: number): Promise<void> {
-    let isOver = false;
+    let isFinished = false;
     this.clock.after(seconds * 1000, () => {
-      isOver = true;
+      isFinished = true;
     });
-    await this.until(() => isOver, seconds * 1000);
+    await this.until(() => isFinished, seconds * 1000);
   }
 
   async define(spec: Partial<WorkflowSpec> = {}, name = "nightly"): Promise<void> {

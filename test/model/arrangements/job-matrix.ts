@@ -44,7 +44,7 @@ export const jobMatrixArrangements = arranged<WorkflowFixture, JobMatrixEvent>({
   scenarios: [
     ...jobScenarios(WorkflowFixture, restoreJobMatrix, job([step("test")], { strategy: matrix([1, 2]) })).needs,
     scenario(
-      "a job with a matrix by itself",
+      "a single job with a matrix",
       { jobs: { build: job([step("test")], { strategy: matrix([1, 2]) }) }, timeout },
       [expand],
     ),

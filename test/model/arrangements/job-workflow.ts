@@ -31,12 +31,12 @@ const retry: JobWorkflowEvent = { ...failed, retry: { attempts: 2, backoffMs: 0 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as JobWorkflowSnapshot).context.status;
 
 function events(snapshot: AnyMachineSnapshot): JobWorkflowEvent[] {
-  const isSeen = statusOf(snapshot).startTime !== undefined;
+  const isObserved = statusOf(snapshot).startTime !== undefined;
   switch (snapshot.value) {
     case "Waiting":
       return [ready];
     case "Running":
-      return [...(isSeen ? [] : [childSeen, childRefused]), succeeded, failed, missing, taken, cancel];
+      return [...(isObserved ? [] : [childSeen, childRefused]), succeeded, failed, missing, taken, cancel];
     case "Stopping":
       return [ended, missing];
     default:
@@ -194,7 +194,7 @@ export const jobWorkflowArrangements = arranged<CallFixture, JobWorkflowEvent>({
     },
     async CHILD_REFUSED(fixture) {
       const name = await fixture.childName();
-      fixture.refuses = workflowRuns.kind;
+      fixture.rejectedKind = workflowRuns.kind;
       await fixture.deleteChild(workflowRuns, name);
     },
   },

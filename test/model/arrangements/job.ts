@@ -189,8 +189,8 @@ function followsLoss(_: AnyMachineSnapshot, event: JobEvent): JobEvent | undefin
   if (event.type === "INPUTS_RESOLVED") return start;
   if (event.type === "DUE") return steps("Running", "Waiting", "Waiting");
   if (event === lostAtGate) return steps("Succeeded", "Cancelled", "Waiting");
-  const isOver = event.type === "STEPS" && event.steps[1]?.phase === "Cancelled";
-  return isOver ? { type: "STEPS_ENDED", now } : undefined;
+  const isFinished = event.type === "STEPS" && event.steps[1]?.phase === "Cancelled";
+  return isFinished ? { type: "STEPS_ENDED", now } : undefined;
 }
 
 const hasLimit: WorkflowRunSpec = { jobs: { build: { ...build, timeout: "30s" } } };
@@ -290,7 +290,7 @@ export const jobArrangements = arranged<WorkflowFixture, JobEvent>({
       },
       follows: followsGate,
     }),
-    scenario({ name: "a job by itself", spec: alone, events }),
+    scenario({ name: "a single job", spec: alone, events }),
     scenario({
       name: "a job without a Runtime",
       spec: alone,
@@ -491,7 +491,7 @@ export const jobArrangements = arranged<WorkflowFixture, JobEvent>({
     },
     async WORKSPACE_REFUSED(fixture) {
       await fixture.hasWorkspace(subject);
-      fixture.refuses = persistentWorkspaces.kind;
+      fixture.rejectedKind = persistentWorkspaces.kind;
       await fixture.deleteChild(persistentWorkspaces, await fixture.workspaceName(subject));
     },
     WORKSPACE_SAVED: (fixture, { archive }) =>

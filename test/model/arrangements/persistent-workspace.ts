@@ -264,7 +264,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceFixture, Persis
       },
     ),
     scenario(
-      "a workspace with a TTL whose Pod goes",
+      "a workspace with a TTL whose Pod is deleted",
       { ttlSeconds: 60, finalizers: [workspaceFinalizer] },
       { Pending: () => [bindTo(true)], Bound: () => [loss], Lost: () => [expiry] },
     ),

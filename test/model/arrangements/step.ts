@@ -111,7 +111,7 @@ export const stepArrangements = arranged<StepFixture, StepEvent>({
       hasRuntime: false,
       events: ({ value }) => (value === "Waiting" ? [{ type: "PARENT_ENDED", reason: "TimedOut", message, now }] : []),
     }),
-    scenario({ name: "a step by itself", step: "test", spec: alone, events }),
+    scenario({ name: "a single step", step: "test", spec: alone, events }),
     scenario({
       name: "a step without another name for its Run",
       step: "test",
@@ -193,7 +193,7 @@ export const stepArrangements = arranged<StepFixture, StepEvent>({
     },
     async CHILD_REFUSED(fixture) {
       const name = await fixture.runName();
-      fixture.refuses = runs.kind;
+      fixture.rejectedKind = runs.kind;
       await fixture.deleteChild(runs, name);
     },
     EMPTY_WORKSPACE_LOST: (fixture) => fixture.loseWorkspace("build"),

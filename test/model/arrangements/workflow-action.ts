@@ -70,7 +70,7 @@ class WorkflowActionFixture implements Fixture {
     const metadata = { name: "ci", namespace };
     const spec = { workflowRef: { name: "ci" } };
     const top = isNested && (await plane.create(workflowRuns, { metadata: { name: "top", namespace }, spec }));
-    const owners = top && { ownerReferences: ownerReferences.map((each) => ({ ...each, uid: top.metadata.uid })) };
+    const owners = top && { ownerReferences: ownerReferences.map((owner) => ({ ...owner, uid: top.metadata.uid })) };
     const started = { attempt: 1, progress: status.jobs?.a?.phase === "Suspended" ? "2/3" : "3/3" };
     const run = await plane.create(
       workflowRuns,

@@ -23,7 +23,7 @@ export interface WorkflowFixtureOptions {
   /** Default true. */
   readonly hasRuntime?: boolean;
   /** The kind of children that the API server rejects. */
-  readonly refuses?: "Run" | "PersistentWorkspace" | "WorkflowRun";
+  readonly rejectedKind?: "Run" | "PersistentWorkspace" | "WorkflowRun";
   /** If set, a rejected action arrives at the same moment as each job ends. */
   readonly comesWithAction?: true;
   /** Templates that exist from the start, by name. */
@@ -44,8 +44,8 @@ export function job(steps: readonly NonNullable<JobSpec["steps"]>[number][], mor
 
 function stepIn({ steps }: JobStatus, path: string): StepStatus | undefined {
   const [name, inner] = path.split("/");
-  const found = steps?.find((each) => each.name === name);
-  return inner === undefined ? found : found?.steps?.find((each) => each.name === inner);
+  const found = steps?.find((step) => step.name === name);
+  return inner === undefined ? found : found?.steps?.find((step) => step.name === inner);
 }
 
 /**
@@ -59,15 +59,15 @@ export class WorkflowFixture implements Fixture {
   /** Selects the requests to drop from now on. */
   loses: (request: FaultRequest) => boolean;
   /** The kind of children to reject from now on. */
-  refuses: string | undefined;
+  rejectedKind: string | undefined;
   readonly #stateOf: (run: WorkflowRun) => string | undefined;
   #actionCount = 0;
 
   constructor(options: WorkflowFixtureOptions, stateOf: (run: WorkflowRun) => string | undefined) {
-    const { loses = () => false, refuses } = options;
+    const { loses = () => false, rejectedKind } = options;
     this.options = options;
     this.loses = loses;
-    this.refuses = refuses;
+    this.rejectedKind = rejectedKind;
     this.#stateOf = stateOf;
     this.plane = new ControlPlane([(request) => this.#admit(request)]);
     this.plane.api.faults.onRequest = (request) => (this.loses(request) ? { kind: "internal" } : undefined);
@@ -75,7 +75,7 @@ export class WorkflowFixture implements Fixture {
   }
 
   #admit({ operation, kind }: AdmissionRequest) {
-    return operation === "CREATE" && kind === this.refuses
+    return operation === "CREATE" && kind === this.rejectedKind
       ? [{ message: "the quota is used up", code: 403 as const }]
       : [];
   }
@@ -249,7 +249,7 @@ export class WorkflowFixture implements Fixture {
   async exhaustNames(id: string, stepName?: string): Promise<void> {
     const run = await this.subject();
     const old = await this.job(id);
-    const steps = old.steps?.map((each) => (each.name === stepName ? { ...each, collision: 100 } : each));
+    const steps = old.steps?.map((step) => (step.name === stepName ? { ...step, collision: 100 } : step));
     const changed: JobStatus =
       stepName === undefined ? { ...old, collision: 100 } : { ...old, ...(steps && { steps }) };
     const status = {

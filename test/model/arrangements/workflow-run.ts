@@ -226,7 +226,7 @@ function nested(
         { metadata: { name: "top", namespace }, spec: referring },
         { phase: "Running", jobs: { call: { phase: "Running", workflowRunName: "ci" } } },
       );
-      const owners = ownerReferences.map((each) => ({ ...each, uid: top.metadata.uid }));
+      const owners = ownerReferences.map((owner) => ({ ...owner, uid: top.metadata.uid }));
       const metadata = { name: "ci", namespace, labels: { [labels.job]: "call" }, ownerReferences: owners };
       const earlier = status.phase === "Stopping" ? [running("Running")] : [];
       await fixture.plane.create(workflowRuns, { metadata, spec: referring }, ...earlier, status);
@@ -251,7 +251,7 @@ async function patchStatus({ plane }: WorkflowFixture, name: string, status: obj
 
 export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEvent>({
   scenarios: [
-    scenario("jobs of its own", [start], { spec: inline }),
+    scenario("inline jobs", [start], { spec: inline }),
     scenario("a Workflow that is referred to", [freeze, invalid("WorkflowNotFound")], { spec: referring }),
     scenario(
       "a Workflow with an output that has no value",
@@ -311,7 +311,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       },
     ),
     scenario(
-      "an action that comes at the same moment as the end of a job, and is refused",
+      "an action that comes at the same moment as the end of a job, and is rejected",
       [start],
       { spec: { jobs: { first: job([step("test")]), ...jobs }, parallelism: 1 }, comesWithAction: true },
       {
@@ -327,7 +327,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       },
     ),
     scenario(
-      "an action that comes at the same moment as the end of the run, and is refused",
+      "an action that comes at the same moment as the end of the run, and is rejected",
       [start],
       { spec: inline, comesWithAction: true },
       {

@@ -31,7 +31,7 @@ function serialize(value: unknown): string {
 }
 
 /** Once a job has run and ended, only its result matters. A Retry gives it new steps and new names. */
-function essenceOf(job: JobStatus): object {
+function canonicalJob(job: JobStatus): object {
   return hasRun(job) ? { ...job, steps: undefined, collision: undefined } : job;
 }
 
@@ -55,7 +55,7 @@ function fingerprint(object: Stored, reusesJobs: boolean): string {
   }
   const jobs = Object.entries((object as WorkflowRun).status?.jobs ?? {}).map(([id, job]) => [
     id,
-    reusesJobs ? job : essenceOf(job),
+    reusesJobs ? job : canonicalJob(job),
   ]);
   return serialize({ ...status, appliedActions: undefined, jobs: Object.fromEntries(jobs) });
 }
@@ -85,7 +85,9 @@ export function createCanonicalizer(reusesJobs = false): (objects: Objects) => C
     );
     const needed = [...names, ...relevantRuns.map(({ spec }) => spec.workspace?.name)];
     const workspaces = all(objects, persistentWorkspaces);
-    const workspacesInUse = workspaces.filter((each) => needed.includes(each.metadata.name) || isCurrent(each));
+    const workspacesInUse = workspaces.filter(
+      (workspace) => needed.includes(workspace.metadata.name) || isCurrent(workspace),
+    );
     const recorded = workflow.status?.appliedActions?.map(({ uid }) => uid) ?? [];
     const unanswered = all(objects, workflowActions).filter(isUnanswered);
     const unapplied = unanswered.filter(({ metadata }) => !recorded.includes(metadata.uid));
@@ -95,7 +97,7 @@ export function createCanonicalizer(reusesJobs = false): (objects: Objects) => C
       // A reconcile handles all leftovers of a type alike: it reports results, removes records, and sets TTLs.
       unanswered.length > unapplied.length,
       recorded.length > 0,
-      workspaces.some((each) => lacksTtl(each) && !workspacesInUse.includes(each)),
+      workspaces.some((workspace) => lacksTtl(workspace) && !workspacesInUse.includes(workspace)),
     ].join(" ");
     const canonical = byKey.get(key) ?? { key: byKey.size, objects, workspacesInUse };
     byKey.set(key, canonical);

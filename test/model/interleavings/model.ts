@@ -40,7 +40,7 @@ export interface State {
   readonly hasNewAction?: true;
 }
 
-/** The step functions under test. A test replaces one to plant a defect. */
+/** The step functions under test. A test replaces one to inject a defect. */
 export interface Steps {
   readonly advance: typeof advance;
   readonly reconcileWorkspace: typeof reconcileWorkspace;
@@ -175,7 +175,7 @@ export function modelOf({ jobs, requests, givesNotice }: Scenario, defect: Parti
     moves,
     goals: {
       "every action gets a result": isAnswered,
-      "every state can reach an end": (state) => isOver(state) && isAnswered(state) && isCleanedUp(state.stored),
+      "every state can reach an end": (state) => isFinished(state) && isAnswered(state) && isCleanedUp(state.stored),
     },
   };
 }
@@ -211,9 +211,9 @@ const podLosses = (state: State): Move<State>[] =>
     }));
 
 const waitsForUser = (state: State): boolean =>
-  !isOver(state) && isAnswered(state) && waitsForResume(workflowOf(state.stored.objects));
+  !isFinished(state) && isAnswered(state) && waitsForResume(workflowOf(state.stored.objects));
 
-const isOver = ({ stored }: State): boolean => hasEnded(workflowOf(stored.objects).status?.phase);
+const isFinished = ({ stored }: State): boolean => hasEnded(workflowOf(stored.objects).status?.phase);
 
 const isAnswered = ({ stored }: State): boolean => !all(stored.objects, workflowActions).some(isUnanswered);
 

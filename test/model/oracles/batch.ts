@@ -14,7 +14,7 @@ function causeOfStop(reported: { readonly type: string }): readonly [string, str
   if (event.type !== "CHUNKS_FAILED") return undefined;
   const final = ["StartFailed", "InstallFailed", "OutputsInvalid"];
   const fatal = event.failures.find(
-    (one) => one.isInvalid || final.includes(one.reason) || one.inARow > event.backoffLimit,
+    (failure) => failure.isInvalid || final.includes(failure.reason) || failure.inARow > event.backoffLimit,
   );
   return fatal && ["ChunkFailed", fatal.message];
 }

@@ -37,7 +37,7 @@ export interface Oracle {
 }
 
 /** Checks the phase in which the transition ended. */
-export function wrongEnd({ leadsTo }: Oracle, move: Move): string[] {
+export function endStateProblems({ leadsTo }: Oracle, move: Move): string[] {
   const { before, event, after } = move;
   const known = leadsTo[event.type] ?? [];
   const ends = typeof known === "function" ? known(move) : known;

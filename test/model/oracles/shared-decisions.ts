@@ -189,8 +189,8 @@ export const stepCancelled: Decide = (_, event) =>
 
 const turnSeen: Decide = (_, event) => {
   const { job, stopping, checksStatus, failedStep, value, message, ...turn } = event as StepStartEvent;
-  const isOver = stopping.length > 0 && !cleansUp(event, Infinity);
-  if (!["Running", "Stopping"].includes(job.phase) || isOver || turn.isSuspended) return ["stays"];
+  const isFinished = stopping.length > 0 && !cleansUp(event, Infinity);
+  if (!["Running", "Stopping"].includes(job.phase) || isFinished || turn.isSuspended) return ["stays"];
   if (stopping.length > 0 && (!cleansUp(event) || turn.isGate || !checksStatus))
     return ["Skipped", job.reason, job.message];
   if (failedStep && !checksStatus) return ["Skipped", "StepFailed", `the earlier step ${failedStep} did not succeed`];

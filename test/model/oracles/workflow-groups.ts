@@ -93,7 +93,7 @@ export const jobMatrixOracle = deciding(
   jobMatrixRules,
 );
 
-const isSeen = (before: Status) => has(before, "startTime");
+const isObserved = (before: Status) => has(before, "startTime");
 const hasNames = (status: Status) => number(status.collision) < 100;
 
 const waitReason = (event: Move["event"]) => (field(event, "wait") as Status | undefined)?.reason;
@@ -114,7 +114,7 @@ const jobWorkflowRules: Oracle = {
     Queued: always("CANCEL", "SLOTS_SEEN", "RUNTIME_MISSING", "DUE"),
     Running: {
       ...always("CHILD_SUCCEEDED", "CHILD_FAILED", "NAME_TAKEN", "CANCEL", "CHILD_REFUSED", "CHILD_MISSING"),
-      CHILD_SEEN: (before, event) => !isSeen(before) || before.reason !== waitReason(event),
+      CHILD_SEEN: (before, event) => !isObserved(before) || before.reason !== waitReason(event),
     },
     Stopping: always("CHILD_ENDED", "CHILD_MISSING"),
   },
@@ -127,8 +127,8 @@ const jobWorkflowRules: Oracle = {
     CHILD_SUCCEEDED: ["Succeeded"],
     CHILD_ENDED: ["Cancelled"],
     CHILD_MISSING: ({ before }) =>
-      before.phase === "Stopping" ? ["Cancelled"] : [isSeen(before) ? "Failed" : "Running"],
-    NAME_TAKEN: ({ before }) => (!isSeen(before) && hasNames(before) ? ["stays"] : ["Failed"]),
+      before.phase === "Stopping" ? ["Cancelled"] : [isObserved(before) ? "Failed" : "Running"],
+    NAME_TAKEN: ({ before }) => (!isObserved(before) && hasNames(before) ? ["stays"] : ["Failed"]),
     CHILD_REFUSED: ["Failed"],
   },
   writersOf: () => ["controller"],
@@ -145,7 +145,7 @@ const jobWorkflowRules: Oracle = {
       "a running job names its child": !isActive(after) || has(after, "workflowRunName"),
       "a child is ordered only of a job that is recorded as Running":
         !effects.includes("createChild") || after.phase === "Running",
-      "what was seen is never ordered again": !(effects.includes("createChild") && isSeen(before)),
+      "what was seen is never ordered again": !(effects.includes("createChild") && isObserved(before)),
       "only another attempt raises the number, by one":
         (isActive(before) && after.phase === "Queued") === number(after.attempt) > Math.max(1, number(before.attempt)),
       "at most 100 names are tried": number(after.collision) <= 100,

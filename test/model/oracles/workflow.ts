@@ -239,7 +239,7 @@ const jobRules: Oracle = {
         isRepeat ||
         !stepsOf(before).some(hasEnded),
       "an attempt begins with all steps and in a new workspace":
-        !isRepeat || (steps.every((each) => each.phase === "Waiting") && effects.includes("createWorkspace")),
+        !isRepeat || (steps.every((step) => step.phase === "Waiting") && effects.includes("createWorkspace")),
       "only another attempt raises the number, by one, and the one before is remembered":
         isRepeat === number(after.attempt) > Math.max(1, number(before.attempt)) &&
         (!isRepeat || attemptsOf(after).at(-1)?.number === number(after.attempt) - 1),
@@ -289,7 +289,7 @@ function jobResultClaims(move: Move, isRepeat: boolean): Record<string, boolean>
     "no step outlives its job": !isEnd || steps.every(hasEnded),
     "a job succeeds only by its steps": after.phase !== "Succeeded" || (steps.length > 0 && steps.every(hasPassed)),
     "a job with a bad step does not succeed":
-      after.phase !== "Succeeded" || !steps.some((each) => each.phase === "Failed" && each.continued !== true),
+      after.phase !== "Succeeded" || !steps.some((step) => step.phase === "Failed" && step.continued !== true),
     "steps are listed when the job is ready":
       after.phase === "Waiting" ? has(after, "steps") === has(before, "steps") : isEnd || steps.length > 0,
     "a step never disappears": steps.length >= stepsOf(before).length,

@@ -36,6 +36,9 @@ export const functionWalk: Walk = {
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as FunctionSnapshot;
     const { revisions = [], deployedRevision } = context.status;
-    return [value, revisions.map((each) => [each.hash, each.number === deployedRevision, each.failure?.run])];
+    return [
+      value,
+      revisions.map((revision) => [revision.hash, revision.number === deployedRevision, revision.failure?.run]),
+    ];
   },
 };

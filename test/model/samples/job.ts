@@ -117,7 +117,7 @@ export const jobWalk: Walk = {
     const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;
     const decisive = [
       value,
-      steps?.map((each) => [each.phase, each.continued]),
+      steps?.map((step) => [step.phase, step.continued]),
       value === "Stopping" ? reason : undefined,
     ];
     // The other fields do not interact with a move, and would double the number of statuses.

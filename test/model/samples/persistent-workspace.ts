@@ -119,7 +119,7 @@ export const persistentWorkspaceWalk: Walk = {
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as PersistentWorkspaceSnapshot;
     const { boundPodUID, reason, activeRuns, lastUsedTime, conditions, save } = context.status;
-    const ready = conditions?.find((each) => each.type === "PodReady")?.status;
+    const ready = conditions?.find((condition) => condition.type === "PodReady")?.status;
     return [
       value,
       boundPodUID,

@@ -117,7 +117,7 @@ export const workflowRunWalk: Walk = {
     const { value, context } = snapshot as WorkflowRunSnapshot;
     const { jobs, reason, conditions, shutdown, suspended, observedSpecSuspend, appliedActions = [] } = context.status;
     const list = Object.values(jobs ?? {});
-    const waits = conditions?.find((each) => each.type === "WorkspaceReady");
+    const waits = conditions?.find((condition) => condition.type === "WorkspaceReady");
     const requested = [shutdown, suspended === true, observedSpecSuspend === true, appliedActions.length > 0];
     const isSuperseded = reason === undefined && context.status.concurrency !== undefined;
     return [value, isSuperseded, sumOfJobs(list), list.some(isActive), reason, waits?.status, ...requested];

@@ -125,7 +125,7 @@ function skipping(facts: Partial<Skip>, rejection?: string, outputParameters = {
 
 const jobWithSteps = (phase: JobStatus["phase"], ...phases: StepStatus["phase"][]): JobStatus => ({
   phase,
-  steps: phases.map((each, index) => ({ name: ["one", "two", "three"][index] ?? "", phase: each })),
+  steps: phases.map((phase, index) => ({ name: ["one", "two", "three"][index] ?? "", phase })),
 });
 
 /** A rejected Retry from the failed step. By default, the job `make` has failed in its second step. */

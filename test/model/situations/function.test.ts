@@ -32,7 +32,7 @@ function situation(
   const { ready = [], oldServing = 0, deleted, unfinished, ...template } = expected;
   const spec = { template: { spec: { runtime: "bash", ...(source && { source }) } } };
   const owner: FunctionResource = { apiVersion, kind: "Function", metadata: { ...metadata, ...meta }, spec };
-  const replicas = runs.map((each) => replicaOf(each, undefined));
+  const replicas = runs.map((run) => replicaOf(run, undefined));
   return () => ({
     observed: {
       owner,

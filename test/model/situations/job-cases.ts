@@ -48,7 +48,7 @@ export function waitingCases<Event extends { readonly type: string }>(
     value: boolean,
     condition?: string,
   ): Case<Objects, Event | CommonJobEvent> => {
-    const all = dependencies.map((each) => (each.id === id ? { id, ...status } : each));
+    const all = dependencies.map((dependency) => (dependency.id === id ? { id, ...status } : dependency));
     return [
       { plan: condition ? planWith({ ...build, if: condition }) : plan, jobs: { [id]: status } },
       { ...needsDone, needs: all.map(({ phase }) => phase) },

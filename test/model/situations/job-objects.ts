@@ -127,11 +127,11 @@ export function inPhases<Status extends { readonly phase: string }, Input, Event
   cases: Readonly<Record<string, NoInfer<Case<Input, Event> | ((status: Status) => Case<Input, Event>)>>>,
 ) {
   return Object.fromEntries(
-    Object.entries(cases).map(([name, each]) => [
+    Object.entries(cases).map(([name, testCase]) => [
       `${phases}: ${name}`,
       (stored: { readonly phase: string }) => {
         if (!phases.includes(stored.phase)) return undefined;
-        const [input, ...events] = typeof each === "function" ? each(stored as Status) : each;
+        const [input, ...events] = typeof testCase === "function" ? testCase(stored as Status) : testCase;
         return {
           observed: observe(stored as Status, input),
           reports: events.filter((event): event is Event => event !== false),

@@ -260,7 +260,7 @@ testObservers("persistent-workspace", {
       ...unhealthy,
       forMs: 300_000,
     }),
-    "the job's container never answers": dedicated(
+    "the job's container never responds": dedicated(
       container({ name: "runtime", ready: true, state: runningFor(300_000) }),
       starting,
       { kind: "ContainerNotReady", forMs: 300_000, message: expect.stringContaining("its image has sh") },

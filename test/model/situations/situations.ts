@@ -27,7 +27,7 @@ const byType = (events: Iterable<{ readonly type: string }>) =>
   Object.fromEntries([...events].map((event) => [event.type, event]));
 
 function modelOf(name: string): (typeof modelled)[number] {
-  const model = modelled.find((each) => each.name === name);
+  const model = modelled.find((lifecycle) => lifecycle.name === name);
   if (model === undefined) throw new RangeError(`test/model has no model of the ${name} statechart`);
   return model;
 }

@@ -47,12 +47,12 @@ function requestIn({
   );
 }
 
-const requests = Object.entries(requestCases).flatMap(([name, each]) => {
-  const observed = requestIn(each);
-  const reports = [requestSeen(each), ...each.reports].map((event) => ({
+const requests = Object.entries(requestCases).flatMap(([name, testCase]) => {
+  const observed = requestIn(testCase);
+  const reports = [requestSeen(testCase), ...testCase.reports].map((event) => ({
     ...event,
     ...("freeBytes" in event && { freeBytes: freeBytes(observed.snapshot.context.status) }),
-    ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: freeBytesForInputs(each.status) }),
+    ...("addedBytes" in event && { addedBytes: expect.any(Number), freeBytes: freeBytesForInputs(testCase.status) }),
   }));
   return observerSituations(workflowActionMachine, requestObservers, { [name]: () => ({ observed, reports }) });
 });
@@ -160,13 +160,13 @@ test.each(targets)("the result for %s", (_name, observed, _facts, message) => {
   expect(rejectionOf(targetObservers, observed)?.message).toBe(message);
 });
 
-test.each(Object.entries(requestCases))("%s changes the run unless the statechart rejects it", (_, each) => {
-  const request = requestIn(each);
+test.each(Object.entries(requestCases))("%s changes the run unless the statechart rejects it", (_, testCase) => {
+  const request = requestIn(testCase);
   const { snapshot, results } = applyActions(request.snapshot, [request.action], request);
   expect(results).toMatchObject([
-    each.rejection ? { outcome: "Failed", message: each.rejection } : { outcome: "Succeeded" },
+    testCase.rejection ? { outcome: "Failed", message: testCase.rejection } : { outcome: "Succeeded" },
   ]);
-  expect(snapshot === request.snapshot).toBe(each.rejection !== undefined);
+  expect(snapshot === request.snapshot).toBe(testCase.rejection !== undefined);
 });
 
 test.each([

@@ -26,7 +26,7 @@ export const holdersOf = (cluster: SimulatedCluster, group: string): Member[] =>
           phase === "InProgress" ||
           phase === "Cancelling" ||
           Object.entries(workflowRun.status?.jobs ?? {}).some(
-            ([id, one]) => id === (job ?? id) && one.steps?.some(isInProgress),
+            ([id, jobStatus]) => id === (job ?? id) && jobStatus.steps?.some(isInProgress),
           ),
       )
       .map(({ job }) => ({ workflowRun, job })),
@@ -36,7 +36,8 @@ export function concurrencyRules(cluster: SimulatedCluster, machines: () => Iter
   /** The group that each member joined last. A member's status no longer names the group after the member has ended. */
   const groups = new Map<string, string>();
   const limits = new Map<string, number>();
-  const areWithinLimit = (members: string[]) => members.every((one) => new Set(members).size <= (limits.get(one) ?? 1));
+  const areWithinLimit = (members: string[]) =>
+    members.every((member) => new Set(members).size <= (limits.get(member) ?? 1));
   /** The groups that have had a waiting member. Only these groups test the guarantee. */
   const contended = new Set<string>();
 
@@ -79,15 +80,15 @@ export function concurrencyRules(cluster: SimulatedCluster, machines: () => Iter
       for (const member of membersAbove(cluster.runOf(request.runUid))) {
         const group = groups.get(member);
         if (group === undefined) continue;
-        const rivals = [...machines()]
+        const competitors = [...machines()]
           .filter(isConnected)
           .flatMap(({ running }) => running.flatMap(({ runUid }) => membersAbove(cluster.runOf(runUid))))
           .filter((other) => other !== member && groups.get(other) === group);
-        if (rivals.length === 0 && !contended.has(group)) continue;
+        if (competitors.length === 0 && !contended.has(group)) continue;
         cluster.check(
           "the members with processes are within their group's limit",
-          areWithinLimit([member, ...rivals]),
-          [member, ...rivals].join(" and "),
+          areWithinLimit([member, ...competitors]),
+          [member, ...competitors].join(" and "),
           `group ${group}`,
         );
       }

@@ -71,8 +71,11 @@ function hasUnreservedCapacity(cluster: SimulatedCluster, { metadata }: Pod, run
     .flatMap((workspace) => keptFor(cluster, workspace) ?? []);
   const used = [...assigned, ...kept.filter((each) => each !== run)];
   // The scheduler may have reserved the Pod for a larger Run that has waited longer.
-  const mayHaveReserved = (each: Run) =>
-    isPending(each) && each.spec.runtime === run.spec.runtime && fitTogether([each]) && !fitTogether([each, ...used]);
+  const mayHaveReserved = (other: Run) =>
+    isPending(other) &&
+    other.spec.runtime === run.spec.runtime &&
+    fitTogether([other]) &&
+    !fitTogether([other, ...used]);
   return fitTogether([run, ...used]) && !(used.length > 0 && others.some(mayHaveReserved));
 }
 

@@ -83,7 +83,7 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
     const { id, subject, spec, status } = job;
     if (skipped.includes(job.key)) continue;
     const successors = current.filter((each) => each.id === id && jsonEqual(each.status.matrix, status.matrix));
-    const kept = successors.find((each) => hasEnded(each.status.phase));
+    const kept = successors.find((successor) => hasEnded(successor.status.phase));
     const isStale = usesInput(spec) || dependenciesOf(jobs, id).some(runsAgain);
     const hasGate = status.phase === "Succeeded" && containsGate(cluster, spec);
     const cleanup = cleanupAfter(id, jobs, old, isReopened);
@@ -94,7 +94,9 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
     }
     const retried = { job, successors, isStale, hasGate, cleanup, guardsSupplied };
     if (kept !== undefined) checkKeptResult(retried, kept);
-    const next = successors.find((each) => each.status.steps !== undefined && !hasEnded(each.status.phase));
+    const next = successors.find(
+      (successor) => successor.status.steps !== undefined && !hasEnded(successor.status.phase),
+    );
     if (next !== undefined) checkContinuedJob(retried, next);
     checkReopenedCall(retried);
     // A job with a condition can be reopened only to be skipped.
@@ -118,7 +120,7 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
       (!isStale || staysSkipped) &&
       !(status.phase === "Succeeded" && cleanup.isNeededAgain) &&
       !readsChangedStrategy(job, kept, old, workflowRun) &&
-      successors.some((each) => jsonEqual(each.status, status));
+      successors.some((successor) => jsonEqual(successor.status, status));
     cluster.check("a kept result is still valid", isValid, subject, details);
   }
 
@@ -136,7 +138,7 @@ function checkRetry(cluster: SimulatedCluster, workflowRun: WorkflowRun, old: Wo
 
   function checkReopenedCall({ job, successors, isStale, cleanup, guardsSupplied }: RetriedJob): void {
     const { subject, spec, status } = job;
-    const reopened = successors.find((each) => each.key === job.key && !hasEnded(each.status.phase));
+    const reopened = successors.find((successor) => successor.key === job.key && !hasEnded(successor.status.phase));
     const call = reopened?.status.opened?.call;
     if (call) cluster.check("a kept result is still valid", !isStale && !cleanup.isUndone, subject, details);
     const hasResults =

@@ -84,9 +84,9 @@ function jobDeadlines(cluster: SimulatedCluster, job: JobView): Deadline[] {
   const delayMs = queuedMs + now - (parseTime(queuedSince) ?? now);
   const first = firstScriptOf(cluster, job)?.subject ?? "";
   const actions = stepsOf(cluster, job).filter((step) => step.spec.uses !== undefined);
-  return [job, ...actions].flatMap(workDeadline).map((each) => {
-    if (!first.startsWith(`${each.subject} step `)) return each;
-    return { ...each, at: each.at + delayMs, isPending: each.isPending && queuedSince === undefined };
+  return [job, ...actions].flatMap(workDeadline).map((deadline) => {
+    if (!first.startsWith(`${deadline.subject} step `)) return deadline;
+    return { ...deadline, at: deadline.at + delayMs, isPending: deadline.isPending && queuedSince === undefined };
   });
 }
 

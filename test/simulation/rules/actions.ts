@@ -69,14 +69,16 @@ export function actionRules(cluster: SimulatedCluster, report: Report): Rule {
     const last = done.findLast((each) => ["Suspend", "Resume"].includes(each.action) && !isSelective(each));
     if (last !== undefined && (last.action === "Suspend") !== (status.suspended ?? false))
       report("an action that succeeded has its effect", subject, `${last.name} ${last.action}: ${status.suspended}`);
-    for (const each of done) {
+    for (const action of done) {
       const { shutdown } = status;
       if (
-        each.action === "Terminate" ? shutdown === "Terminate" : each.action !== "Stop" || isSelective(each) || shutdown
+        action.action === "Terminate"
+          ? shutdown === "Terminate"
+          : action.action !== "Stop" || isSelective(action) || shutdown
       )
         continue;
-      if (["Stop", "Terminate"].includes(each.action))
-        report("an action that succeeded has its effect", subject, `${each.name} ${each.action}: ${shutdown}`);
+      if (["Stop", "Terminate"].includes(action.action))
+        report("an action that succeeded has its effect", subject, `${action.name} ${action.action}: ${shutdown}`);
     }
   }
 

@@ -118,7 +118,7 @@ export class ScheduleRules implements Rule {
     const report = (rule: string | undefined) =>
       rule && this.#report(rule, `WorkflowRun ${metadata.name}`, entryKey(spec));
     if (entry === undefined) return void report("a scheduled run belongs to an entry");
-    let run = entry.runs.find((each) => each.object.metadata.uid === metadata.uid);
+    let run = entry.runs.find((run) => run.object.metadata.uid === metadata.uid);
     if (run === undefined) {
       const time = Number(metadata.name.split("-").at(-2)) * minute;
       run = { object, time, createdAt: this.#now, activeSince: undefined, phases: new Set() };

@@ -78,8 +78,8 @@ export function shutdownRules(report: Report): Rule {
 function startedWork(job: JobStatus, old: JobStatus | undefined): string | undefined {
   const isWaiting = (phase: string | undefined) => phase === undefined || phase === "Waiting" || phase === "Queued";
   if (isActive(job) && isWaiting(old?.phase)) return "it";
-  const step = job.steps?.find((each) => {
-    return isActive(each) && isWaiting(old?.steps?.find(({ name }) => name === each.name)?.phase);
+  const step = job.steps?.find((candidate) => {
+    return isActive(candidate) && isWaiting(old?.steps?.find(({ name }) => name === candidate.name)?.phase);
   });
   return step && `step ${step.name}`;
 }

@@ -50,7 +50,7 @@ export class S3Objects {
   readonly uploads = new Map<string, { readonly key: string; readonly parts: Buffer[] }>();
   #ids = 0;
 
-  answer(request: S3Request): S3Response {
+  respond(request: S3Request): S3Response {
     const { operation, key, query, headers, body } = request;
     const isWhole =
       headers["x-amz-content-sha256"] === hash("sha256", body, "hex") ||
@@ -70,7 +70,7 @@ export class S3Objects {
         if (headers["content-md5"] !== hash("md5", body, "base64")) return errorResponse(400, "MissingContentMD5");
         const keys = [...body.toString().matchAll(/<Key>(.*?)<\/Key>/g)];
         if (keys.length > 1000) return errorResponse(400, "MalformedXML");
-        for (const [, one = ""] of keys) this.objects.delete(plain(one));
+        for (const [, key = ""] of keys) this.objects.delete(plain(key));
         return { code: 200, body: xml("DeleteResult", {}) };
       }
       case "ListObjectsV2":

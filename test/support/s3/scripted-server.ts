@@ -58,7 +58,7 @@ export class ScriptedS3 extends S3Objects implements AsyncDisposable {
       code,
       headers,
       body = "",
-    } = typeof fault === "object" ? fault : this.answer({ ...request, body: received });
+    } = typeof fault === "object" ? fault : this.respond({ ...request, body: received });
     outgoing.writeHead(code, { ...headers, "content-length": Buffer.byteLength(body) });
     if (fault === "half") outgoing.write(body.slice(0, body.length / 2));
     else outgoing.end(body);

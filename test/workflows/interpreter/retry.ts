@@ -117,10 +117,10 @@ export function applyRetry(
     const causes = [...requested, ...gated, ...forCleanup];
     forCleanup.push(...undoneAndNeeded(current, [...causes, ...dependentsOf(causes)], applied));
     const again = [...causes, ...dependentsOf(causes)];
-    const mustAsk = (gate: string, later: string) =>
+    const needsApproval = (gate: string, later: string) =>
       hasApprovers(program, specOf(gate)) ||
       (hasGate(program, specOf(gate)) && mightBypass(current, later, gate, again));
-    const stopped = stoppedForApproval(old, again, mustAsk).filter((id) => !again.includes(id));
+    const stopped = stoppedForApproval(old, again, needsApproval).filter((id) => !again.includes(id));
     forApproval.push(...stopped);
     requested.push(...stopped);
   }
@@ -151,7 +151,7 @@ export function applyRetry(
     continueBatches(plan, id);
     keepResults(plan, id);
   }
-  for (const id of ids.filter((each) => !next.jobs.has(each))) {
+  for (const id of ids.filter((id) => !next.jobs.has(id))) {
     if (!dependents.includes(id) && !isWanted(id)) continue;
     if (!continueJob(plan, id)) return undefined;
   }

@@ -47,9 +47,9 @@ export function applySkip(
       !member.isFailFastVictim,
   );
   if (selected.length === 0) return undefined;
-  const isBlocked = (each: string) =>
-    (each === id ? selected : membersOf(old, each).filter(isUnfinished)).some((member) =>
-      hasBlockingGate(program, old, each, member),
+  const isBlocked = (jobId: string) =>
+    (jobId === id ? selected : membersOf(old, jobId).filter(isUnfinished)).some((member) =>
+      hasBlockingGate(program, old, jobId, member),
     );
   if ([id, ...dependenciesOf(workflow, id)].some(isBlocked)) {
     applied.add("Skip: does not pass a gate");
@@ -118,9 +118,9 @@ function findRepeatedJobs(
     const known = reopenedBy(old, id, repeated);
     const undone = undoneAndNeeded(current, known, applied, notRunning);
     const running = known.filter((other) => other !== notRunning);
-    const mustAsk = (gate: string, later: string) =>
+    const needsApproval = (gate: string, later: string) =>
       hasGate(program, required(workflow.jobs[gate])) && mightBypass(current, later, gate, known);
-    const stopped = stoppedForApproval(old, running, mustAsk).filter((other) => !known.includes(other));
+    const stopped = stoppedForApproval(old, running, needsApproval).filter((other) => !known.includes(other));
     repeated.push(...stopped, ...undone.filter((other) => !known.includes(other) || (other === id && instances)));
     for (const other of stopped) continuing.add(other);
     for (const other of undone) continuing.delete(other);

@@ -19,12 +19,12 @@ export function mightBypass(run: StoredRun, id: string, gate: string, reopened: 
 export function stoppedForApproval(
   { workflow, jobs }: StoredRun,
   running: readonly string[],
-  mustAsk: (gate: string, laterJob: string) => boolean,
+  needsApproval: (gate: string, laterJob: string) => boolean,
 ): string[] {
   const resultOf = (id: string) => required(jobs.get(id));
   const isUndecided = (id: string) => resultOf(id).phase === "Cancelled" || neverRan(resultOf(id));
   return [...new Set(running)]
-    .flatMap((id) => dependenciesOf(workflow, id).filter((gate) => isUndecided(gate) && mustAsk(gate, id)))
+    .flatMap((id) => dependenciesOf(workflow, id).filter((gate) => isUndecided(gate) && needsApproval(gate, id)))
     .flatMap((id) => [id, ...dependenciesOf(workflow, id)])
     .filter((id) => isUndecided(id) && isUnfinished(resultOf(id)));
 }

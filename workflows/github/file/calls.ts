@@ -75,7 +75,7 @@ export function permissionErrors(
       typeof permissions === "string" ? ["actions", "contents", "issues", "packages"] : Object.keys(permissions);
     // Anyone can read the contents of a public repository, and GitHub runs workflows that rely on that.
     const limitOf = (scope: string) => Math.max(levels.indexOf(levelOf(allowed, scope)), scope === "contents" ? 1 : 0);
-    const scope = scopes.find((each) => levels.indexOf(levelOf(permissions, each)) > limitOf(each));
+    const scope = scopes.find((scope) => levels.indexOf(levelOf(permissions, scope)) > limitOf(scope));
     if (scope === undefined) return [];
     const message = `the called job ${job} requests ${scope}: ${levelOf(permissions, scope)}, but this job only has ${scope}: ${levelOf(allowed, scope)}`;
     return [error(under(path, "uses"), message, "Grant the permission to the calling job, as GitHub requires.")];

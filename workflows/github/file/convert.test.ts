@@ -124,7 +124,7 @@ test.each([
     "./loop": composite("{uses: ./loop}"),
   };
   const { findings } = importGithub(text, files, local);
-  expect(findings.map((each) => each.replace(/^warning /, ""))).toEqual([expect.stringMatching(finding)]);
+  expect(findings.map((finding) => finding.replace(/^warning /, ""))).toEqual([expect.stringMatching(finding)]);
 });
 
 test.each([

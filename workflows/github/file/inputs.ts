@@ -100,7 +100,7 @@ function readPaths({ on, ...workflow }: GithubWorkflow): (readonly string[])[] {
   ]);
   const trees = [
     ...expressionsIn([workflow, on.workflow_call?.outputs]),
-    ...conditions.map((each) => parseSource(conditionSource(each))),
+    ...conditions.map((condition) => parseSource(conditionSource(condition))),
   ];
   return trees
     .flatMap((tree) => usageOf(tree).paths)

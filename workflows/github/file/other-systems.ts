@@ -25,12 +25,13 @@ export function otherSystemWarnings(instances: readonly PlacedInstance[], path: 
 
 /** Returns the flags that keep exactly the Linux instances, with as few values as possible. */
 function matrixFlags(instances: readonly PlacedInstance[]): string | undefined {
-  const kept = instances.filter((one) => !needsOtherSystem(one)).flatMap(({ matrix }) => scalarsOf(matrix));
+  const kept = instances.filter((instance) => !needsOtherSystem(instance)).flatMap(({ matrix }) => scalarsOf(matrix));
   const [best] = [...Map.groupBy(kept, ([key]) => key)]
     .map(([key, entries]) => ({ key, values: [...new Set(entries.map(([, value]) => value))] }))
     .filter(({ key, values }) =>
       instances.every(
-        (one) => needsOtherSystem(one) === Boolean(excludedByFilter(one.matrix, { matrix: { [key]: values } })),
+        (instance) =>
+          needsOtherSystem(instance) === Boolean(excludedByFilter(instance.matrix, { matrix: { [key]: values } })),
       ),
     )
     .sort((a, b) => a.values.length - b.values.length);

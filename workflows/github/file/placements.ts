@@ -58,7 +58,7 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
     runtimes: isKnown || settings.machine === undefined ? runtimes : [settings.machine.runtime],
     isLeftOut: placements.length > 0 && runtimes.length === 0,
     fixed: trees.length === 0 ? runtimes[0] : undefined,
-    warnings: [...new Map(warnings.map((each) => [each.message, each])).values()],
+    warnings: [...new Map(warnings.map((warning) => [warning.message, warning])).values()],
   };
 }
 

@@ -36,7 +36,7 @@ export function sequentialSteps(job: GithubJob, path: string): { steps: PlacedSt
     if (step.run === undefined && step.uses === undefined) return [];
     if (background !== true) return [{ step, path: at }];
     const { id = "", name, if: condition } = step;
-    const later = allSteps.slice(index + 1).map((each) => each.step);
+    const later = allSteps.slice(index + 1).map((step) => step.step);
     const ends =
       later.some((each) => "wait-all" in each || listed(each.wait).includes(id)) &&
       !later.some(({ cancel }) => cancel === id);

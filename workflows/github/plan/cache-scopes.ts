@@ -21,7 +21,7 @@ export function cacheScopes(
   // Without an event file, all pull requests have the number 1.
   const ownScope = String(ref).startsWith("refs/pull/") && head ? `${ref} from ${head}` : ref;
   const refs = [ownScope, ...[base, fallback].filter(Boolean).map((branch) => `refs/heads/${branch}`)];
-  return [...new Set(refs.map((one) => clip(`${repositoryUrl(github, remote)} ${one}`, 1024)))];
+  return [...new Set(refs.map((ref) => clip(`${repositoryUrl(github, remote)} ${ref}`, 1024)))];
 }
 
 /** Any action that is not built in can be a composite action. The last step runs leftover post scripts. */

@@ -16,7 +16,7 @@ export const isWritten = (value: unknown, written: LiteralValues): boolean =>
   expressionsIn(value).every((tree) => yieldsWritten(tree, written));
 
 function yieldsWritten(tree: Expr, written: LiteralValues): boolean {
-  const allWritten = (trees: readonly Expr[]) => trees.every((each) => yieldsWritten(each, written));
+  const allWritten = (trees: readonly Expr[]) => trees.every((tree) => yieldsWritten(tree, written));
   if (tree instanceof Literal || tree instanceof Binary || tree instanceof Unary) return true;
   if (tree instanceof Grouping) return allWritten([tree.group]);
   // The other operands of && are only the result when they are empty, false or 0.

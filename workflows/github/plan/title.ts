@@ -38,7 +38,7 @@ export function evaluateTitle(step: GithubStep, contexts: Contexts, envLayers: r
 /** Adds the variables whose values the controller knows. */
 function withEnv(contexts: Contexts, layers: readonly unknown[]): Contexts {
   let env: Record<string, string | undefined> = {};
-  for (const layer of layers.filter((each) => each !== undefined)) {
+  for (const layer of layers.filter((layer) => layer !== undefined)) {
     const outer = { ...contexts, env };
     const own = Object.entries(isObject(layer) ? layer : {}).map(([name, value]) => [
       name.toLowerCase(),

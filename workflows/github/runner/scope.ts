@@ -121,8 +121,8 @@ function scopeWith(job: JobFacts, position: StepPosition, env: Readonly<Record<s
     hashFiles: job.hashFiles,
     originOf([context, name, ...rest]) {
       const isListed = (names: readonly string[], members: object | null) =>
-        (name === undefined ? Object.keys(members ?? {}) : [name]).every((one) =>
-          names.some((listed) => listed.toLowerCase() === one.toLowerCase()),
+        (name === undefined ? Object.keys(members ?? {}) : [name]).every((member) =>
+          names.some((listed) => listed.toLowerCase() === member.toLowerCase()),
         );
       const textIn = (texts: Readonly<Record<string, Text>>, key: string | undefined) =>
         key === undefined ? false : (memberOf(texts, key) ?? false);

@@ -36,17 +36,17 @@ function App({ data, machines }: { readonly data: ExplorerData; readonly machine
         {data.before !== undefined && (
           <fieldset>
             <legend>Revision</legend>
-            {(["before", "after"] as const).map((each) => (
-              <label key={each}>
-                <input type="radio" name="side" checked={side === each} onChange={() => setSide(each)} />
-                {each === "before" ? "Before" : "After"} <small>{data[each]?.label}</small>
+            {(["before", "after"] as const).map((option) => (
+              <label key={option}>
+                <input type="radio" name="side" checked={side === option} onChange={() => setSide(option)} />
+                {option === "before" ? "Before" : "After"} <small>{data[option]?.label}</small>
               </label>
             ))}
           </fieldset>
         )}
-        {names.map((each) => (
-          <a key={each} href={`#${each}`} aria-current={each === name ? "page" : undefined}>
-            {each} <small class={data.changed[each]}>{data.changed[each]}</small>
+        {names.map((option) => (
+          <a key={option} href={`#${option}`} aria-current={option === name ? "page" : undefined}>
+            {option} <small class={data.changed[option]}>{data.changed[option]}</small>
           </a>
         ))}
         {data.changedFiles.length > 0 && (

@@ -29,10 +29,10 @@ export function TransitionDetails(props: Props) {
         }
       >
         <option value="">Click an arrow, or choose a transition…</option>
-        {transitions.map((each) => (
-          <option key={each.id} value={each.id}>
-            {changeOf(each) && `(${changeOf(each)?.type}) `}
-            {titleOf(each)}
+        {transitions.map((transition) => (
+          <option key={transition.id} value={transition.id}>
+            {changeOf(transition) && `(${changeOf(transition)?.type}) `}
+            {titleOf(transition)}
           </option>
         ))}
       </select>

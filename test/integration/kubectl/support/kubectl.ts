@@ -74,7 +74,7 @@ export class KubectlCluster {
    * Returns kubectl's error message.
    * @throws Error if it succeeds
    */
-  async refused(args: string | readonly string[], input = ""): Promise<string> {
+  async failureOf(args: string | readonly string[], input = ""): Promise<string> {
     const list = typeof args === "string" ? args.split(" ") : args;
     const { code, out, err } = await this.run(list, input);
     if (code === 0) throw new Error(`kubectl ${list.join(" ")} succeeded: ${out}`);
@@ -110,15 +110,15 @@ export class KubectlCluster {
       lines,
       line: (pattern) =>
         new Promise((resolve, reject) => {
-          const look = () => {
+          const checkOutput = () => {
             const found = lines.find((line) => pattern.test(line));
             if (found === undefined && !ended) return;
-            waiting.delete(look);
+            waiting.delete(checkOutput);
             if (found !== undefined) resolve(found);
             else reject(new Error(`kubectl ${args} ended without ${pattern}: ${lines.join("\n")}`));
           };
-          waiting.add(look);
-          look();
+          waiting.add(checkOutput);
+          checkOutput();
         }),
       async stop() {
         if (child.exitCode === null && child.signalCode === null) {

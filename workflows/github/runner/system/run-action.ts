@@ -59,8 +59,8 @@ export async function runBuiltIn(
     env: () => mapValues(invocation.environment(), real),
     directories: job.directories,
     // The runner has moved the staging directory from the workspace to the job's directory.
-    artifacts: (job.request.artifacts ?? []).map((one) =>
-      one.path === undefined ? one : { ...one, path: resolve(job.directories.job, one.path) },
+    artifacts: (job.request.artifacts ?? []).map((artifact) =>
+      artifact.path === undefined ? artifact : { ...artifact, path: resolve(job.directories.job, artifact.path) },
     ),
     state: record.saved,
     signal,

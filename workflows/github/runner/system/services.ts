@@ -23,7 +23,7 @@ const programOf = ({ image }: Service): string => `service-${basename(image).rep
 
 /** Uses the Runtime's program for each image, or else Docker, or else a process that already listens on the service's port. */
 export async function startServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
-  const programs = new Map(services.map((one) => [one, findProgram(programOf(one), job.inherited.PATH)]));
+  const programs = new Map(services.map((service) => [service, findProgram(programOf(service), job.inherited.PATH)]));
   const options = { cwd: "/", env: job.inherited, signal, ownGroup: true, onOutput: () => {} };
   const hasDocker = [...programs.values()].includes(undefined) && (await runProcess("docker", ["info"], options)) === 0;
   const started = services.filter((service) => hasDocker || programs.get(service) !== undefined);

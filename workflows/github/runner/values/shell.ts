@@ -82,7 +82,7 @@ function pasteIfSafe(draft: Draft, slot: Slot, site: Site, rejection: Rejection)
     // In $( ), bash also ends a here-document at a line that only begins with the delimiter and continues with a parenthesis.
     const ends = (one: string) =>
       one === document.delimiter || (one.startsWith(document.delimiter) && one.includes(")"));
-    const isClosed = lines.some((one) => ends(one.replace(/^\t+/, "")));
+    const isClosed = lines.some((line) => ends(line.replace(/^\t+/, "")));
     return isClosed ? { message: "it would end the here-document" } : value;
   }
   const problem = document?.rejection ?? rejection;
