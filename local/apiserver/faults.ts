@@ -91,7 +91,7 @@ export async function withFault<T>(
       } catch (error) {
         if (!(error instanceof StatusError)) throw error; // even a rejection is hidden from the caller
       }
-      throw new TransportError("the connection broke before the answer arrived (injected fault)");
+      throw new TransportError("the connection broke before the response arrived (injected fault)");
     case "delay":
       await sleep(clock, fault.ms);
       return run();

@@ -52,7 +52,7 @@ function post<Result>(method: string, params: object): Result {
   session ??= connect();
   const reply: { error?: Error | null; result?: unknown } = {};
   session.post(method, params, (error, result) => Object.assign(reply, { error, result }));
-  if (reply.error !== null) throw new Error(`the inspector did not answer ${method}`, { cause: reply.error });
+  if (reply.error !== null) throw new Error(`the inspector did not respond to ${method}`, { cause: reply.error });
   return reply.result as Result;
 }
 

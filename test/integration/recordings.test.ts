@@ -60,7 +60,7 @@ async function replay(recordings: readonly Recording[], ordered: boolean): Promi
       const actual = await send(server, request, bindings);
       const where = `${scenario}: ${request.method} ${request.path}`;
       if (actual.code !== response.code) {
-        found.push(`${where} is answered with ${actual.code}, not ${response.code}: ${String(actual.body)}`);
+        found.push(`${where} returned ${actual.code}, not ${response.code}: ${String(actual.body)}`);
       } else if (response.body !== undefined) {
         const body = comparable(JSON.parse(String(actual.body)));
         if (!ordered && !isWrite(request)) bindings.bind(response.body, body);
@@ -89,7 +89,7 @@ describe("the embedded API server responds as recorded", () => {
   });
 
   test.each([
-    ["another code", (response: Exchange["answer"]) => ({ ...response, code: 418 }), "is answered with 201, not 418"],
+    ["another code", (response: Exchange["answer"]) => ({ ...response, code: 418 }), "returned 201, not 418"],
     [
       "another field",
       ({ body, ...response }: Exchange["answer"]) => ({ ...response, body: { ...(body as object), extra: 1 } }),

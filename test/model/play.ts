@@ -100,7 +100,7 @@ export function judge(records: readonly Recorded[], replays: ReadonlyMap<string,
     const was = stableJson([replay.statusOf(after), effects]);
     const is = stableJson([replay.statusOf(again), replay.lastEffects]);
     if (was !== is)
-      throw new Error(`${statechart}: ${JSON.stringify(event)} led to\n  ${was}\nand the chart says\n  ${is}`);
+      throw new Error(`${statechart}: ${JSON.stringify(event)} led to\n  ${was}\nand the statechart expects\n  ${is}`);
   }
 }
 

@@ -179,7 +179,8 @@ export class Replay {
     if (String(effects) !== String(drawn.effects)) problems.push(`drawn with ${drawn.effects}, emitted ${effects}`);
     if (changed && JSON.stringify(before) === JSON.stringify(after))
       problems.push("written although nothing is different");
-    if (!changed && JSON.stringify(before) !== JSON.stringify(after)) problems.push("changed and not said so");
+    if (!changed && JSON.stringify(before) !== JSON.stringify(after))
+      problems.push("changed without reporting a change");
     return problems;
   }
 

@@ -87,7 +87,7 @@ export function attemptRules(cluster: SimulatedCluster, report: Report, pods: ()
     // The result of a chunk is the result of its items, which `batches.ts` checks.
     if (run.spec.mode?.task?.chunk !== undefined) return;
     const exit = exits.get(executionKey(id));
-    const description = `${JSON.stringify(exit)}, and the Run says ${status.phase} ${reason} ${status.exitCode}`;
+    const description = `${JSON.stringify(exit)}, and the Run reports ${status.phase} ${reason} ${status.exitCode}`;
     if (status.phase === "Succeeded") checkSuccess(status, subject, id, description);
     checkOutputs(status, subject, executionKey(id));
     if (reason === "ExitNonZero" && (exit === undefined || exit.exitCode === 0)) {

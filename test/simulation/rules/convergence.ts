@@ -160,7 +160,7 @@ function poolProblems(cluster: SimulatedCluster, runtime: Runtime): string[] {
       : [`Runtime ${name} has Pods of another capacity`]),
     ...(status?.readyReplicas === wanted && status.replicas === wanted && status.activeRuns === 0
       ? []
-      : [`Runtime ${name} says ${JSON.stringify(status)}`]),
+      : [`Runtime ${name} reports ${JSON.stringify(status)}`]),
     ...(status?.observedGeneration === generation ? [] : [`Runtime ${name} has not seen generation ${generation}`]),
   ];
 }
@@ -193,14 +193,14 @@ function leftovers(cluster: SimulatedCluster): string[] {
 function strayPrograms(cluster: SimulatedCluster, machine: PodFacts): string[] {
   return machine.running.map((id) => {
     const status = cluster.runOf(id.runUid)?.status;
-    return `${executionKey(id)} runs on ${machine.name}, and its Run says ${status?.phase} ${status?.attempt}`;
+    return `${executionKey(id)} runs on ${machine.name}, and its Run reports ${status?.phase} ${status?.attempt}`;
   });
 }
 
 /** Lists stray files. A live Pod may hold only the files of its bound workspaces and of waiting Runs, not of finished Runs. */
 async function strayFiles(cluster: SimulatedCluster, machine: PodFacts): Promise<string[]> {
   const pod = cluster.objects(pods).find(({ metadata }) => metadata.uid === machine.uid);
-  if (pod === undefined) return [`Pod ${machine.name} is gone, its directory is not`];
+  if (pod === undefined) return [`Pod ${machine.name} is deleted, but its directory remains`];
   if (!isLive(pod)) return [];
   const list = async (path: string) => {
     const found = await machine.files.list(`${machine.files.root}/${path}`, 10_000).catch(() => []);
