@@ -30,13 +30,18 @@ const builtInNamespaces: Plugin = {
   name: "built-in-namespaces",
   renderChunk: (code) => ({
     map: null,
-    code: code.replace(
-      /^import (?:([\w$]+), )?\{(.*)\} from ("[^.].*");$/gm,
-      (_, whole: string | undefined, names: string, module: string, at: number) =>
-        `import * as builtIn${at} from ${module}; const {${whole ? ` default: ${whole},` : ""}${names.replaceAll(" as ", ": ")}} = builtIn${at};`,
-    ),
+    code: code.replace(/^import (?:([\w$]+), )?\{(.*)\} from ("[^.].*");$/gm, rewriteImport),
   }),
 };
+
+function rewriteImport(_: string, defaultName: string | undefined, names: string, module: string, at: number): string {
+  const bindings = names.replaceAll(" as ", ": ");
+  // Importing node:http reads all of its exports, and the export WebSocket loads Node's whole fetch implementation.
+  if (module === '"node:http"' && defaultName === undefined)
+    return `const {${bindings}} = globalThis.process.getBuiltinModule(${module});`;
+  const defaultBinding = defaultName ? ` default: ${defaultName},` : "";
+  return `import * as builtIn${at} from ${module}; const {${defaultBinding}${bindings}} = builtIn${at};`;
+}
 
 /**
  * Writes an entry point for each program, and shared chunks. Chunks keep the programs that start processes small. After startup,
