@@ -21,7 +21,7 @@ import { type ArgoSettings, argoWorkflows, dataSharingJobs, withContainerSets } 
 import { countCpu, largestMemory } from "./cpu.ts";
 import { readInstalledRuntime, type Target } from "./jobs/pools.ts";
 import { connectTo } from "./setup.ts";
-import { componentOf } from "./site.ts";
+import { componentOf } from "./context.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
 

@@ -10,7 +10,7 @@ import type { ResourceType } from "#kube/resource.ts";
 import { Semaphore } from "#runtime/agent/semaphore.ts";
 import { systemClock as clock, silentLogger as logger, systemRandom as random } from "#system/adapters.ts";
 import { until } from "#test/integration/support/until.ts";
-import type { BenchContext } from "./site.ts";
+import type { BenchContext } from "./context.ts";
 
 /** Creates a Runtime with ready Pods that each have the given number of slots. */
 export async function createPool(

@@ -16,7 +16,7 @@ import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
 import { hugeRun, isolatedJob, matrices, stepLatency } from "./parts/steps.ts";
 import { scheduler } from "./scheduler.ts";
-import { type BenchContext, openBenchContext } from "./site.ts";
+import { type BenchContext, openBenchContext } from "./context.ts";
 import type { Table } from "./table.ts";
 import { repeat, timed } from "./timing.ts";
 

@@ -3,7 +3,7 @@ import type { KubeObject } from "#api/meta.ts";
 import { pods } from "#kube/builtin.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { until } from "#test/integration/support/until.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import { poll, timed } from "../timing.ts";
 import { freeSlots, type SleepingJob, scriptOf, type Workload } from "./workloads.ts";
 

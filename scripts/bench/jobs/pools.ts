@@ -3,7 +3,7 @@ import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { createPool } from "../pool.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import { runAsWorkflows } from "./workflow-runs.ts";
 import { podCount, slotsPerPod, type Workload } from "./workloads.ts";
 

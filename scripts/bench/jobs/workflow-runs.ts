@@ -3,7 +3,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { until } from "#test/integration/support/until.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import { poll, timed } from "../timing.ts";
 import type { SleepingJob, Workload } from "./workloads.ts";
 

@@ -10,7 +10,7 @@ import { until } from "#test/integration/support/until.ts";
 import { podStartMs, replayBursts } from "../autoscaling/bursts.ts";
 import { plot } from "../autoscaling/plot.ts";
 import { createPool, createTracker, timesTo } from "../pool.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { percentile } from "../timing.ts";
 

@@ -10,7 +10,7 @@ import type { ClientReport, ClientRequest } from "../batch-client.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { createPool, createTracker } from "../pool.ts";
 import { tempDirectory } from "../setup.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, repeat, timed } from "../timing.ts";
 import { dask, gnuParallel, hyperQueue, program, xargs } from "./batch-peers.ts";

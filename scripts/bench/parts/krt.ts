@@ -8,7 +8,7 @@ import { programOf } from "#test/integration/support/entry.ts";
 import compilePrograms from "#test/setup/programs.ts";
 import { createPool } from "../pool.ts";
 import { startLocalCluster, tempDirectory } from "../setup.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, timed } from "../timing.ts";
 import { program, tarAndXargs, xargs } from "./batch-peers.ts";

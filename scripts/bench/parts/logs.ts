@@ -12,7 +12,7 @@ import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
 import { createPool } from "../pool.ts";
 import { connectTo, createNamespace } from "../setup.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, poll } from "../timing.ts";
 

@@ -9,7 +9,7 @@ import { runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#util/time.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, percentile, rate, repeat, timed } from "../timing.ts";
 

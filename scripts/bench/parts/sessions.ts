@@ -13,7 +13,7 @@ import { systemClock as clock, systemRandom as random } from "#system/adapters.t
 import { until } from "#test/integration/support/until.ts";
 import { largestMemory } from "../cpu.ts";
 import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, percentile, repeat, timed } from "../timing.ts";
 import { floorOf } from "./runs.ts";

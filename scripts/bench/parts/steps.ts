@@ -7,7 +7,7 @@ import { isDraining, isReady } from "#controllers/pods.ts";
 import { pods } from "#kube/builtin.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
-import type { BenchContext } from "../site.ts";
+import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, rate, repeat } from "../timing.ts";
 
