@@ -11,7 +11,10 @@ const setupFiles = ["test/setup/fast-check.ts"];
 const timeout = (seconds: number): TestUserConfig => ({ testTimeout: seconds * 1000, hookTimeout: seconds * 1000 });
 const expect = { poll: { timeout: 60_000, interval: 20 } };
 
-/** Modules are loaded once per worker instead of once per file, which saves a quarter of the time. `vi.mock` does not work. */
+/**
+ * Modules are loaded once per worker instead of once per file, which saves a quarter of the time. `vi.mock` does not
+ * work.
+ */
 const shared: TestUserConfig = { isolate: false, setupFiles, expect, ...timeout(120) };
 const compiled: TestUserConfig = { ...shared, globalSetup: [programs] };
 
@@ -76,7 +79,8 @@ const e2eAndExtended = [
   [folder("extended/cluster", { ...kubernetes, ...timeout(900) })],
 ];
 
-// These tiers change the machine or the cluster in KUBECONFIG, so a plain `vitest` or `vitest run workflow` must not start them.
+// These tiers change the machine or the cluster in KUBECONFIG, so a plain `vitest` or `vitest run workflow` must not
+// start them.
 const isRequested = process.argv.slice(2).some((argument) => /\b(e2e|extended)\b/.test(argument));
 
 export default defineConfig({

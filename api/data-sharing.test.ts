@@ -1,6 +1,6 @@
 /**
- * Checks the data-sharing rules that concern the shape of the API: the fields that the kinds omit, and how the kinds describe
- * themselves.
+ * Checks the data-sharing rules that concern the shape of the API: the fields that the kinds omit, and how the kinds
+ * describe themselves.
  */
 import { expect, test } from "vitest";
 import { type Kind, kinds } from "./crd/kinds.ts";

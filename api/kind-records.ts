@@ -1,6 +1,6 @@
 /**
- * One record for each kind. Components derive their lists of kinds from these records. The schemas are added in `crd/kinds.ts`, so
- * that `krt` can read the records without loading the schema library.
+ * One record for each kind. Components derive their lists of kinds from these records. The schemas are added in
+ * `crd/kinds.ts`, so that `krt` can read the records without loading the schema library.
  */
 
 import { inputArtifacts } from "./artifacts/input-artifacts.ts";
@@ -53,7 +53,10 @@ export interface KindRecord<T extends KubeObject = KubeObject> {
    * - `configurable`: The chart's `webhook.failurePolicy` decides.
    */
   readonly admission: "required" | "revalidated" | "configurable";
-  /** The user whose fair share the object's Runs use. If the code is mutable, use `lastAuthor`, the last user to change the spec. */
+  /**
+   * The user whose fair share the object's Runs use. If the code is mutable, use `lastAuthor`, the last user to change
+   * the spec.
+   */
   readonly submitter?: "creator" | "lastAuthor";
   /** The requests that the gateway forwards to the API server. */
   readonly gatewayVerbs: readonly Verb[];

@@ -13,7 +13,9 @@ export const labels = {
   keepsLogs: "kruntimes.io/keeps-logs",
   /** The `spec.confinement` with which a shared Pod was created. Absent for `Disabled`. */
   confinement: "kruntimes.io/confinement",
-  /** Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod` or one workspace, and on its ReplicaSet. */
+  /**
+   * Set to `Pod` on a single-use Pod that serves one Run with `isolation: Pod` or one workspace, and on its ReplicaSet.
+   */
   isolation: "kruntimes.io/isolation",
   /** On a replica or a revision of a Function, the name of the Function. */
   function: "kruntimes.io/function",
@@ -60,11 +62,20 @@ export const annotations = {
   creator: "workflows.kruntimes.io/creator",
   /** On a WorkflowRun, the full name of the user who created the most recently applied WorkflowAction. */
   actor: "workflows.kruntimes.io/actor",
-  /** On a Run, Function, Batch or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects it. */
+  /**
+   * On a Run, Function, Batch or WorkflowRun, the user whose share of a Runtime it uses. Admission sets and protects
+   * it.
+   */
   submitter: "kruntimes.io/submitter",
-  /** On a WorkflowRun that `on.webhook` started, JSON with `authentication`, and the unverified `sender`, `event` and `id`. */
+  /**
+   * On a WorkflowRun that `on.webhook` started, JSON with `authentication`, and the unverified `sender`, `event` and
+   * `id`.
+   */
   delivery: "workflows.kruntimes.io/delivery",
-  /** On a WorkflowRun that `on.webhook` started, the comma-separated inputs in which the sender's text could select code. */
+  /**
+   * On a WorkflowRun that `on.webhook` started, the comma-separated inputs in which the sender's text could select
+   * code.
+   */
   untrustedInputs: "workflows.kruntimes.io/untrusted-inputs",
   /** On such a WorkflowRun, the comma-separated positions of the sender's multiline text, each as `INPUT:START:END`. */
   senderText: "workflows.kruntimes.io/sender-text",
@@ -72,7 +83,9 @@ export const annotations = {
   execs: "workflows.kruntimes.io/execs",
   /** On a Run that `krt workflow exec` created, the job or matrix instance whose workspace it uses. */
   execJob: "workflows.kruntimes.io/exec-job",
-  /** Set to `true` on an object that was deployed with krt or an SDK. Running a file does not replace such an object. */
+  /**
+   * Set to `true` on an object that was deployed with krt or an SDK. Running a file does not replace such an object.
+   */
   deployed: "kruntimes.io/deployed",
   /** The manifest that `kubectl apply` last applied, as JSON. */
   lastApplied: "kubectl.kubernetes.io/last-applied-configuration",
@@ -84,13 +97,16 @@ export const annotations = {
   shareGroup: "kruntimes.io/share-group",
   /** On a child of a WorkflowRun, the concurrency groups in which it executes, as a JSON list. */
   concurrencyGroups: "workflows.kruntimes.io/concurrency-groups",
-  /** On a Run in a group, how many Runs came before it in its sequence. The group's most advanced Run is scheduled first. */
+  /**
+   * On a Run in a group, how many Runs came before it in its sequence. The group's most advanced Run is scheduled
+   * first.
+   */
   sequence: "kruntimes.io/sequence",
   /** On a Run in a group, the time that replaces its creation time in the group's queue. */
   queueTime: "kruntimes.io/queue-time",
   /**
-   * On a Run in a group, for how many seconds after its end its capacity stays booked for the next Run in its workspace. A Run
-   * without a workspace uses `0` to respect the handoffs of other Runs.
+   * On a Run in a group, for how many seconds after its end its capacity stays booked for the next Run in its
+   * workspace. A Run without a workspace uses `0` to respect the handoffs of other Runs.
    */
   handoffSeconds: "kruntimes.io/handoff-seconds",
   /** On a Runtime Pod, its logical capacity as JSON, e.g. `{"runs":2}`. */
@@ -101,7 +117,10 @@ export const annotations = {
   gracePeriod: "kruntimes.io/termination-grace-period",
   /** Set to `true` on a Runtime Pod whose agent keeps the logs and artifacts of archived runs. */
   archiveAware: "kruntimes.io/archive-aware",
-  /** On a WorkflowRun that the controller has recreated, the UID of the archived run. Only `status.restoredFrom` is proof of that. */
+  /**
+   * On a WorkflowRun that the controller has recreated, the UID of the archived run. Only `status.restoredFrom` is
+   * proof of that.
+   */
   restoredFrom: "kruntimes.io/restored-from",
   /** On a WorkflowRun that its schedule entry replaces, `UID/ATTEMPT/TIME`. It stops that attempt. */
   replaced: "kruntimes.io/replaced",
@@ -119,7 +138,10 @@ export const annotations = {
   savesWorkspaces: "kruntimes.io/saves-workspaces",
   /** On a PersistentWorkspace, the result of the agent's latest save or restore, as JSON. */
   transferReport: "kruntimes.io/transfer-report",
-  /** On a PersistentWorkspace with a TTL, how full its Pod's disk must be before it is deleted early: `HalfFull` or `NearlyFull`. */
+  /**
+   * On a PersistentWorkspace with a TTL, how full its Pod's disk must be before it is deleted early: `HalfFull` or
+   * `NearlyFull`.
+   */
   evictWhen: "kruntimes.io/evict-when",
   /** On the Lease of a Runtime Pod, whether its disk is nearly full and which workspaces to delete, as JSON. */
   diskReport: "kruntimes.io/disk-report",
@@ -127,7 +149,9 @@ export const annotations = {
   diskPressure: "kruntimes.io/disk-pressure",
   /** On a Runtime Pod, the free and total bytes for restores and downloads, as `FREE/TOTAL`. */
   diskSpace: "kruntimes.io/disk-space",
-  /** Set to `true` on the workspace of a job that had to stay on a cordoned node, because no other Pod could take it. */
+  /**
+   * Set to `true` on the workspace of a job that had to stay on a cordoned node, because no other Pod could take it.
+   */
   saveExpected: "kruntimes.io/save-expected",
   /** On the ReplicaSet of an isolated Pod, the UID of the only workspace that can use the Pod. */
   reservedFor: "kruntimes.io/reserved-for",
@@ -147,7 +171,9 @@ export const annotations = {
   verifiedHolder: "kruntimes.io/verified-holder",
   /** The comma-separated ports on which Istio's sidecar does not intercept incoming traffic. */
   istioExcludedPorts: "traffic.sidecar.istio.io/excludeInboundPorts",
-  /** EKS gives the identity of a Pod to all its containers except those listed here (amazon-eks-pod-identity-webhook). */
+  /**
+   * EKS gives the identity of a Pod to all its containers except those listed here (amazon-eks-pod-identity-webhook).
+   */
   skipContainers: "eks.amazonaws.com/skip-containers",
   /** When a ReplicaSet scales down, Kubernetes deletes the Pods with the lowest cost first. */
   deletionCost: "controller.kubernetes.io/pod-deletion-cost",
@@ -158,8 +184,8 @@ export const annotations = {
 } as const;
 
 /**
- * The Secret whose keys are available as `secrets.NAME`. It is the only Secret that workflows can use, and the Runtime must list
- * it.
+ * The Secret whose keys are available as `secrets.NAME`. It is the only Secret that workflows can use, and the Runtime
+ * must list it.
  */
 export const workflowSecrets = "workflow-secrets";
 

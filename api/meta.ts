@@ -92,7 +92,9 @@ export interface ApiStatus {
   };
 }
 
-/** One event of a watch stream. A BOOKMARK carries only a resourceVersion, and an ERROR carries an {@link ApiStatus}. */
+/**
+ * One event of a watch stream. A BOOKMARK carries only a resourceVersion, and an ERROR carries an {@link ApiStatus}.
+ */
 export type WatchEvent<T> =
   | { readonly type: "ADDED" | "MODIFIED" | "DELETED"; readonly object: T }
   | { readonly type: "BOOKMARK"; readonly object: { readonly metadata: { readonly resourceVersion: string } } }

@@ -14,18 +14,22 @@ export const labelForm = /^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/;
 const hashLength = 9;
 
 /**
- * The maximum length of a Runtime's name. Its Pods are named `runtime-<name>-<hash8>-<id>` with a 5-character ID. A Pod's name
- * is also its host name, which is limited to 63 characters.
+ * The maximum length of a Runtime's name. Its Pods are named `runtime-<name>-<hash8>-<id>` with a 5-character ID. A
+ * Pod's name is also its host name, which is limited to 63 characters.
  */
 export const maxRuntimeName = maxLabelLength - "runtime-".length - hashLength - "-abcde".length;
 
-/** Converts the ID of a workflow, job or step for use in object names: lowercase, with `-` for all but letters and digits. */
+/**
+ * Converts the ID of a workflow, job or step for use in object names: lowercase, with `-` for all but letters and
+ * digits.
+ */
 export function namePart(id: string): string {
   return id.toLowerCase().replace(/[^a-z0-9]/g, "-");
 }
 
 /**
- * Returns `<parts>-<hash8 of identity>`, with the parts truncated so that the result is a valid label of at most 63 characters.
+ * Returns `<parts>-<hash8 of identity>`, with the parts truncated so that the result is a valid label of at most 63
+ * characters.
  */
 function hashed(parts: readonly string[], identity: unknown): string {
   const prefix = parts
@@ -73,10 +77,15 @@ export interface JobAttemptIdentity {
 
 const jobIdentity = (id: JobAttemptIdentity) => [id.workflowRunUID, id.job, id.jobAttempt, id.collision ?? 0];
 
-/** Each reconcile needs the name several times for every running job, and hashing it would take a sixth of that time. */
+/**
+ * Each reconcile needs the name several times for every running job, and hashing it would take a sixth of that time.
+ */
 const workspaceNames = new BoundedMap<string, string>(4096);
 
-/** Returns the name of a job attempt's PersistentWorkspace, `<workflow-run>-<job>-<hash8>`. It has at most 63 characters. */
+/**
+ * Returns the name of a job attempt's PersistentWorkspace, `<workflow-run>-<job>-<hash8>`. It has at most 63
+ * characters.
+ */
 export function jobWorkspaceName(id: JobAttemptIdentity): string {
   const identity = jobIdentity(id);
   const key = `${id.workflowRun}/${identity.join("/")}`;
@@ -93,12 +102,18 @@ export function childWorkflowRunName(id: JobAttemptIdentity): string {
   return hashed([id.workflowRun, id.job], ["workflow-run", ...jobIdentity(id)]);
 }
 
-/** Returns the name of the WorkflowRun that an `on.schedule` entry starts at the given time, in milliseconds since the epoch. */
+/**
+ * Returns the name of the WorkflowRun that an `on.schedule` entry starts at the given time, in milliseconds since the
+ * epoch.
+ */
 export function scheduledRunName(workflow: string, entry: number | string, time: number): string {
   return hashed([workflow.slice(0, 40), `${time / 60_000}`], ["schedule", workflow, entry, time]);
 }
 
-/** Returns the name of the WorkflowRun for a webhook delivery. The hash has 80 bits, because a collision would drop a delivery. */
+/**
+ * Returns the name of the WorkflowRun for a webhook delivery. The hash has 80 bits, because a collision would drop a
+ * delivery.
+ */
 export function deliveredRunName(workflow: string, key: string | readonly string[]): string {
   return `${namePart(workflow.slice(0, 40))}-${sha256(JSON.stringify([workflow, key])).slice(0, 20)}`;
 }
@@ -139,8 +154,9 @@ export function workspacePath(workspace: string, volume = "/workspace"): string 
 }
 
 /**
- * Converts a string to a label value. Invalid characters become `-`. A string of more than 63 characters is truncated and ends in
- * a hash, so that long strings stay distinct. A string without letters or digits becomes the empty value, which is valid.
+ * Converts a string to a label value. Invalid characters become `-`. A string of more than 63 characters is truncated
+ * and ends in a hash, so that long strings stay distinct. A string without letters or digits becomes the empty value,
+ * which is valid.
  */
 export function labelValue(text: string): string {
   const clean = trimLabel(text.replace(/[^A-Za-z0-9_.-]/g, "-"));

@@ -5,8 +5,8 @@ import { constants } from "node:os";
 import { nodePackage, packagedNode, tooOld } from "./node-versions.mjs";
 
 /**
- * Starts a kruntimes program. A checkout runs the TypeScript source. An installed package runs the compiled code, because Node
- * does not run TypeScript there. An older Node delegates to the Node that ships with the package.
+ * Starts a kruntimes program. A checkout runs the TypeScript source. An installed package runs the compiled code,
+ * because Node does not run TypeScript there. An older Node delegates to the Node that ships with the package.
  *
  * @param {string} name a file in `programs/`, without its extension
  */

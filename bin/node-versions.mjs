@@ -1,10 +1,12 @@
-// Determines which Node version kruntimes needs and where to find it. This is plain JavaScript, so that older versions of Node
-// can parse it.
+// Determines which Node version kruntimes needs and where to find it. This is plain JavaScript, so that older versions
+// of Node can parse it.
 import { createRequire } from "node:module";
 
 const neededMajor = 24;
 
-/** Returns the start of a sentence that explains why the current Node is too old, or `undefined` if it is new enough. */
+/**
+ * Returns the start of a sentence that explains why the current Node is too old, or `undefined` if it is new enough.
+ */
 export function tooOld(name) {
   if (Number(process.versions.node.split(".")[0]) >= neededMajor) return undefined;
   return `${name} needs Node ${neededMajor} or newer; this is ${process.version}`;

@@ -1,4 +1,7 @@
-/** The maximum edit distance for a suggestion: a third of the word's length, between 1 and 3. It is 0 for a single letter. */
+/**
+ * The maximum edit distance for a suggestion: a third of the word's length, between 1 and 3. It is 0 for a single
+ * letter.
+ */
 const maxDistance = (word: string) => Math.min(3, Math.max(word.length > 1 ? 1 : 0, Math.floor(word.length / 3)));
 
 /** Returns the candidate that a misspelled word most likely means. The comparison ignores case. */
@@ -21,7 +24,9 @@ export function suggestion(word: string, candidates: Iterable<string>): string |
   return match === undefined ? undefined : `Did you mean ${match}?`;
 }
 
-/** Counts the insertions, deletions, substitutions and adjacent swaps between two strings (optimal string alignment). */
+/**
+ * Counts the insertions, deletions, substitutions and adjacent swaps between two strings (optimal string alignment).
+ */
 export function editDistance(a: string, b: string): number {
   const width = b.length + 1;
   let beforeLast: number[] = [];

@@ -6,8 +6,8 @@ import type { Cancel, Clock, Logger, Random } from "#system/ports.ts";
 /** An output stream, such as standard output or standard error. */
 export interface Output {
   /**
-   * Strings are sanitized, because they can contain untrusted text: only krt's own colors may control the terminal. Pass bytes to
-   * write data unchanged, such as program output, machine-readable data or cursor movements.
+   * Strings are sanitized, because they can contain untrusted text: only krt's own colors may control the terminal.
+   * Pass bytes to write data unchanged, such as program output, machine-readable data or cursor movements.
    */
   write(text: string | Uint8Array): void;
   /** Whether the stream is a terminal that supports redrawing. */
@@ -26,7 +26,9 @@ export interface InputFiles {
   read(path: string): Promise<Uint8Array>;
   /** Reads all of standard input. */
   readInput(): Promise<Uint8Array>;
-  /** Whether standard input is a file or a pipe. This consumes no input, so a shell loop that reads it is not affected. */
+  /**
+   * Whether standard input is a file or a pipe. This consumes no input, so a shell loop that reads it is not affected.
+   */
   hasInput(): boolean;
   /** Returns information about the Git repository that contains a file. */
   repositoryOf(path: string): Promise<Repository>;

@@ -6,8 +6,9 @@ import { CliError } from "./errors.ts";
 const findOption = (command: Command, flag: string | undefined) => command.options.find(({ long }) => long === flag);
 
 /**
- * Accepts the flags that select the cluster and the namespace before, between and after the words of a command, as kubectl does.
- * Each level parses only the words up to its subcommand, so the arguments of a user's program are never taken for these flags.
+ * Accepts the flags that select the cluster and the namespace before, between and after the words of a command, as
+ * kubectl does. Each level parses only the words up to its subcommand, so the arguments of a user's program are never
+ * taken for these flags.
  *
  * Call it after all commands have been added.
  */
@@ -19,7 +20,10 @@ export function acceptGlobalFlags(program: Command, env: Environment): void {
   });
 }
 
-/** A command that has no use for a flag accepts it as a hidden option, so that an alias such as `krt -n team` works everywhere. */
+/**
+ * A command that has no use for a flag accepts it as a hidden option, so that an alias such as `krt -n team` works
+ * everywhere.
+ */
 function declare(command: Command): void {
   for (const option of clusterOptions()) {
     if (findOption(command, option.long) === undefined)
@@ -46,7 +50,8 @@ function checkUnused(command: Command, env: Environment): void {
   for (const { long } of clusterOptions()) {
     const option = findOption(command, long);
     if (!option?.hidden || command.getOptionValue(option.attributeName()) === undefined) continue;
-    // With only a warning, `krt --kubeconfig FILE local reset` would delete a different cluster than the one that the user named.
+    // With only a warning, `krt --kubeconfig FILE local reset` would delete a different cluster than the one that the
+    // user named.
     if (long !== "--namespace" && findOption(command, "--state-dir") !== undefined) {
       throw new CliError(`${long} does not select a local cluster`, { advice: "Use --state-dir instead." });
     }

@@ -1,6 +1,6 @@
 /**
- * The messages that the console's page and server exchange. This module has only types and names, because it is bundled into the
- * page.
+ * The messages that the console's page and server exchange. This module has only types and names, because it is bundled
+ * into the page.
  */
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
 import type { ClientMessage, ServerMessage as SessionMessage } from "#api/sessions/api.ts";
@@ -47,7 +47,9 @@ export const tokenExpiredReason = "TokenExpired";
 /** The server closes a WebSocket with this code when the login or its token expires. */
 export const loginExpiredCode = 4401;
 
-/** What single sign-on passes to the page, as URL-encoded JSON in the `meta` element named {@link loginHandoverName}. */
+/**
+ * What single sign-on passes to the page, as URL-encoded JSON in the `meta` element named {@link loginHandoverName}.
+ */
 export interface LoginHandover extends OverflowCookies {
   /** The page that the user asked for. */
   readonly to: string;

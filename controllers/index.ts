@@ -38,7 +38,10 @@ export interface Controllers {
   start(signal: AbortSignal): Promise<void>;
   /** Stops accepting work and waits for the running passes. */
   stop(): Promise<void>;
-  /** Reconciles the unfinished objects again. This changes nothing unless a controller has missed an event or a deadline. */
+  /**
+   * Reconciles the unfinished objects again. This changes nothing unless a controller has missed an event or a
+   * deadline.
+   */
   resync(): void;
   readonly all: readonly Controller[];
   readonly informers: Informers;

@@ -59,7 +59,10 @@ export interface ArchiverState {
   isUpdating(run: WorkflowRun): boolean;
 }
 
-/** The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are UIDs. */
+/**
+ * The caches that the controllers of one process share. Index values are `namespace/name`, except for owners, which are
+ * UIDs.
+ */
 export type Informers = Readonly<ReturnType<typeof createInformers>>;
 
 /** Returns the UID of the controller owner, as a list of at most one item. */
@@ -74,7 +77,9 @@ export const groupsOf = (run: WorkflowRun): string[] => [
   ...new Set(run.status?.concurrency?.flatMap(({ group }) => inNamespace(run, group))),
 ];
 
-/** Returns the IDs of the jobs whose files are only in an artifact store. A successful job no longer needs its files. */
+/**
+ * Returns the IDs of the jobs whose files are only in an artifact store. A successful job no longer needs its files.
+ */
 export function savedJobsOf(run: WorkflowRun | undefined): string[] {
   const jobs = run?.status?.jobs ?? {};
   return Object.keys(jobs).filter((id) => jobs[id]?.savedFiles !== undefined && jobs[id].phase !== "Succeeded");
@@ -208,7 +213,9 @@ const needsPod = (workspace: PersistentWorkspace): boolean =>
   workspace.metadata.deletionTimestamp === undefined &&
   ["Pending", "Bound"].includes(workspace.status?.phase ?? "Pending");
 
-/** Whether the Run is waiting for a slot on any shared Pod. A Run that has a workspace can use only the workspace's Pod. */
+/**
+ * Whether the Run is waiting for a slot on any shared Pod. A Run that has a workspace can use only the workspace's Pod.
+ */
 export const awaitsSlot = ({ spec, status }: Run): boolean =>
   spec.isolation !== "Pod" && spec.workspace === undefined && (status?.phase ?? "Pending") === "Pending";
 

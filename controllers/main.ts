@@ -24,7 +24,8 @@ export async function main(args: readonly string[]): Promise<void> {
     logger,
     shutdown: shutdownSignal(logger),
     async work({ signal, started, showMetrics, ...deps }) {
-      // This namespace's UID identifies the cluster. It marks the cluster's artifacts in a store that other clusters may share.
+      // This namespace's UID identifies the cluster. It marks the cluster's artifacts in a store that other clusters
+      // may share.
       const system = await deps.client.of(namespaces).get({ name: "kube-system" }, signal);
       const archive = await archiveFromEnv(process.env);
       const tally = createTally();

@@ -6,8 +6,8 @@ import { disruptionOf } from "#kube/pod-disruption.ts";
 /** Pod predicates that several controllers share. */
 
 /**
- * Kubernetes sets deletionTimestamp to the end of the grace period. A Pod that still exists this long afterwards is considered
- * lost.
+ * Kubernetes sets deletionTimestamp to the end of the grace period. A Pod that still exists this long afterwards is
+ * considered lost.
  */
 export const lostAfterDeletionMs = 30_000;
 
@@ -47,7 +47,9 @@ export const reservationOf = (set: ReplicaSet | undefined): string | undefined =
 /** Whether the Pod was or is being removed because its node was lost. */
 export const isTainted = (pod: Pod): boolean => disruptionOf(pod) === "DeletionByTaintManager";
 
-/** Explains why a Pod has ended. The condition keeps the cause of an eviction even if the kubelet loses its own message. */
+/**
+ * Explains why a Pod has ended. The condition keeps the cause of an eviction even if the kubelet loses its own message.
+ */
 export const describeEnd = ({ status }: Pod): string =>
   status?.message ??
   conditionOf(status?.conditions, "DisruptionTarget")?.message ??

@@ -19,8 +19,8 @@ function counts(known: readonly string[]) {
 }
 
 /**
- * Collects metrics for all Runs. Call it after the caches have synced. Durations are measured on one clock from when a Run was
- * first observed, because `creationTimestamp` has only whole seconds.
+ * Collects metrics for all Runs. Call it after the caches have synced. Durations are measured on one clock from when a
+ * Run was first observed, because `creationTimestamp` has only whole seconds.
  */
 export function runMetrics(
   { runs, runtimes }: Pick<Informers, "runs" | "runtimes">,

@@ -52,7 +52,9 @@ export interface MetricSources {
   readonly batches: { readonly size: number };
 }
 
-/** Returns the metrics of Workflows and stored objects. They come from the objects, so a restart does not reset them. */
+/**
+ * Returns the metrics of Workflows and stored objects. They come from the objects, so a restart does not reset them.
+ */
 export function workflowMetrics({ workflows, runs, workflowRuns, batches }: MetricSources, now: number): Metric[] {
   const unfinished = Map.groupBy(
     [...workflowRuns.values()].filter((run) => !hasEnded(run.status?.phase) && !isTrial(run)),

@@ -21,8 +21,8 @@ function groupOf(
   ...subresources: readonly Subresource[]
 ) {
   return groupWith(name, version, [
-    // List the parent without verbs. With any verb, `kubectl get runs` would query this server. Without the entry, `auth can-i` would
-    // not recognize the subresource.
+    // List the parent without verbs. With any verb, `kubectl get runs` would query this server. Without the entry,
+    // `auth can-i` would not recognize the subresource.
     { name: plural, singularName: "", namespaced: true, kind: parent, verbs: [] },
     ...subresources.map(({ subresource, kind, verbs = ["get"] }) => ({
       name: `${plural}/${subresource}`,

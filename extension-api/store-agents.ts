@@ -1,4 +1,7 @@
-/** Reaches a Runtime's artifact store through its agents, because this service has neither the volumes nor the Secrets of any store. */
+/**
+ * Reaches a Runtime's artifact store through its agents, because this service has neither the volumes nor the Secrets
+ * of any store.
+ */
 import type { AgentLink } from "#agent-link/port.ts";
 import { describeStore } from "#api/artifacts/store-location.ts";
 import { noAgentReason } from "#api/artifacts/upload-api.ts";

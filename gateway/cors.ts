@@ -15,7 +15,8 @@ export const isPreflight = ({ method, headers }: CorsRequest): boolean =>
   headers.authorization === undefined;
 
 /**
- * The CORS headers for the response. They never allow credentials: a page must present a token, not cookies or a client certificate.
+ * The CORS headers for the response. They never allow credentials: a page must present a token, not cookies or a client
+ * certificate.
  * @throws StatusError 403 for a preflight request from an origin that is not allowed
  */
 export function corsHeaders(request: CorsRequest, allowedOrigins: readonly string[]): Record<string, string> {

@@ -15,7 +15,9 @@ import { publishCa } from "./publish-ca.ts";
 import type { GatewayServer } from "./server.ts";
 import { DeliveryMonitor } from "./webhooks/monitor.ts";
 
-/** `kruntimes gateway` serves functions, sessions and tasks to programs outside the cluster. All replicas are active. */
+/**
+ * `kruntimes gateway` serves functions, sessions and tasks to programs outside the cluster. All replicas are active.
+ */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseFlags(args);
   const component = await servingComponent("gateway", flags);

@@ -14,8 +14,9 @@ export interface PublishCaDeps {
 }
 
 /**
- * Keeps `ca.crt` in the gateway's ConfigMap equal to the CA of its certificate, until the signal is aborted. The Helm chart cannot do
- * this with cert-manager, which issues the certificate after the chart is rendered and may replace the CA at any time.
+ * Keeps `ca.crt` in the gateway's ConfigMap equal to the CA of its certificate, until the signal is aborted. The Helm
+ * chart cannot do this with cert-manager, which issues the certificate after the chart is rendered and may replace the
+ * CA at any time.
  *
  * @param readCa returns the PEM, or undefined if the issuer provides no CA
  */

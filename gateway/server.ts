@@ -20,7 +20,10 @@ declare module "fastify" {
   }
 }
 
-/** A load balancer must close an idle connection first, or it sends requests into a closing one. Google's keeps them for 600 s. */
+/**
+ * A load balancer must close an idle connection first, or it sends requests into a closing one. Google's keeps them for
+ * 600 s.
+ */
 const keepAliveMs = 620_000;
 
 export const healthRoute = {
@@ -59,15 +62,16 @@ export interface GatewayServer {
 }
 
 /**
- * Starts the gateway's HTTPS server. Every failure is returned as a Status, and a request is authenticated before it uses a slot
- * or memory.
+ * Starts the gateway's HTTPS server. Every failure is returned as a Status, and a request is authenticated before it
+ * uses a slot or memory.
  */
 export async function serveGateway(options: ServeGatewayOptions): Promise<GatewayServer> {
   const { logger, pair, limits = defaultLimits, allowedOrigins = [] } = options;
   const sendFailure = failureSender("the gateway", limits, logger);
   const gateway = Fastify({
     logger: false,
-    // Each function limits the duration of its own responses. These timeouts limit only how long a request may take to arrive.
+    // Each function limits the duration of its own responses. These timeouts limit only how long a request may take to
+    // arrive.
     https: {
       ...serverTimeouts,
       ...contextOf(pair),

@@ -11,8 +11,8 @@ export interface AbortableCall {
 }
 
 /**
- * Aborts a request when its signal is aborted. A request that is waiting for a connection cannot be withdrawn, so it is aborted
- * once it has a connection.
+ * Aborts a request when its signal is aborted. A request that is waiting for a connection cannot be withdrawn, so it is
+ * aborted once it has a connection.
  *
  * @param reject called with the signal's reason, even while the request is waiting
  */

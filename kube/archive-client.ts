@@ -26,8 +26,8 @@ export type GetArchived = <T extends KubeObject>(
 ) => Promise<T>;
 
 /**
- * Returns a client whose `get` reads the archive if the cluster does not have the object. Without an archive, or without
- * permission to read it, the client behaves like the original.
+ * Returns a client whose `get` reads the archive if the cluster does not have the object. Without an archive, or
+ * without permission to read it, the client behaves like the original.
  */
 export function withArchive(
   client: Client,
@@ -47,7 +47,8 @@ export function withArchive(
           } catch (error) {
             if (isNotFound(error) || isForbidden(error)) throw missing;
             if (kind === workflowRuns.kind || signal?.aborted) throw error;
-            // Clients routinely look for Runs that do not exist yet, which must keep working while the database is down.
+            // Clients routinely look for Runs that do not exist yet, which must keep working while the database is
+            // down.
             const message = `${missing.message} (could not check the archive: ${errorMessage(error)})`;
             throw new StatusError({ ...missing.status, message });
           }
@@ -85,8 +86,8 @@ export async function listArchived(
 }
 
 /**
- * Waits until a deleted run has been archived, so that its name is free again. The deletion has already succeeded, so this gives up
- * silently after about five seconds, or if the caller may not read the run.
+ * Waits until a deleted run has been archived, so that its name is free again. The deletion has already succeeded, so
+ * this gives up silently after about five seconds, or if the caller may not read the run.
  */
 export async function waitForArchival({ transport }: Client, ref: ObjectRef, clock: Clock): Promise<void> {
   for (let polls = 0; polls < 100; polls++) {

@@ -10,7 +10,8 @@ import { isForbidden } from "#kube/transport.ts";
 export const maxCallers = 16;
 
 /**
- * Reads the object from whose end the lifetime of a holder's artifacts counts. Returns undefined if that object was deleted.
+ * Reads the object from whose end the lifetime of a holder's artifacts counts. Returns undefined if that object was
+ * deleted.
  *
  * @param client should also read the archive
  */

@@ -1,12 +1,16 @@
 /**
- * The built-in kinds that this project reads or writes. Their types come from `@kubernetes/client-node`, which is not loaded at
- * run time. The overrides narrow strings to their possible values, and require the fields that the API server always sets.
+ * The built-in kinds that this project reads or writes. Their types come from `@kubernetes/client-node`, which is not
+ * loaded at run time. The overrides narrow strings to their possible values, and require the fields that the API server
+ * always sets.
  */
 import type * as k8s from "@kubernetes/client-node";
 import type { Condition, KubeObject, OwnerReference } from "#api/meta.ts";
 import type { ResourceType } from "#kube/resource.ts";
 
-/** A model as JSON. The library's client converts times to `Date` and renames `from`, but this project's client does not. */
+/**
+ * A model as JSON. The library's client converts times to `Date` and renames `from`, but this project's client does
+ * not.
+ */
 type Wire<T> = T extends Date
   ? string
   : T extends readonly (infer Item)[]
@@ -125,8 +129,8 @@ export function apiVersionOf(resource: Pick<ResourceType<KubeObject>, "group" | 
 }
 
 /**
- * Returns the owner reference that makes `owner` the controller of an object. The object is garbage-collected when the owner is
- * deleted.
+ * Returns the owner reference that makes `owner` the controller of an object. The object is garbage-collected when the
+ * owner is deleted.
  */
 export function controllerReference<T extends KubeObject>(resource: ResourceType<T>, owner: T): OwnerReference {
   const { name, uid } = owner.metadata;

@@ -344,8 +344,8 @@ test("a deletion of another uid marks nothing", () => {
 });
 
 /**
- * Models a server that changes objects, a lagging watch, late responses to local writes, and lists whose snapshot is taken at
- * any time between request and response.
+ * Models a server that changes objects, a lagging watch, late responses to local writes, and lists whose snapshot is
+ * taken at any time between request and response.
  */
 const step = fc.oneof(
   { weight: 3, arbitrary: fc.record({ do: fc.constant("foreign write" as const), name: fc.constantFrom("a", "b") }) },

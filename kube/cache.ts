@@ -4,8 +4,8 @@ import type { Cancel, Clock, Logger } from "#system/ports.ts";
 import { deepFreeze } from "#util/json-edit.ts";
 
 /**
- * Called for each change. `old` is undefined for an addition, and `next` is undefined for a removal. With selectors, a removal
- * may only mean that the object stopped matching, so read it from the API server to confirm a deletion.
+ * Called for each change. `old` is undefined for an addition, and `next` is undefined for a removal. With selectors, a
+ * removal may only mean that the object stopped matching, so read it from the API server to confirm a deletion.
  */
 export type ChangeListener<T> = (old: T | undefined, next: T | undefined) => void;
 
@@ -16,7 +16,9 @@ export interface CacheOptions<T extends KubeObject, I extends string> {
   readonly transform?: (object: T) => T;
   /** Named indexes. Each function returns the values under which an object is indexed. */
   readonly indexes?: Readonly<Record<I, (object: T) => Iterable<string>>>;
-  /** Deeply freezes all objects, so that a reader that modifies one fails. Defaults to false, because freezing is slow. */
+  /**
+   * Deeply freezes all objects, so that a reader that modifies one fails. Defaults to false, because freezing is slow.
+   */
   readonly freeze?: boolean;
 }
 
@@ -31,7 +33,10 @@ export interface CacheReader<T extends KubeObject, I extends string = string> {
   synced(): boolean;
   /** Resolves when {@link synced}, or rejects when the signal is aborted first. */
   whenSynced(signal?: AbortSignal): Promise<void>;
-  /** Calls `listener` after each later change, but not for existing objects. An error from a listener is logged and ignored. */
+  /**
+   * Calls `listener` after each later change, but not for existing objects. An error from a listener is logged and
+   * ignored.
+   */
   onChange(listener: ChangeListener<T>): Cancel;
 }
 
@@ -41,8 +46,8 @@ interface Index<T> {
 }
 
 /**
- * Objects by key, kept up to date by a reflector, with read-your-writes consistency: an object returned by a local write is
- * visible immediately, and older watch events do not hide it (see `write-ledger.ts`).
+ * Objects by key, kept up to date by a reflector, with read-your-writes consistency: an object returned by a local
+ * write is visible immediately, and older watch events do not hide it (see `write-ledger.ts`).
  *
  * An object with the same key but a different uid is a different object, so listeners see a removal and an addition.
  */
@@ -116,10 +121,11 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   /**
-   * Makes the result of a local create, update or patch visible immediately. Call it only for objects that match this cache's
-   * selectors, or matched them before the write, because no watch event would ever remove other objects.
+   * Makes the result of a local create, update or patch visible immediately. Call it only for objects that match this
+   * cache's selectors, or matched them before the write, because no watch event would ever remove other objects.
    *
-   * @param basis the resourceVersion that was the write's precondition, which prevents the replaced version from reappearing
+   * @param basis the resourceVersion that was the write's precondition, which prevents the replaced version from
+   * reappearing
    */
   noteWrite(object: T, basis?: string): void {
     const key = keyOf(object);
@@ -129,8 +135,8 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   /**
-   * Records that the API server accepted a local deletion, by giving the cached object a `deletionTimestamp`. The object is
-   * removed only when the watch reports that, because finalizers and grace periods may keep it alive.
+   * Records that the API server accepted a local deletion, by giving the cached object a `deletionTimestamp`. The
+   * object is removed only when the watch reports that, because finalizers and grace periods may keep it alive.
    */
   noteDelete(object: { metadata: { name: string; namespace?: string; uid?: string } }): void {
     const key = keyOf(object);
@@ -165,8 +171,8 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 
   /**
-   * For the reflector: removes the objects that a completed list did not contain. Objects that a local write made visible after
-   * the list began are kept.
+   * For the reflector: removes the objects that a completed list did not contain. Objects that a local write made
+   * visible after the list began are kept.
    */
   listed(keys: ReadonlySet<string>, listStart: WritePosition): void {
     for (const key of [...this.#objects.keys()]) {
@@ -178,7 +184,10 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
     for (const resolve of this.#waiters.splice(0)) resolve();
   }
 
-  /** For the reflector: call this before a list, so that {@link listed} can distinguish earlier local writes from later ones. */
+  /**
+   * For the reflector: call this before a list, so that {@link listed} can distinguish earlier local writes from later
+   * ones.
+   */
   beginList(): WritePosition {
     return this.#ledger.position();
   }
@@ -255,7 +264,9 @@ export class Cache<T extends KubeObject, I extends string = string> implements C
   }
 }
 
-/** Whether both are the same version, as after a list or the echo of a local write. The local deletion mark may differ. */
+/**
+ * Whether both are the same version, as after a list or the echo of a local write. The local deletion mark may differ.
+ */
 function isSame(a: KubeObject, b: KubeObject): boolean {
   const version = a.metadata.resourceVersion;
   if (version === undefined || version !== b.metadata.resourceVersion) return false;

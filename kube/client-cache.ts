@@ -15,7 +15,10 @@ export interface CachedClient {
   close(): Promise<void>;
 }
 
-/** Keeps one client per bearer token, so that a user's requests share connections. The caller decides when a client expires. */
+/**
+ * Keeps one client per bearer token, so that a user's requests share connections. The caller decides when a client
+ * expires.
+ */
 export class ClientCache {
   readonly #connect: (token: string) => Client;
   readonly #clock: Clock;

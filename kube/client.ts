@@ -8,16 +8,16 @@ import { isGone, type Transport } from "#kube/transport.ts";
 import { withoutUndefined } from "#util/json.ts";
 
 /**
- * Creates a typed client for all kinds over a transport. Clients are cheap, so you can create one for each transport that you
- * wrap.
+ * Creates a typed client for all kinds over a transport. Clients are cheap, so you can create one for each transport
+ * that you wrap.
  */
 export function createClient(transport: Transport): Client {
   return loadingClient(transport);
 }
 
 /**
- * Creates a client for krt or the SDK. A user may lack the permission to read the pages of a large WorkflowRun, and such a run must
- * not break the user's lists and watches.
+ * Creates a client for krt or the SDK. A user may lack the permission to read the pages of a large WorkflowRun, and
+ * such a run must not break the user's lists and watches.
  */
 export function createUserClient(transport: Transport, onWarning: (text: string) => void = () => {}): Client {
   return loadingClient(transport, onWarning);
@@ -72,7 +72,8 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
         },
         ...withoutUndefined({ signal: options.signal, onBytes: options.onBytes }),
       });
-      // The API server omits these two fields from the items of built-in kinds. Add them, so that readers need not know that.
+      // The API server omits these two fields from the items of built-in kinds. Add them, so that readers need not know
+      // that.
       for (const item of list.items) {
         item.apiVersion ??= typeMeta.apiVersion;
         item.kind ??= typeMeta.kind;
@@ -127,8 +128,8 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
 }
 
 /**
- * Lists all objects of a selection from one consistent snapshot, in pages of 500. Restarts if the snapshot expires between
- * pages, and throws on the third expiry.
+ * Lists all objects of a selection from one consistent snapshot, in pages of 500. Restarts if the snapshot expires
+ * between pages, and throws on the third expiry.
  */
 export async function listAll<T extends KubeObject>(
   client: ResourceClient<T>,

@@ -22,7 +22,9 @@ function setup(reconcile: ControllerOptions["reconcile"], options: Partial<Contr
 
 const conflict = () => new StatusError(failure(409, "Conflict", "the object has been modified"));
 
-/** The first pass ends with `outcome`. `passes` is the number of passes after ten milliseconds, a second and a minute. */
+/**
+ * The first pass ends with `outcome`. `passes` is the number of passes after ten milliseconds, a second and a minute.
+ */
 const outcomes: Record<string, { outcome: () => Outcome; passes: number[]; counted: string }> = {
   "done waits for an event": { outcome: () => done, passes: [1, 1, 1], counted: "done" },
   "after requeues on time": { outcome: () => after(1000, "a deadline"), passes: [1, 2, 2], counted: "after" },

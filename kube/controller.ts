@@ -7,8 +7,8 @@ export interface ControllerOptions extends BasePorts {
   /** For logs and metrics, e.g. `run-ttl`. */
   readonly name: string;
   /**
-   * Reconciles one key. The signal is aborted when the controller stops or the pass exceeds its deadline, and the pass should
-   * then return promptly.
+   * Reconciles one key. The signal is aborted when the controller stops or the pass exceeds its deadline, and the pass
+   * should then return promptly.
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<Outcome>;
   /** Returns the keys for {@link Controller.resync}. Omit finished objects, because there can be very many of them. */
@@ -42,7 +42,10 @@ export interface Controller {
   readonly name: string;
   /** Requests a pass over a key. Keys that are added before `start` wait until it is called. */
   enqueue(key: string, options?: AddOptions): void;
-  /** Requests a pass over each of the `resyncKeys`, after any other work. It limits the harm of a missing watch or timer. */
+  /**
+   * Requests a pass over each of the `resyncKeys`, after any other work. It limits the harm of a missing watch or
+   * timer.
+   */
   resync(): void;
   /** Returns the number of consecutive failed passes over this key. */
   failures(key: string): number;
@@ -50,12 +53,16 @@ export interface Controller {
   start(signal?: AbortSignal): void;
   /** Stops accepting keys, aborts the running passes, and waits for them. */
   stop(): Promise<void>;
-  /** Resolves when no key is ready and no pass is running. Delayed keys may remain. Used by tests and the simulation. */
+  /**
+   * Resolves when no key is ready and no pass is running. Delayed keys may remain. Used by tests and the simulation.
+   */
   idle(): Promise<void>;
   metrics(): ControllerMetrics;
 }
 
-/** A reconcile pass exceeded its deadline. What to do: find out what it is waiting for, and give that wait a timeout. */
+/**
+ * A reconcile pass exceeded its deadline. What to do: find out what it is waiting for, and give that wait a timeout.
+ */
 export class PassOverdueError extends Error {
   override readonly name = "PassOverdueError";
 

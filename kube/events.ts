@@ -37,7 +37,9 @@ interface Series {
 const SERIES_MS = 6 * 60_000;
 /** The minimum interval between reports of repetitions. */
 const REPEAT_MS = 30_000;
-/** The rate limit for new Events about one object, as in client-go: a burst of this size, then one every five minutes. */
+/**
+ * The rate limit for new Events about one object, as in client-go: a burst of this size, then one every five minutes.
+ */
 const BURST = 25;
 const REFILL_MS = 300_000;
 const MAX_QUEUE = 1000;
@@ -48,8 +50,8 @@ const MAX_REASON = 128;
 const MAX_NAME = 236;
 
 /**
- * Emits Events in the background. Equal Events are merged into a series, Events are rate-limited per object, and undeliverable
- * Events are logged and dropped.
+ * Emits Events in the background. Equal Events are merged into a series, Events are rate-limited per object, and
+ * undeliverable Events are logged and dropped.
  */
 export function createRecorder(options: RecorderOptions): EventRecorder {
   const { clock, random, logger, component, instance } = options;

@@ -22,8 +22,8 @@ const reasons: Readonly<Record<number, string>> = {
 };
 
 /**
- * Builds the error for a non-2xx response. Uses the Status in its body, or creates a Status from whatever a proxy, load balancer
- * or panicking server sent instead.
+ * Builds the error for a non-2xx response. Uses the Status in its body, or creates a Status from whatever a proxy, load
+ * balancer or panicking server sent instead.
  *
  * @param what a description of the request, for the message.
  * @param retryAfter the Retry-After header, if any.

@@ -29,26 +29,34 @@ export interface HttpTransportOptions extends BasePorts {
   /** The URL of the API server, including any path prefix. */
   readonly server: string;
   /**
-   * Reads the current credentials from files or a plugin. Called at most every `credentialsMs`, and with `renew` after the
-   * server rejected the previous credentials.
+   * Reads the current credentials from files or a plugin. Called at most every `credentialsMs`, and with `renew` after
+   * the server rejected the previous credentials.
    */
   readonly credentials: (renew: boolean) => Promise<Credentials>;
   /** The proxy for the server, as `http:`, `https:` or `socks5:`, with a user and password if it requires them. */
   readonly proxy?: URL | undefined;
   /** How long credentials are used before they are read again, in milliseconds. Defaults to 10,000. */
   readonly credentialsMs?: number;
-  /** The number of connections for ordinary calls. Default: 16. Each stream has a dedicated connection, and leases have two. */
+  /**
+   * The number of connections for ordinary calls. Default: 16. Each stream has a dedicated connection, and leases have
+   * two.
+   */
   readonly connections?: number;
   /** The maximum size of a stream's line, in bytes. Defaults to 8 MiB. An object in etcd has at most 1.5 MiB. */
   readonly maxLineBytes?: number;
   /** The maximum size of a response body, in bytes. Defaults to 128 MiB. */
   readonly maxBodyBytes?: number;
   readonly userAgent?: string;
-  /** Called with each warning from the server, such as deprecated or unknown fields, or a warning from an admission webhook. */
+  /**
+   * Called with each warning from the server, such as deprecated or unknown fields, or a warning from an admission
+   * webhook.
+   */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
-/** The limit on retries after a temporary rejection. More retries would only hide an overload from the callers' backoff. */
+/**
+ * The limit on retries after a temporary rejection. More retries would only hide an overload from the callers' backoff.
+ */
 const MAX_RETRIES = 3;
 /** Pause after a 429 without Retry-After. */
 const DEFAULT_RETRY_AFTER_MS = 1000;
@@ -296,8 +304,8 @@ export function httpTransport(options: HttpTransportOptions): Transport {
 }
 
 /**
- * Whether the server asks for a retry, by client-go's rules: a 429, or a 5xx with Retry-After. After a 504 the request may have
- * taken effect, so a request that could create a second object is left to the caller.
+ * Whether the server asks for a retry, by client-go's rules: a 429, or a 5xx with Retry-After. After a 504 the request
+ * may have taken effect, so a request that could create a second object is left to the caller.
  */
 function isRetryable({ method }: ApiRequest, { code, retryAfterMs }: StatusError): boolean {
   if (code === 504 && method === "POST") return false;
@@ -330,7 +338,9 @@ function parseResponse(request: ApiRequest, response: BufferedResponse): unknown
   }
 }
 
-/** Yields the contents of an open stream. Ends without an error when the reader, its signal or the transport stops it. */
+/**
+ * Yields the contents of an open stream. Ends without an error when the reader, its signal or the transport stops it.
+ */
 function untilStopped<T>(limit: CallLimit, lines: AsyncIterator<T>): AsyncIterableIterator<T> {
   const ended: IteratorResult<T> = { done: true, value: undefined };
   return {

@@ -5,22 +5,25 @@ import { errorMessage } from "#util/error-message.ts";
 import { copyJson } from "#util/json-edit.ts";
 
 /**
- * An API server in the same process. It reports failures by throwing {@link StatusError}. A {@link TransportError} simulates a
- * lost connection (fault injection). Any other error becomes status 500.
+ * An API server in the same process. It reports failures by throwing {@link StatusError}. A {@link TransportError}
+ * simulates a lost connection (fault injection). Any other error becomes status 500.
  */
 export interface ApiHandler {
-  /** Handles one request. The handler owns the body that it receives. Its result is copied, so callers never modify it. */
+  /**
+   * Handles one request. The handler owns the body that it receives. Its result is copied, so callers never modify it.
+   */
   handle(request: ApiRequest): Promise<unknown>;
   /**
-   * Opens a stream (watch, follow). `request.signal` is always set, and is aborted when the reader stops. The iterable must then
-   * end, even while it is waiting for the next event.
+   * Opens a stream (watch, follow). `request.signal` is always set, and is aborted when the reader stops. The iterable
+   * must then end, even while it is waiting for the next event.
    */
   watch(request: ApiRequest): Promise<AsyncIterable<unknown>>;
 }
 
 /**
- * Creates a transport to an {@link ApiHandler} that behaves like a network. Calls have deadlines and can be aborted by signals.
- * The two sides share no objects, because every body is copied once, which takes about a microsecond for 30 members.
+ * Creates a transport to an {@link ApiHandler} that behaves like a network. Calls have deadlines and can be aborted by
+ * signals. The two sides share no objects, because every body is copied once, which takes about a microsecond for 30
+ * members.
  */
 export function memoryTransport(server: ApiHandler, clock: Clock): Transport {
   const closing = new AbortController();
@@ -55,7 +58,10 @@ export function memoryTransport(server: ApiHandler, clock: Clock): Transport {
   };
 }
 
-/** Returns the request as the server receives it: with a copy of the body, and a signal that covers every reason to stop. */
+/**
+ * Returns the request as the server receives it: with a copy of the body, and a signal that covers every reason to
+ * stop.
+ */
 function received(request: ApiRequest, { signal }: CallLimit): ApiRequest {
   return { ...request, ...(request.body === undefined ? {} : { body: copyJson(request.body) }), signal };
 }
@@ -76,7 +82,10 @@ function asApiError(what: string, error: unknown): Error {
   return new StatusError(failure(500, "InternalError", `${what}: ${message}`), undefined, { cause: error });
 }
 
-/** Yields events one at a time. When the limit ends, it stops immediately and without an error, regardless of the source. */
+/**
+ * Yields events one at a time. When the limit ends, it stops immediately and without an error, regardless of the
+ * source.
+ */
 function events<T>(limit: CallLimit, source: AsyncIterable<unknown>): AsyncIterableIterator<T> {
   const { signal } = limit;
   const iterator = source[Symbol.asyncIterator]();

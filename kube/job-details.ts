@@ -1,4 +1,7 @@
-/** Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See `api/workflows/job-changes.ts`. */
+/**
+ * Loads the jobs of large WorkflowRuns, so that readers see the same status for a run of any size. See
+ * `api/workflows/job-changes.ts`.
+ */
 
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { WatchEvent } from "#api/meta.ts";
@@ -20,7 +23,9 @@ export interface JobPage {
 /** The key is a symbol, so that copies of a run keep its pages, and JSON omits them. */
 const jobPages = Symbol("jobPages");
 
-/** A WorkflowRun as a client returns it. A large run carries its pages, so that the next status write can reuse them. */
+/**
+ * A WorkflowRun as a client returns it. A large run carries its pages, so that the next status write can reuse them.
+ */
 export type LoadedWorkflowRun = WorkflowRun & { readonly [jobPages]?: readonly JobPage[] };
 
 /** Returns the pages from which a run was loaded, or undefined if the run stores its jobs in `status.jobs`. */
@@ -41,8 +46,9 @@ export function withPages(run: WorkflowRun, pages: readonly JobPage[]): LoadedWo
 }
 
 /**
- * Returns the run with its complete jobs. If a page was deleted or replaced, or the changes are invalid, the run is returned as
- * stored, with `jobDetails`. A page is normally missing while the run is being deleted. One such run must not break a list or a watch.
+ * Returns the run with its complete jobs. If a page was deleted or replaced, or the changes are invalid, the run is
+ * returned as stored, with `jobDetails`. A page is normally missing while the run is being deleted. One such run must
+ * not break a list or a watch.
  *
  * @param known pages of an earlier version of the run, which are not read again
  */
@@ -72,8 +78,8 @@ export async function loadJobDetails(
 const lostPage = "a ControllerRevision in status.jobDetails.pages was deleted or replaced";
 
 /**
- * @param onSummary called with a warning whenever a run is returned as stored. If it is set, lists and watches also return a run as
- * stored if the caller has no permission to read its pages.
+ * @param onSummary called with a warning whenever a run is returned as stored. If it is set, lists and watches also
+ * return a run as stored if the caller has no permission to read its pages.
  */
 export function withJobDetails(
   stored: ResourceClient<WorkflowRun>,

@@ -3,8 +3,8 @@ import { TransportError } from "#kube/transport.ts";
 const NEWLINE = 0x0a;
 
 /**
- * Parses a stream of newline-delimited JSON, however it is split into chunks. Throws {@link TransportError} for a line that is
- * not JSON, is longer than `maxLineBytes`, or is cut off at the end.
+ * Parses a stream of newline-delimited JSON, however it is split into chunks. Throws {@link TransportError} for a line
+ * that is not JSON, is longer than `maxLineBytes`, or is cut off at the end.
  */
 export async function* jsonLines<T>(chunks: AsyncIterable<Buffer>, maxLineBytes: number): AsyncGenerator<T> {
   let parts: Buffer[] = [];

@@ -41,8 +41,8 @@ export class NoYamlError extends Error {
 }
 
 /**
- * Reads a kubeconfig by the rules of kubectl (client-go). Referenced files (tokens, certificates, keys) are read again whenever
- * credentials are needed. Plugins run again when their credentials expire or are rejected.
+ * Reads a kubeconfig by the rules of kubectl (client-go). Referenced files (tokens, certificates, keys) are read again
+ * whenever credentials are needed. Plugins run again when their credentials expire or are rejected.
  *
  * @param env the environment, for the proxy variables
  * @throws Error that names the file and the problem
@@ -55,7 +55,8 @@ export function loadClusterAccess(
 }
 
 /**
- * Returns the access that a `KubeConfig` of `@kubernetes/client-node` describes. Like that library, it ignores the proxy variables.
+ * Returns the access that a `KubeConfig` of `@kubernetes/client-node` describes. Like that library, it ignores the
+ * proxy variables.
  *
  * @throws Error if the context or its cluster is missing
  */
@@ -156,7 +157,9 @@ function clusterAccess(
   };
 }
 
-/** Follows client-go's precedence. A token wins over a password, and a plugin is used only without other credentials. */
+/**
+ * Follows client-go's precedence. A token wins over a password, and a plugin is used only without other credentials.
+ */
 function credentialsOf(cluster: Entry, user: Entry): HttpTransportOptions["credentials"] {
   const { fields } = user;
   const impersonation = impersonationHeaders(fields);

@@ -12,7 +12,9 @@ export interface LeaseOptions extends KubeDeps {
   readonly name: string;
   /** The unique identity of this process. It should include a random part. */
   readonly identity: string;
-  /** How long other processes wait after the last renewal that they observed. Must be whole seconds. Default: 15,000 ms. */
+  /**
+   * How long other processes wait after the last renewal that they observed. Must be whole seconds. Default: 15,000 ms.
+   */
   readonly leaseDurationMs?: number;
   /** How long a leader continues without a successful renewal. Default: 10,000 ms. */
   readonly renewDeadlineMs?: number;
@@ -25,21 +27,22 @@ export interface Leadership {
   /** Aborted when the work has to end, because the lease is lost or the process is shutting down. */
   readonly signal: AbortSignal;
   /**
-   * Whether the lease is held now, according to the clock. This is correct even if a timer is late because the process was
-   * paused.
+   * Whether the lease is held now, according to the clock. This is correct even if a timer is late because the process
+   * was paused.
    */
   held(): boolean;
   /**
-   * The client for leader-only requests. Its calls fail immediately after the lease is lost. During a shutdown, they work until
-   * `lead` returns, so that work in progress can finish.
+   * The client for leader-only requests. Its calls fail immediately after the lease is lost. During a shutdown, they
+   * work until `lead` returns, so that work in progress can finish.
    */
   readonly client: Client;
 }
 
 export interface LeaseElection {
   /**
-   * Waits for the lease, calls `lead`, and renews the lease until `lead` returns, the lease is lost or `signal` is aborted. It
-   * then waits for `lead` and releases the lease. Returns whether `lead` was called. Call it again to rejoin the election.
+   * Waits for the lease, calls `lead`, and renews the lease until `lead` returns, the lease is lost or `signal` is
+   * aborted. It then waits for `lead` and releases the lease. Returns whether `lead` was called. Call it again to
+   * rejoin the election.
    */
   run(lead: (leadership: Leadership) => Promise<void>, signal: AbortSignal): Promise<boolean>;
   /** Returns the last holder that this process observed. */
@@ -50,10 +53,10 @@ export interface LeaseElection {
 const JITTER = 1.2;
 
 /**
- * Implements leader election on a Lease. It uses only the local monotonic clock, never a time that another process wrote. A
- * holder stops `renewDeadline` after it *sent* its last successful renewal. Another process takes over `leaseDuration` after it
- * *saw* the last change. The first duration is shorter than the second, so two processes never hold the lease at once, even if
- * their clocks differ or are changed.
+ * Implements leader election on a Lease. It uses only the local monotonic clock, never a time that another process
+ * wrote. A holder stops `renewDeadline` after it *sent* its last successful renewal. Another process takes over
+ * `leaseDuration` after it *saw* the last change. The first duration is shorter than the second, so two processes never
+ * hold the lease at once, even if their clocks differ or are changed.
  */
 export function createLeaseElection(options: LeaseOptions): LeaseElection {
   const { clock, random, logger, identity, namespace, name } = options;
@@ -96,9 +99,9 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
   }
 
   /**
-   * Tries once to acquire or renew the lease. Returns the time at which the successful request was sent, or undefined if the
-   * lease is unavailable. A leader does not reacquire a lease that it has lost, because another process may have held it in
-   * between.
+   * Tries once to acquire or renew the lease. Returns the time at which the successful request was sent, or undefined
+   * if the lease is unavailable. A leader does not reacquire a lease that it has lost, because another process may have
+   * held it in between.
    */
   async function tryOnce(signal: AbortSignal, holding: boolean): Promise<number | "lost" | undefined> {
     // A renewal builds on its previous write. Any other attempt reads the Lease first.
@@ -129,8 +132,8 @@ export function createLeaseElection(options: LeaseOptions): LeaseElection {
       note(from === undefined ? await api.create(claim(from)) : await api.update(claim(from)));
       return sentAt;
     } catch (error) {
-      // The stored Lease differs from the expected one, or is unknown because the response was lost, so read it before the next
-      // attempt. A Lease that another process holds stays recorded, with the time of its last change.
+      // The stored Lease differs from the expected one, or is unknown because the response was lost, so read it before
+      // the next attempt. A Lease that another process holds stays recorded, with the time of its last change.
       if (observed !== undefined && holderOf(observed.lease) === identity) observed = undefined;
       if (isConflict(error) || isAlreadyExists(error) || isNotFound(error)) return undefined;
       throw error;

@@ -4,9 +4,15 @@ import type { Reason } from "#api/status/reasons.ts";
 export type Outcome =
   /** There is nothing to wait for. An event triggers the next pass. */
   | { readonly kind: "done" }
-  /** Reconcile again in `ms`, for a deadline derived from the status. This is not an error, so the back-off does not grow. */
+  /**
+   * Reconcile again in `ms`, for a deadline derived from the status. This is not an error, so the back-off does not
+   * grow.
+   */
   | { readonly kind: "after"; readonly ms: number; readonly why: string }
-  /** Retry with a growing back-off, and count the failure. `withinMs` caps the delay, because something else is due by then. */
+  /**
+   * Retry with a growing back-off, and count the failure. `withinMs` caps the delay, because something else is due by
+   * then.
+   */
   | { readonly kind: "retry"; readonly error: Error; readonly withinMs?: number }
   /** A permanent failure. It is recorded, and not retried until the next event. */
   | { readonly kind: "fatal"; readonly reason: Reason; readonly message: string };

@@ -1,4 +1,7 @@
-/** A TCP connection to a port in a session, carried by a WebSocket. api/sessions/port-protocol.ts describes the protocol. */
+/**
+ * A TCP connection to a port in a session, carried by a WebSocket. api/sessions/port-protocol.ts describes the
+ * protocol.
+ */
 import { Duplex } from "node:stream";
 import { sessionChunkBytes } from "#api/sessions/api.ts";
 import type { PortRequest, PortResponse } from "#api/sessions/ports.ts";
@@ -64,7 +67,9 @@ export function portStream(socket: MessageSocket, messages: AsyncIterator<Buffer
   return stream.on("error", () => {});
 }
 
-/** Copies bytes in both directions, and resolves when both streams are closed. One direction can end before the other. */
+/**
+ * Copies bytes in both directions, and resolves when both streams are closed. One direction can end before the other.
+ */
 export async function joinStreams(left: Duplex, right: Duplex): Promise<void> {
   await Promise.all([copy(left, right), copy(right, left)]);
 }

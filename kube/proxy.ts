@@ -5,8 +5,8 @@ import nodeTls, { type ConnectionOptions } from "node:tls";
 import { buildConnector } from "undici";
 
 /**
- * Connects to servers through a proxy, using CONNECT, or SOCKS5 with the proxy resolving the host name. TLS runs between the
- * client and the server, so the proxy sees neither credentials nor objects.
+ * Connects to servers through a proxy, using CONNECT, or SOCKS5 with the proxy resolving the host name. TLS runs
+ * between the client and the server, so the proxy sees neither credentials nor objects.
  *
  * @param tls the TLS options for the connection to the server itself
  */
@@ -52,7 +52,9 @@ async function bySocks(proxy: URL, host: string, port: number): Promise<Socket> 
   return socket;
 }
 
-/** kubectl verifies an HTTPS proxy with the cluster's CA, but most proxies have a certificate that the system trusts. */
+/**
+ * kubectl verifies an HTTPS proxy with the cluster's CA, but most proxies have a certificate that the system trusts.
+ */
 function trustForProxy(tls: buildConnector.BuildOptions): ConnectionOptions {
   const { ca, rejectUnauthorized } = tls as ConnectionOptions;
   return {

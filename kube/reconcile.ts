@@ -10,30 +10,39 @@ export interface Decision<Status, Effect> {
   /** Whether `status` differs from the stored status. False if the statechart kept its state. */
   readonly changed: boolean;
   readonly status: Status;
-  /** The effects are idempotent. If this reconcile does not perform them, the next reconcile derives them again from the stored status. */
+  /**
+   * The effects are idempotent. If this reconcile does not perform them, the next reconcile derives them again from the
+   * stored status.
+   */
   readonly effects: readonly Effect[];
 }
 
 export interface Reconciler<Observed, Status, Effect> {
-  /** Reads everything that the decision needs from caches. No other step reads. Returns undefined if the object does not exist. */
+  /**
+   * Reads everything that the decision needs from caches. No other step reads. Returns undefined if the object does not
+   * exist.
+   */
   gather(): Observed | undefined | Promise<Observed | undefined>;
   /** Observes and steps the statechart until it settles. It is pure, and a long step yields along the way. */
   step(observed: Observed, time: ReconcileTimer): Decision<Status, Effect> | Promise<Decision<Status, Effect>>;
   /**
-   * Writes the status once, with the observed resourceVersion, and records the response in the cache. This write is the claim,
-   * so effects may run only after it.
+   * Writes the status once, with the observed resourceVersion, and records the response in the cache. This write is the
+   * claim, so effects may run only after it.
    */
   persist(observed: Observed, status: Status): Promise<void>;
   run(effect: Effect, observed: Observed): Promise<void>;
-  /** Determines which effects may run concurrently. Without it, effects run sequentially and stop at the first failure. */
+  /**
+   * Determines which effects may run concurrently. Without it, effects run sequentially and stop at the first failure.
+   */
   readonly lanes?: Lanes<Effect>;
   /** Requests another reconcile for a reason other than a deadline, such as a stale cache. */
   nextWake?(status: Status, observed: Observed): Outcome;
 }
 
 /**
- * Runs one reconcile: gather, step, persist, effects. On a conflict, the results are discarded and the next reconcile starts from fresh
- * objects. If an effect fails, the reconcile is retried. The next reconcile starts at the earliest deadline that the step asked about.
+ * Runs one reconcile: gather, step, persist, effects. On a conflict, the results are discarded and the next reconcile
+ * starts from fresh objects. If an effect fails, the reconcile is retried. The next reconcile starts at the earliest
+ * deadline that the step asked about.
  */
 export async function reconcileObject<Observed, Status, Effect>(
   reconciler: Reconciler<Observed, Status, Effect>,

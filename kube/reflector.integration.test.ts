@@ -28,8 +28,8 @@ const map = (name: string, value = "", labels: Record<string, string> = {}): Con
 });
 
 /**
- * Creates an informer over real HTTP. Its back-off and watchdog use a virtual clock that only the test advances. The transport's
- * deadlines use the real clock.
+ * Creates an informer over real HTTP. Its back-off and watchdog use a virtual clock that only the test advances. The
+ * transport's deadlines use the real clock.
  */
 async function setup(options: Partial<InformerOptions<ConfigMap, never>> = {}) {
   const server = await new FaultyServer().start();

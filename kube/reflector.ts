@@ -13,7 +13,10 @@ export interface ReflectorStore<T extends KubeObject> {
   /** The list is complete, so objects with other keys no longer exist. */
   listed(keys: ReadonlySet<string>, listStart: number): void;
   upsert(object: T): void;
-  /** The object was deleted or, if the reflector has selectors, stopped matching them. Only a live read can distinguish the two. */
+  /**
+   * The object was deleted or, if the reflector has selectors, stopped matching them. Only a live read can distinguish
+   * the two.
+   */
   remove(object: T): void;
 }
 
@@ -29,8 +32,8 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
   /**
-   * A watch without any event or bookmark for this long is considered dead and is reopened. Defaults to 150,000. The API server
-   * sends a bookmark about every minute.
+   * A watch without any event or bookmark for this long is considered dead and is reopened. Defaults to 150,000. The
+   * API server sends a bookmark about every minute.
    */
   readonly idleMs?: number | undefined;
 }
@@ -48,7 +51,9 @@ export interface ReflectorStats {
 
 const PAGE_SIZE = 500;
 const MIN_PAGE_SIZE = 20;
-/** Parsing a page blocks the event loop for about 10 ms per MiB. After a page larger than this, the page size is halved. */
+/**
+ * Parsing a page blocks the event loop for about 10 ms per MiB. After a page larger than this, the page size is halved.
+ */
 const LARGE_PAGE_BYTES = 4 * 1024 * 1024;
 const BASE_DELAY_MS = 200;
 const MAX_DELAY_MS = 30_000;
@@ -59,9 +64,9 @@ const HEALTHY_MS = 10_000;
 class VersionLost extends Error {}
 
 /**
- * Keeps a store in sync with a selection of objects. It lists them, and then watches indefinitely from the list's version. After
- * a broken watch, it resumes from the last observed version. It relists only if that version is lost, and the store keeps its
- * contents in the meantime.
+ * Keeps a store in sync with a selection of objects. It lists them, and then watches indefinitely from the list's
+ * version. After a broken watch, it resumes from the last observed version. It relists only if that version is lost,
+ * and the store keeps its contents in the meantime.
  */
 export class Reflector<T extends KubeObject> {
   readonly #options: ReflectorOptions<T>;

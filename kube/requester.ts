@@ -8,7 +8,10 @@ export interface Requester {
   readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
-/** Reads the `userInfo` of an AdmissionReview. Returns undefined if it has no identity whose permissions could be checked. */
+/**
+ * Reads the `userInfo` of an AdmissionReview. Returns undefined if it has no identity whose permissions could be
+ * checked.
+ */
 export function readRequester(userInfo: unknown): Requester | undefined {
   const { username, uid, groups, extra } = Object(userInfo) as { [field: string]: unknown };
   if (typeof username !== "string" || username === "") return undefined;

@@ -9,8 +9,8 @@ export interface ContextOptions {
 }
 
 /**
- * Returns a function that creates TLS contexts, and reuses the most recent ones, so that a new connection does not have to
- * parse the same keys and certificates again.
+ * Returns a function that creates TLS contexts, and reuses the most recent ones, so that a new connection does not have
+ * to parse the same keys and certificates again.
  */
 export function secureContextCache(limit: number): (options: ContextOptions) => SecureContext {
   const contexts = new BoundedMap<string, SecureContext>(limit);

@@ -17,9 +17,14 @@ export interface ApiRequest {
   /** The Accept header. Defaults to `application/json`. */
   readonly accept?: string;
   readonly signal?: AbortSignal;
-  /** The timeout of the whole call, in milliseconds. Defaults to 30,000. It does not apply to a stream once it is open. */
+  /**
+   * The timeout of the whole call, in milliseconds. Defaults to 30,000. It does not apply to a stream once it is open.
+   */
   readonly timeoutMs?: number;
-  /** For a stream: how long to buffer high-volume data, in milliseconds. Small amounts are never delayed. Default: no buffering. */
+  /**
+   * For a stream: how long to buffer high-volume data, in milliseconds. Small amounts are never delayed. Default: no
+   * buffering.
+   */
   readonly gatherMs?: number;
   /** Whether to discard the warnings in the response. */
   readonly ignoreWarnings?: boolean;
@@ -31,16 +36,16 @@ export interface ApiRequest {
 
 /**
  * A connection to an API server, either over HTTP (`http-transport.ts`) or to the embedded server in the same process
- * (`in-process-transport.ts`). Both throw {@link StatusError} for a failed request and {@link TransportError} for a lost
- * connection.
+ * (`in-process-transport.ts`). Both throw {@link StatusError} for a failed request and {@link TransportError} for a
+ * lost connection.
  */
 export interface Transport {
   /** Sends one request and returns the parsed body of its 2xx response. */
   request<T = unknown>(request: ApiRequest): Promise<T>;
   /**
-   * Opens a streaming response (watch, follow) and yields its parsed JSON lines. Resolves when the headers arrive. The iterator
-   * ends when the server closes the stream, and throws {@link TransportError} if the connection breaks. Calling `return()` on
-   * the iterator or aborting the signal closes the connection.
+   * Opens a streaming response (watch, follow) and yields its parsed JSON lines. Resolves when the headers arrive. The
+   * iterator ends when the server closes the stream, and throws {@link TransportError} if the connection breaks.
+   * Calling `return()` on the iterator or aborting the signal closes the connection.
    */
   stream<T = unknown>(request: ApiRequest): Promise<AsyncIterable<T>>;
   /** Streams the raw bytes of a response that is not JSON, such as a container log. Not available in process. */
@@ -79,8 +84,8 @@ export interface MessageSocket {
   /** Sends one binary message. Resolves when the socket can accept more data. */
   send(data: Uint8Array): Promise<void>;
   /**
-   * The incoming messages, readable once. Ends when the server closes, and throws {@link TransportError} if the connection
-   * breaks.
+   * The incoming messages, readable once. Ends when the server closes, and throws {@link TransportError} if the
+   * connection breaks.
    */
   messages(): AsyncIterable<Buffer>;
   /** @param code an RFC 6455 close code. Defaults to a normal closure. */
@@ -122,8 +127,8 @@ export class StatusError extends Error {
 }
 
 /**
- * No valid response was received: the connection was refused, reset or timed out, or the body was not JSON. The request may or
- * may not have taken effect.
+ * No valid response was received: the connection was refused, reset or timed out, or the body was not JSON. The request
+ * may or may not have taken effect.
  *
  * What to do: read the object again before you retry.
  */
@@ -149,7 +154,10 @@ const hasCode = (error: unknown, code: number): error is StatusError =>
 
 /** Whether an error is a StatusError with code 404. */
 export const isNotFound = (error: unknown): error is StatusError => hasCode(error, 404);
-/** Whether an error reports that the object changed after it was read, or that a `uid` or `resourceVersion` precondition failed. */
+/**
+ * Whether an error reports that the object changed after it was read, or that a `uid` or `resourceVersion` precondition
+ * failed.
+ */
 export const isConflict = (error: unknown): error is StatusError =>
   hasCode(error, 409) && (error as StatusError).reason === "Conflict";
 /** Whether an error reports that an object with the same name already exists. */

@@ -163,8 +163,8 @@ function bytesOf(data: Buffer | ArrayBuffer | Buffer[]): Buffer {
 }
 
 /**
- * Returns the function that the Node.js HTTP client calls to connect through a proxy. The function passes the connection to a
- * callback.
+ * Returns the function that the Node.js HTTP client calls to connect through a proxy. The function passes the
+ * connection to a callback.
  */
 function connection(url: URL, proxy: URL, tls: TlsMaterial): typeof createConnection {
   const connect = throughProxy(proxy, tlsOptions(tls));
@@ -187,6 +187,9 @@ function tlsOptions({ ca, cert, key, servername, rejectUnauthorized }: TlsMateri
   };
 }
 
-/** Truncates a string at a character boundary. A close frame holds 123 bytes (RFC 6455, 5.5), and `ws` throws if given more. */
+/**
+ * Truncates a string at a character boundary. A close frame holds 123 bytes (RFC 6455, 5.5), and `ws` throws if given
+ * more.
+ */
 export const closeReason = (text = ""): string =>
   text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(123)).read);

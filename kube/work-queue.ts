@@ -57,15 +57,15 @@ const isValid =
     item.order === order && item.state !== "dirty" && items.get(item.key) === item;
 
 /**
- * In Node.js, a timer longer than about 24.8 days fires immediately. One hour also limits the delay that a suspended machine can
- * cause.
+ * In Node.js, a timer longer than about 24.8 days fires immediately. One hour also limits the delay that a suspended
+ * machine can cause.
  */
 const MAX_SLEEP_MS = 3_600_000;
 
 /**
- * A queue of keys to process. A key that is added several times is queued once, with its highest priority and its earliest time.
- * A key is never returned while it is being processed. If it is added during that time, it is returned again after `done`.
- * Delays use the monotonic clock, so changes to the wall clock do not affect them.
+ * A queue of keys to process. A key that is added several times is queued once, with its highest priority and its
+ * earliest time. A key is never returned while it is being processed. If it is added during that time, it is returned
+ * again after `done`. Delays use the monotonic clock, so changes to the wall clock do not affect them.
  */
 export class WorkQueue {
   readonly #clock: Clock;
@@ -117,7 +117,9 @@ export class WorkQueue {
     if ((item.state === "delayed" && (sooner || higher)) || (item.state === "ready" && higher)) this.#enqueue(item);
   }
 
-  /** Adds `key` after its backoff, which grows with each call until {@link forget}. Returns the delay in milliseconds. */
+  /**
+   * Adds `key` after its backoff, which grows with each call until {@link forget}. Returns the delay in milliseconds.
+   */
   retry(key: string): number {
     this.#retries++;
     const failures = this.#failures.get(key) ?? 0;
@@ -140,8 +142,8 @@ export class WorkQueue {
   }
 
   /**
-   * Waits for the next key and marks it as being processed until {@link done}. Returns undefined if the queue is closed, or
-   * drained and empty.
+   * Waits for the next key and marks it as being processed until {@link done}. Returns undefined if the queue is
+   * closed, or drained and empty.
    */
   next(): Promise<string | undefined> {
     const item = this.#takeReady();

@@ -20,7 +20,9 @@ export const countsFor = (workflow: string, run: WorkflowRun): boolean =>
   !isTrial(run) &&
   (hasEnded(run.status?.phase) || !isIgnoredAfterRestore(run));
 
-/** Lists the top-level runs of a Workflow. An archive that is down is an error, because its successes would run again. */
+/**
+ * Lists the top-level runs of a Workflow. An archive that is down is an error, because its successes would run again.
+ */
 export async function findRuns(
   workflow: string,
   firstTime: number,

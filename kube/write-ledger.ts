@@ -15,7 +15,10 @@ interface PendingWrites<T> {
   position: WritePosition;
   /** Whether the watch is certain to deliver the awaited versions, because no list can have skipped them. */
   willBeDelivered: boolean;
-  /** The event of unknown age that the watch delivered in the meantime. An undefined `object` means that the object is absent. */
+  /**
+   * The event of unknown age that the watch delivered in the meantime. An undefined `object` means that the object is
+   * absent.
+   */
   held?: { object: T | undefined } | undefined;
   /** A list did not include the object, possibly after writes whose responses are still pending. */
   isUnlisted?: true;
@@ -23,30 +26,34 @@ interface PendingWrites<T> {
 }
 
 /**
- * How long an event of unknown age is held back while waiting for the version of a local write. The watch delivers writes within
- * milliseconds, so this only limits the damage if a version never arrives.
+ * How long an event of unknown age is held back while waiting for the version of a local write. The watch delivers
+ * writes within milliseconds, so this only limits the damage if a version never arrives.
  */
 const TIMEOUT_MS = 10_000;
 
-/** The maximum time from the start of a call until its response is recorded (the transport's deadline plus a margin). */
+/**
+ * The maximum time from the start of a call until its response is recorded (the transport's deadline plus a margin).
+ */
 const MAX_CALL_MS = 60_000;
 
-/** How many versions from the watch are remembered. This is more than can arrive between a response and its processing. */
+/**
+ * How many versions from the watch are remembered. This is more than can arrive between a response and its processing.
+ */
 const MAX_SEEN_VERSIONS = 4096;
 
 /**
- * Decides which version of an object is newer when both local writes and a watch report it. Versions can only be compared for
- * equality, so these rules apply:
+ * Decides which version of an object is newer when both local writes and a watch report it. Versions can only be
+ * compared for equality, so these rules apply:
  *
- * - A watch delivers the versions of an object in order. Until it has delivered all locally written versions, any other version
- * is older than the last of them and is hidden.
+ * - A watch delivers the versions of an object in order. Until it has delivered all locally written versions, any other
+ *   version is older than the last of them and is hidden.
  * - If the watch delivered a written version before the write's response arrived, the response is stale.
- * - A list is a snapshot from before or after a write. The versions that the write replaced are from before it. Any other
- * version is accepted, because the following watch repeats the write if the list preceded it.
- * - A list that completed during a write may have skipped the write, so the previously visible version may be newer. That
- * version is held back like an event of unknown age.
- * - If a write replaced exactly the visible version, that version is known to be older. It never reappears, however late the
- * watch is, and neither do the versions that the watch delivered before it.
+ * - A list is a snapshot from before or after a write. The versions that the write replaced are from before it. Any
+ *   other version is accepted, because the following watch repeats the write if the list preceded it.
+ * - A list that completed during a write may have skipped the write, so the previously visible version may be newer.
+ *   That version is held back like an event of unknown age.
+ * - If a write replaced exactly the visible version, that version is known to be older. It never reappears, however
+ *   late the watch is, and neither do the versions that the watch delivered before it.
  * - A version that was held back by mistake wins after ten seconds, so a wrong guess is temporary.
  */
 export class WriteLedger<T extends KubeObject> {
@@ -97,7 +104,8 @@ export class WriteLedger<T extends KubeObject> {
   }
 
   /**
-   * Records that the deletion of `current` was accepted. From now on, its versions without a deletionTimestamp count as older.
+   * Records that the deletion of `current` was accepted. From now on, its versions without a deletionTimestamp count as
+   * older.
    */
   noteDelete(key: string, current: T): void {
     if (current.metadata.deletionTimestamp === undefined) this.#deleting.set(key, current.metadata.uid);
@@ -151,7 +159,8 @@ export class WriteLedger<T extends KubeObject> {
   admitAbsence(key: string, since: WritePosition): boolean {
     const pending = this.#pending.get(key);
     if (pending !== undefined && pending.position > since) {
-      // The list is from before the object's creation or after its deletion. In the second case, no more events arrive for it.
+      // The list is from before the object's creation or after its deletion. In the second case, no more events arrive
+      // for it.
       pending.willBeDelivered = false;
       pending.isUnlisted = true;
       this.#hold(key, pending, undefined);

@@ -13,9 +13,9 @@ import { type Verdict, type Warning, warningText } from "#webhook/verdict.ts";
 import { controllerUser, systemUser, tokenUser } from "./identities.ts";
 
 /**
- * Runs the kruntimes admission rules in process. This is the code that the webhook serves on Kubernetes, and it makes the same
- * API requests. The embedded API server has no RBAC and allows every access review, so only the controller's ownership proof
- * can fail here.
+ * Runs the kruntimes admission rules in process. This is the code that the webhook serves on Kubernetes, and it makes
+ * the same API requests. The embedded API server has no RBAC and allows every access review, so only the controller's
+ * ownership proof can fail here.
  *
  * @param identify returns the user who made a request
  */
@@ -57,7 +57,9 @@ export async function admissionWarnings(
   return [...recordIdentity(request, controller).warnings, ...(verdict.kind === "admitted" ? verdict.warnings : [])];
 }
 
-/** Records who acts on a workflow. `krt local run` and the gateway act for the token's user without sending the token. */
+/**
+ * Records who acts on a workflow. `krt local run` and the gateway act for the token's user without sending the token.
+ */
 export const localMutation: MutationRule = ({ kind, namespace, object, oldObject, userInfo = tokenUser, warn }) => {
   const isExec = kind === "Run" && (object as Partial<KubeObject>).metadata?.labels?.[labels.exec] !== undefined;
   if (kind !== "WorkflowRun" && kind !== "WorkflowAction" && !isExec) return [];

@@ -55,7 +55,9 @@ export interface ClusterOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The TTL of a finished job's workspace, in seconds. The default is one hour, which leaves time to inspect the files. */
+  /**
+   * The TTL of a finished job's workspace, in seconds. The default is one hour, which leaves time to inspect the files.
+   */
   readonly jobWorkspaceTtlSeconds?: number;
   /** How often artifact stores are swept, and which other clusters' data they may contain. */
   readonly pool?: Pick<ControllerSettings["pool"], "sweepIntervalMs" | "previousClusters">;

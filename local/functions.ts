@@ -11,7 +11,9 @@ import { failure } from "#kube/transport.ts";
 import { FunctionRouter, metricsRef } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
 
-/** Starts the router of a local cluster, and the routes of `functions.kruntimes.io`. The gateway uses the same router. */
+/**
+ * Starts the router of a local cluster, and the routes of `functions.kruntimes.io`. The gateway uses the same router.
+ */
 export async function startLocalFunctions(
   deps: KubeDeps & {
     readonly link: AgentLink;

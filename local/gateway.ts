@@ -15,7 +15,10 @@ import type { FunctionRouter } from "#serving/functions/router.ts";
 import { tokenUser } from "./identities.ts";
 import type { Credentials } from "./state/credentials.ts";
 
-/** A Runtime without `isolatedPods` may allow only one dedicated Pod. The machine's users can reach all ports directly anyway. */
+/**
+ * A Runtime without `isolatedPods` may allow only one dedicated Pod. The machine's users can reach all ports directly
+ * anyway.
+ */
 const e2bSettings: SandboxSettings = {
   isolation: "IfConfigured",
   publicPorts: true,

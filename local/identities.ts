@@ -4,8 +4,8 @@ import type { UserInfo } from "#apiserver/index.ts";
 export const tokenUser: UserInfo = { username: "krt-local", groups: ["system:masters", "system:authenticated"] };
 
 /**
- * The controller's identity, with the same name as in the Helm chart, so that its child Runs prove workspace ownership as they
- * do on Kubernetes.
+ * The controller's identity, with the same name as in the Helm chart, so that its child Runs prove workspace ownership
+ * as they do on Kubernetes.
  */
 export const controllerUser: UserInfo = {
   username: "system:serviceaccount:kruntimes:kruntimes-controller",

@@ -5,8 +5,8 @@ import { failure, StatusError } from "#kube/transport.ts";
 import type { NodeLayout } from "./node/layout.ts";
 
 /**
- * Returns the Unix socket that represents a Pod's port. All Pods share this machine's ports, so only the ports that kruntimes
- * serves are mapped. Programs in Runs listen directly on the machine's ports.
+ * Returns the Unix socket that represents a Pod's port. All Pods share this machine's ports, so only the ports that
+ * kruntimes serves are mapped. Programs in Runs listen directly on the machine's ports.
  */
 export function podPort(client: Client, layout: NodeLayout) {
   return async (namespace: string, name: string, port: number): Promise<string> => {

@@ -7,8 +7,8 @@ import { type PortServerOptions, servePorts } from "#gateway/ports/server.ts";
 import { tokenUser } from "./identities.ts";
 
 /**
- * Serves the ports of sessions on subdomains of `localhost`. Browsers treat those origins as secure without a certificate, and
- * the traffic never leaves this machine.
+ * Serves the ports of sessions on subdomains of `localhost`. Browsers treat those origins as secure without a
+ * certificate, and the traffic never leaves this machine.
  *
  * @param token the cluster's token, from which the signing key is derived
  */

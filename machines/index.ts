@@ -1,6 +1,6 @@
 /**
- * The list of all statecharts. Documentation, transition rules and generated tests iterate over it, so a statechart that is
- * missing here gets none of them.
+ * The list of all statecharts. Documentation, transition rules and generated tests iterate over it, so a statechart
+ * that is missing here gets none of them.
  */
 
 import type { AnyMachineSnapshot, AnyStateMachine } from "xstate";
@@ -103,7 +103,9 @@ export function lifecycle(name: string): Lifecycle {
   return found;
 }
 
-/** The statecharts whose state is the phase of a kind. Each gets a CRD rule, and a policy that restricts its writers. */
+/**
+ * The statecharts whose state is the phase of a kind. Each gets a CRD rule, and a policy that restricts its writers.
+ */
 export const kindLifecycles = lifecycles.flatMap((statechart) =>
   statechart.persistence?.path === "" ? [{ ...statechart, kind: statechart.persistence.kind }] : [],
 );

@@ -1,4 +1,7 @@
-/** The transitions that the last release allowed. Written by `npm run statecharts:release`. Do not edit the data by hand. */
+/**
+ * The transitions that the last release allowed. Written by `npm run statecharts:release`. Do not edit the data by
+ * hand.
+ */
 import type { ReleasedStatechart } from "./lib/union.ts";
 import charts from "./released/charts.json" with { type: "json" };
 

@@ -1,7 +1,7 @@
 /**
- * The port through which the agent starts, follows and stops processes. It has two adapters, which pass the same contract tests.
- * `grpc-executor-client.ts` talks to the Pod's executor (or a custom Runtime Server), and `simulated-executor.ts` runs programs
- * described as data under a {@link Clock}.
+ * The port through which the agent starts, follows and stops processes. It has two adapters, which pass the same
+ * contract tests. `grpc-executor-client.ts` talks to the Pod's executor (or a custom Runtime Server), and
+ * `simulated-executor.ts` runs programs described as data under a {@link Clock}.
  */
 
 import type { RunUsage } from "#api/kinds/limits.ts";
@@ -15,9 +15,9 @@ export interface ExecutionId {
   /** Number of the attempt, from 1. */
   readonly attempt: number;
   /**
-   * The name of a session operation. An attempt can have any number of concurrent operations. If it is absent, the ID refers to
-   * a task's program or, for {@link ExecutorClient.cancel} and {@link ExecutorClient.forget}, to the attempt with all its
-   * operations.
+   * The name of a session operation. An attempt can have any number of concurrent operations. If it is absent, the ID
+   * refers to a task's program or, for {@link ExecutorClient.cancel} and {@link ExecutorClient.forget}, to the attempt
+   * with all its operations.
    */
   readonly operation?: string;
 }
@@ -63,7 +63,9 @@ export interface Breach {
 
 /** What to start. With `script` the command is interpreter + script + args; without it `args` is the whole command. */
 export interface ExecuteRequest extends AccountRequest {
-  /** The boot id that was read before the claim. An executor that has restarted since throws {@link BootIdChangedError}. */
+  /**
+   * The boot id that was read before the claim. An executor that has restarted since throws {@link BootIdChangedError}.
+   */
   readonly bootId: string;
   /** Absolute path; must exist. */
   readonly workingDir: string;
@@ -75,8 +77,8 @@ export interface ExecuteRequest extends AccountRequest {
   /** The user's variables, which override the container's variables. */
   readonly env: Readonly<Record<string, string>>;
   /**
-   * The platform's variables, which override `env`. `KRUNTIME_RUN_UID` and `KRUNTIME_ATTEMPT` can be omitted. The executor
-   * always sets them from the id, because they mark the attempt's processes.
+   * The platform's variables, which override `env`. `KRUNTIME_RUN_UID` and `KRUNTIME_ATTEMPT` can be omitted. The
+   * executor always sets them from the id, because they mark the attempt's processes.
    */
   readonly platformEnv?: Readonly<Record<string, string>>;
   /** Whether standard input comes from {@link ExecutorClient.input}. Otherwise it is /dev/null. */
@@ -84,8 +86,8 @@ export interface ExecuteRequest extends AccountRequest {
   /** The program gets a terminal of this size, and all its output is reported as `stdout`. */
   readonly terminal?: TerminalSize;
   /**
-   * Processes that the program leaves behind keep running until {@link ExecutorClient.cancel} is called with this name as its
-   * `runUid`.
+   * Processes that the program leaves behind keep running until {@link ExecutorClient.cancel} is called with this name
+   * as its `runUid`.
    */
   readonly backgroundOwner?: string;
   /** Colon-separated directories to prepend to PATH. */
@@ -135,7 +137,8 @@ export interface ExecutionExit {
 export type OutputStream = "stdout" | "stderr";
 
 /**
- * `seq` starts at 1 and increases by 1 across all events of an execution. `time` is in fractional milliseconds since the epoch.
+ * `seq` starts at 1 and increases by 1 across all events of an execution. `time` is in fractional milliseconds since
+ * the epoch.
  */
 export type ExecutionEvent =
   | { readonly kind: "started"; readonly seq: number; readonly time: number; readonly pid?: number }
@@ -157,7 +160,9 @@ export interface ExecutionSummary extends ExecutionId {
   readonly startTime: number;
   /** Sequence number of the newest event; 0 before the first. */
   readonly lastSeq: number;
-  /** The ID of the main process in the executor's container. Absent before it starts, or if a Custom server omits it. */
+  /**
+   * The ID of the main process in the executor's container. Absent before it starts, or if a Custom server omits it.
+   */
   readonly pid?: number;
   /** See {@link ExecuteRequest.description}. */
   readonly description?: string;
@@ -178,8 +183,8 @@ export interface ExecutorHealth {
   /** Whether it runs operations of sessions. A Custom server may not. */
   readonly operations?: boolean;
   /**
-   * The owners that may still have processes. See {@link ExecuteRequest.backgroundOwner}. Absent if the executor never keeps
-   * any.
+   * The owners that may still have processes. See {@link ExecuteRequest.backgroundOwner}. Absent if the executor never
+   * keeps any.
    */
   readonly backgroundOwners?: readonly string[];
   /**
@@ -202,32 +207,32 @@ export interface ExecutorHealth {
 }
 
 /**
- * Every method may reject with {@link ExecutorUnavailableError}, in which case the call may or may not have taken effect. All
- * methods are idempotent, so retry the call.
+ * Every method may reject with {@link ExecutorUnavailableError}, in which case the call may or may not have taken
+ * effect. All methods are idempotent, so retry the call.
  */
 export interface ExecutorClient {
   health(signal?: AbortSignal, options?: HealthOptions): Promise<ExecutorHealth>;
 
   /**
-   * Starts the process and returns without waiting for it to exit. Repeating the call starts nothing. `alreadyRunning` is true
-   * if the execution was known (running, or finished and not yet forgotten).
+   * Starts the process and returns without waiting for it to exit. Repeating the call starts nothing. `alreadyRunning`
+   * is true if the execution was known (running, or finished and not yet forgotten).
    *
    * @throws {BootIdChangedError} the boot id does not match this executor.
    * @throws {AttemptEndedError} the attempt was already forgotten or cancelled, or a later attempt of the Run is known.
-   * @throws {InvalidExecuteRequestError} a field is malformed. (A program that cannot be started causes an `exited` event with
-   * cause `start-failed` instead of an error.)
+   * @throws {InvalidExecuteRequestError} a field is malformed. (A program that cannot be started causes an `exited`
+   * event with cause `start-failed` instead of an error.)
    */
   execute(request: ExecuteRequest): Promise<{ readonly alreadyRunning: boolean }>;
 
   /**
-   * Delivers the events from `fromSeq` onward (0 or 1 for all retained events), one at a time and in order. It resolves after
-   * `onEvent` has taken the `exited` event, or without an error when `signal` is aborted. `hasNext` indicates that another
-   * event follows immediately.
+   * Delivers the events from `fromSeq` onward (0 or 1 for all retained events), one at a time and in order. It resolves
+   * after `onEvent` has taken the `exited` event, or without an error when `signal` is aborted. `hasNext` indicates
+   * that another event follows immediately.
    *
-   * An event counts as taken when the promise of `onEvent` resolves or, if `taken` is given, when that names the event or a
-   * later one. The executor may drop output that was taken. It never drops other output, and pauses the program at a limit
-   * instead. After a reconnect, taken events may be repeated unless `fromSeq` excludes them, but there is never a gap. An error
-   * from `onEvent` ends the watch and is rethrown.
+   * An event counts as taken when the promise of `onEvent` resolves or, if `taken` is given, when that names the event
+   * or a later one. The executor may drop output that was taken. It never drops other output, and pauses the program at
+   * a limit instead. After a reconnect, taken events may be repeated unless `fromSeq` excludes them, but there is never
+   * a gap. An error from `onEvent` ends the watch and is rethrown.
    *
    * @throws {ExecutionNotFoundError} the executor does not know the execution.
    */
@@ -240,14 +245,14 @@ export interface ExecutorClient {
   ): Promise<void>;
 
   /**
-   * Marks the events up to `seq` as taken. A reader that takes events after they arrive needs this, because `taken` of {@link
-   * watch} is only checked when an event arrives, and a paused program produces no events.
+   * Marks the events up to `seq` as taken. A reader that takes events after they arrive needs this, because `taken` of
+   * {@link watch} is only checked when an event arrives, and a paused program produces no events.
    */
   acknowledge(id: ExecutionId, seq: number): Promise<void>;
 
   /**
-   * Returns what an attempt has used so far, or undefined if that is unknown. With `limits`, it also begins to enforce them for an
-   * attempt that has no execution yet.
+   * Returns what an attempt has used so far, or undefined if that is unknown. With `limits`, it also begins to enforce
+   * them for an attempt that has no execution yet.
    */
   account(request: AccountRequest): Promise<RunUsage | undefined>;
 
@@ -255,16 +260,17 @@ export interface ExecutorClient {
   list(): Promise<readonly ExecutionSummary[]>;
 
   /**
-   * Sends SIGTERM to all processes of the execution, and SIGKILL after `graceMs`. It resolves when all of them have exited,
-   * including any that left the process group, and the `exited` event is recorded, which needs no reader. For a finished or
-   * unknown execution, it only ensures that no process is left and that the attempt never starts later. Calling it again with a
-   * shorter grace period shortens the wait. The first `cause` (default `cancelled`) is reported in the `exited` event.
+   * Sends SIGTERM to all processes of the execution, and SIGKILL after `graceMs`. It resolves when all of them have
+   * exited, including any that left the process group, and the `exited` event is recorded, which needs no reader. For a
+   * finished or unknown execution, it only ensures that no process is left and that the attempt never starts later.
+   * Calling it again with a shorter grace period shortens the wait. The first `cause` (default `cancelled`) is reported
+   * in the `exited` event.
    */
   cancel(id: ExecutionId, graceMs: number, cause?: KillCause): Promise<void>;
 
   /**
-   * Sends more input to an operation. Resolves with the total number of input bytes that the executor has accepted, once they
-   * are on their way to the program. Awaiting the result therefore applies the program's backpressure.
+   * Sends more input to an operation. Resolves with the total number of input bytes that the executor has accepted,
+   * once they are on their way to the program. Awaiting the result therefore applies the program's backpressure.
    *
    * @throws {ExecutionNotFoundError} the operation is unknown, or accepts no input.
    */
@@ -292,8 +298,8 @@ export function executionKey({ runUid, attempt, operation }: ExecutionId): strin
 }
 
 /**
- * The executor has restarted since the boot id was read, so all earlier executions are lost. Treat the attempt as lost, and
- * never start it again with the same number.
+ * The executor has restarted since the boot id was read, so all earlier executions are lost. Treat the attempt as lost,
+ * and never start it again with the same number.
  */
 export class BootIdChangedError extends Error {
   override readonly name = "BootIdChangedError";
@@ -306,8 +312,8 @@ export class BootIdChangedError extends Error {
 }
 
 /**
- * The start is late or repeated, because the attempt was already cancelled or forgotten, or a later attempt of the Run is known.
- * Drop the start, because the attempt's outcome is decided elsewhere.
+ * The start is late or repeated, because the attempt was already cancelled or forgotten, or a later attempt of the Run
+ * is known. Drop the start, because the attempt's outcome is decided elsewhere.
  */
 export class AttemptEndedError extends Error {
   override readonly name = "AttemptEndedError";
@@ -328,8 +334,8 @@ export class InvalidExecuteRequestError extends Error {
 }
 
 /**
- * The executor does not know this execution. It was never started there, it was forgotten, or the executor has restarted. Check
- * the executor's health. If the boot id has changed, the attempt is lost.
+ * The executor does not know this execution. It was never started there, it was forgotten, or the executor has
+ * restarted. Check the executor's health. If the boot id has changed, the attempt is lost.
  */
 export class ExecutionNotFoundError extends Error {
   override readonly name = "ExecutionNotFoundError";
@@ -362,8 +368,8 @@ export class StillRunningError extends Error {
 }
 
 /**
- * The executor gave no usable response, because the connection failed, a deadline passed or the stream broke. The call may have
- * taken effect. Check the executor's health and retry, because all calls are idempotent.
+ * The executor gave no usable response, because the connection failed, a deadline passed or the stream broke. The call
+ * may have taken effect. Check the executor's health and retry, because all calls are idempotent.
  */
 export class ExecutorUnavailableError extends Error {
   override readonly name = "ExecutorUnavailableError";

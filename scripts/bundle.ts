@@ -1,6 +1,6 @@
 /**
- * Builds the inputs of the platform image. `npm run bundle` writes `dist/app` (the same compiled programs as in the package),
- * `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
+ * Builds the inputs of the platform image. `npm run bundle` writes `dist/app` (the same compiled programs as in the
+ * package), `dist/node`, `dist/terminal.node` and `dist/launcher.h`.
  */
 import { constants, copyFile, cp, mkdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
@@ -31,7 +31,9 @@ export async function bundle(directory: string): Promise<void> {
   await writeFile(join(directory, "launcher.h"), launcherHeader());
 }
 
-/** Returns the chunks that `kruntimes executor` never loads. They are most of the files, and are not copied into Pods. */
+/**
+ * Returns the chunks that `kruntimes executor` never loads. They are most of the files, and are not copied into Pods.
+ */
 export function unusedByExecutor(chunks: readonly OutputChunk[]): string[] {
   const has = (source: string) => (chunk: OutputChunk) => chunk.moduleIds.includes(join(root, source));
   const sources = ["bin/programs/kruntimes.ts", "runtime/executor/command.ts"];
@@ -57,8 +59,8 @@ async function copyNode(target: string): Promise<void> {
 }
 
 /**
- * Copies the terminal package to where the programs find it, both in the image and next to the executor in Runtime Pods. Its
- * native library is also copied to `directory`, so that the library's dependencies are collected.
+ * Copies the terminal package to where the programs find it, both in the image and next to the executor in Runtime
+ * Pods. Its native library is also copied to `directory`, so that the library's dependencies are collected.
  */
 async function copyTerminals(target: string, directory: string): Promise<void> {
   for (const name of [terminalPackage, `${terminalPackage}-linux-${process.arch}`]) {
@@ -69,8 +71,8 @@ async function copyTerminals(target: string, directory: string): Promise<void> {
 }
 
 /**
- * Copies koffi, which lets the executor call the C library. The musl build is omitted, because the bundled Node brings glibc
- * regardless of the image.
+ * Copies koffi, which lets the executor call the C library. The musl build is omitted, because the bundled Node brings
+ * glibc regardless of the image.
  */
 async function copyKoffi(target: string): Promise<void> {
   const name = `@koromix/koffi-linux-${process.arch}`;

@@ -1,6 +1,7 @@
 /**
- * `npm exec -- node scripts/console-pictures.ts` regenerates the pictures in docs/getting-started/console.md from the current console. Each picture is an SVG that
- * embeds the page, so its text is searchable and it follows the reader's color scheme.
+ * `npm exec -- node scripts/console-pictures.ts` regenerates the pictures in docs/getting-started/console.md from the
+ * current console. Each picture is an SVG that embeds the page, so its text is searchable and it follows the reader's
+ * color scheme.
  */
 
 import { mkdir, writeFile } from "node:fs/promises";

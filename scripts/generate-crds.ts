@@ -5,7 +5,10 @@ import { group } from "#api/labels.ts";
 import type { CelRule } from "#api/schema/kind.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
 
-/** Renders crds/*.yaml, with one CustomResourceDefinition per kind, including the transitions that its statechart allows. */
+/**
+ * Renders crds/*.yaml, with one CustomResourceDefinition per kind, including the transitions that its statechart
+ * allows.
+ */
 export const renderCrds = (): Map<string, string> => render("crds", {});
 
 /** Renders the CRDs for the Helm chart. Uninstalling the chart keeps the CRDs and all user objects. */
@@ -13,8 +16,9 @@ export const renderChartCrds = (): Map<string, string> =>
   render("charts/kruntimes/generated/crds", { "helm.sh/resource-policy": "keep" });
 
 /**
- * Kubernetes validates and prunes every listed step in every status write, which is three quarters of the cost of a large write.
- * Only the controller writes steps. The local API server keeps the schema, so the tests still check what the controller writes.
+ * Kubernetes validates and prunes every listed step in every status write, which is three quarters of the cost of a
+ * large write. Only the controller writes steps. The local API server keeps the schema, so the tests still check what
+ * the controller writes.
  */
 function omitStepSchema({ spec }: CustomResourceDefinition): void {
   const job =

@@ -12,7 +12,10 @@ export const placeholders = {
 const plurals = (matches: (kind: KindRecord) => boolean): string[] =>
   Object.values(kindRecords).flatMap((kind) => (matches(kind) ? [kind.resource.plural] : []));
 
-/** Renders the policies that define who may make each transition, and the lists of resources in the chart's webhook rules. */
+/**
+ * Renders the policies that define who may make each transition, and the lists of resources in the chart's webhook
+ * rules.
+ */
 export function renderPolicies(): Map<string, string> {
   const documents = policyObjects(placeholders).map((object) =>
     stringify(object, { version: "1.1", lineWidth: 0, aliasDuplicateObjects: false }),

@@ -1,5 +1,6 @@
 /**
- * Generates the tables and types in `runtime/proto/gen/` from `runtime/proto/runtime.proto`, so that no process has to parse it.
+ * Generates the tables and types in `runtime/proto/gen/` from `runtime/proto/runtime.proto`, so that no process has to
+ * parse it.
  */
 import { fileURLToPath } from "node:url";
 import type { Field, FieldType, Method, Schema } from "#runtime/proto/field.ts";

@@ -1,6 +1,6 @@
 /**
- * Generates the synchronous Python modules from the asynchronous modules, by removing `async`, `await` and the like. Each
- * `aio_NAME.py` becomes `sync_NAME.py`.
+ * Generates the synchronous Python modules from the asynchronous modules, by removing `async`, `await` and the like.
+ * Each `aio_NAME.py` becomes `sync_NAME.py`.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";

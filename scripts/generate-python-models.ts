@@ -1,8 +1,9 @@
 /**
- * Generates two modules of the Python SDK from the contract: a dataclass for each `Model`, and the types of the session messages.
+ * Generates two modules of the Python SDK from the contract: a dataclass for each `Model`, and the types of the session
+ * messages.
  *
- * Two keywords of a field affect only Python. `x-python-compare: false` excludes the field from `==`, and `x-python-property` is an
- * expression that computes the field.
+ * Two keywords of a field affect only Python. `x-python-compare: false` excludes the field from `==`, and
+ * `x-python-property` is an expression that computes the field.
  */
 import type { TSchema } from "@sinclair/typebox";
 import { clientMessages, SessionOperation, SessionResult, serverMessages } from "#api/sessions/messages.ts";

@@ -1,4 +1,7 @@
-/** Copies the version in package.json to the files that must repeat it. The image tags follow the `appVersion` of the charts. */
+/**
+ * Copies the version in package.json to the files that must repeat it. The image tags follow the `appVersion` of the
+ * charts.
+ */
 import { readFileSync } from "node:fs";
 import manifest from "../package.json" with { type: "json" };
 

@@ -1,4 +1,7 @@
-/** Embeds the programs of function workers and batch workers in a module, so that the agent has them wherever it is installed. */
+/**
+ * Embeds the programs of function workers and batch workers in a module, so that the agent has them wherever it is
+ * installed.
+ */
 import { readdir, readFile } from "node:fs/promises";
 import { stripTypeScriptTypes } from "node:module";
 

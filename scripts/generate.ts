@@ -1,6 +1,6 @@
 /**
- * `npm run generate` writes all generated files in the repository. With `--check`, it writes nothing and fails if a file is
- * stale, missing or no longer generated.
+ * `npm run generate` writes all generated files in the repository. With `--check`, it writes nothing and fails if a
+ * file is stale, missing or no longer generated.
  */
 import { mkdir, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -1,4 +1,7 @@
-/** Calls functions in a worker thread, and ends the thread if a call does not return. The code under test may loop or hang. */
+/**
+ * Calls functions in a worker thread, and ends the thread if a call does not return. The code under test may loop or
+ * hang.
+ */
 import { once } from "node:events";
 import { parentPort, Worker } from "node:worker_threads";
 

@@ -1,6 +1,6 @@
 /**
- * `npm run test:mutation` runs the tests against all mutants of the statecharts and a sample of mutants of the code. It fails if
- * any statechart mutant survives, or if more than 5% of the code mutants survive. See `--help` for options.
+ * `npm run test:mutation` runs the tests against all mutants of the statecharts and a sample of mutants of the code. It
+ * fails if any statechart mutant survives, or if more than 5% of the code mutants survive. See `--help` for options.
  */
 import { Argument, Command } from "commander";
 import { markdownTable } from "#machines/lib/table.ts";

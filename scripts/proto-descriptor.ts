@@ -1,6 +1,6 @@
 /**
- * Reads a .proto file into a google.protobuf.FileDescriptorProto. proto-loader parses the file, and the built-in codec decodes
- * the result.
+ * Reads a .proto file into a google.protobuf.FileDescriptorProto. proto-loader parses the file, and the built-in codec
+ * decodes the result.
  */
 import { loadSync } from "@grpc/proto-loader";
 import { createCodec } from "#runtime/proto/codec.ts";

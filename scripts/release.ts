@@ -1,6 +1,7 @@
 /**
- * `npm run release -- [--image NAME=FILE]... [--builder URI]` writes the release files to `dist/release`: the npm package,
- * the Python wheel, the charts, the bills of materials and the provenance. Its only download is the build backend for the wheel.
+ * `npm run release -- [--image NAME=FILE]... [--builder URI]` writes the release files to `dist/release`: the npm
+ * package, the Python wheel, the charts, the bills of materials and the provenance. Its only download is the build
+ * backend for the wheel.
  */
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";

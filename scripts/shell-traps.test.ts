@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 
 test("shell scripts expand cleanup paths when the trap is set", () => {
-  // A variable that is expanded later may belong to whichever function is running then. An interrupted build once deleted its
-  // checkout this way.
+  // A variable that is expanded later may belong to whichever function is running then. An interrupted build once
+  // deleted its checkout this way.
   const files = execFileSync("git", ["ls-files", "*.sh", ".ci/run", ".ci/full"], { encoding: "utf8" })
     .trim()
     .split("\n");

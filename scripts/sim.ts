@@ -1,4 +1,7 @@
-/** `npm run sim -- --seeds N` runs many simulations, and `--seed S --trace` shows one of them. See `--help` for more options. */
+/**
+ * `npm run sim -- --seeds N` runs many simulations, and `--seed S --trace` shows one of them. See `--help` for more
+ * options.
+ */
 import { availableParallelism } from "node:os";
 import { Command } from "commander";
 import { explainFailure } from "#test/simulation/failure.ts";

@@ -1,7 +1,7 @@
 /**
- * Checks that every test listed in docs/development/spec-coverage.md and docs/development/security-tests.md exists.
- * If you pass the JSON reports of test suites, it also checks that the listed tests of the files in them ran and passed. With
- * `--complete`, the reports must cover every file outside the extended tier.
+ * Checks that every test listed in docs/development/spec-coverage.md and docs/development/security-tests.md exists. If
+ * you pass the JSON reports of test suites, it also checks that the listed tests of the files in them ran and passed.
+ * With `--complete`, the reports must cover every file outside the extended tier.
  *
  *   node scripts/spec-coverage.ts [--complete] [REPORT...]
  */

@@ -1,4 +1,7 @@
-/** `npm run statecharts:diff -- GIT_REF` prints, as Markdown, how the statecharts in the working tree differ from a commit. */
+/**
+ * `npm run statecharts:diff -- GIT_REF` prints, as Markdown, how the statecharts in the working tree differ from a
+ * commit.
+ */
 import { join } from "node:path";
 import { Command } from "commander";
 import { wholeNumber } from "./options.ts";

@@ -1,4 +1,7 @@
-/** `npm run generate` writes docs/statecharts/ and the console's diagrams from the machines; a test compares the files with {@link renderAll}. */
+/**
+ * `npm run generate` writes docs/statecharts/ and the console's diagrams from the machines; a test compares the files
+ * with {@link renderAll}.
+ */
 import { existsSync } from "node:fs";
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -129,7 +132,10 @@ ${reasonTable(model)}
 ${testList(lifecycle)}`;
 }
 
-/** Returns the doc comment above the code that matches `pattern`, from the statechart's file or the files that it imports. */
+/**
+ * Returns the doc comment above the code that matches `pattern`, from the statechart's file or the files that it
+ * imports.
+ */
 function commentOn(pattern: string, name: string, tree: SourceTree): string {
   const documented = new RegExp(String.raw`/\*\*((?:[^*]|\*(?!/))*)\*/\s*${pattern}`);
   const others = lifecycles.filter((each) => each.name !== name).map((each) => `machines/${each.name}/machine.ts`);

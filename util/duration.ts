@@ -11,8 +11,8 @@ const exactDigits = 15;
 export const maxDurationMs = 8760 * 3_600_000;
 
 /**
- * Parses a Go-style duration, such as `90s`, `5m`, `1h30m`, `1.5s` or `250ms`, into milliseconds. Returns `undefined` for a
- * missing or invalid duration. Admission rejects invalid durations before any deadline is computed from them.
+ * Parses a Go-style duration, such as `90s`, `5m`, `1h30m`, `1.5s` or `250ms`, into milliseconds. Returns `undefined`
+ * for a missing or invalid duration. Admission rejects invalid durations before any deadline is computed from them.
  */
 export function parseDuration(text: string | undefined): number | undefined {
   if (text === undefined || !durationPattern.test(text)) return undefined;
@@ -27,8 +27,9 @@ export function parseDuration(text: string | undefined): number | undefined {
 }
 
 /**
- * Formats milliseconds as a duration: `0s`, `0.25ms`, `250ms`, `1.234s`, `1m30s`, `25h0m1s`. The precision is one microsecond
- * below one second, and one millisecond above. Negative values count as 0. {@link parseDuration} is the inverse.
+ * Formats milliseconds as a duration: `0s`, `0.25ms`, `250ms`, `1.234s`, `1m30s`, `25h0m1s`. The precision is one
+ * microsecond below one second, and one millisecond above. Negative values count as 0. {@link parseDuration} is the
+ * inverse.
  */
 export function formatDuration(ms: number): string {
   const micros = Math.round(Math.max(0, ms) * 1000);

@@ -1,7 +1,9 @@
 /**
- * Converts a user's values to and from JSON without losing data silently. docs/reference/function-behavior.md lists the conversions.
+ * Converts a user's values to and from JSON without losing data silently. docs/reference/function-behavior.md lists the
+ * conversions.
  *
- * Handler workers run this file too, on the Node.js of the Runtime's image. It must have no imports, and must work on Node.js 18.
+ * Handler workers run this file too, on the Node.js of the Runtime's image. It must have no imports, and must work on
+ * Node.js 18.
  */
 
 type Fields = Record<string, unknown>;
@@ -21,7 +23,9 @@ export function encodeJson(value: unknown): string {
 
 const isInSafeRange = (value: number): boolean => Math.abs(value) <= Number.MAX_SAFE_INTEGER;
 
-/** Whether JSON.stringify, which is several times faster, writes the value correctly. The depth limit stops at cycles. */
+/**
+ * Whether JSON.stringify, which is several times faster, writes the value correctly. The depth limit stops at cycles.
+ */
 function isPlainData(value: unknown, depth: number): boolean {
   if (typeof value === "number") return isInSafeRange(value);
   if (typeof value === "string" || typeof value === "boolean" || value === null || value === undefined) return true;

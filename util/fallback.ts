@@ -7,7 +7,9 @@ export function tryOrUndefined<T>(call: () => T): T | undefined {
   }
 }
 
-/** Returns the result of a system call, or undefined if it fails with one of the error codes. Rethrows any other error. */
+/**
+ * Returns the result of a system call, or undefined if it fails with one of the error codes. Rethrows any other error.
+ */
 export function unlessErrno<T>(codes: readonly string[], call: () => T): T | undefined {
   try {
     return call();

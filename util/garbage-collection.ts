@@ -1,14 +1,18 @@
 /**
- * Adapter that frees the buffers left by data passing through a process. These buffers are outside the V8 heap. V8 lets up to
- * 100 MB of them accumulate, and then frees them with a full collection. A young-generation collection takes about a
- * millisecond.
+ * Adapter that frees the buffers left by data passing through a process. These buffers are outside the V8 heap. V8 lets
+ * up to 100 MB of them accumulate, and then frees them with a full collection. A young-generation collection takes
+ * about a millisecond.
  */
 
 /** The agent copies output three times, and with a small heap V8 runs a full collection after about 8 MB of buffers. */
 const outputBytes = 1024 * 1024;
-/** Chosen for the agent's memory limit. Transferring this many bytes takes at least ten times as long as the collection. */
+/**
+ * Chosen for the agent's memory limit. Transferring this many bytes takes at least ten times as long as the collection.
+ */
 const transferBytes = 8 * 1024 * 1024;
-/** Packing and unpacking allocate each byte up to twice, and must stay below the amount that causes a full collection. */
+/**
+ * Packing and unpacking allocate each byte up to twice, and must stay below the amount that causes a full collection.
+ */
 const archiveBytes = 2 * 1024 * 1024;
 
 let passed = 0;

@@ -7,7 +7,8 @@ export function sha256(text: string): string {
 }
 
 /**
- * Returns the 32-bit FNV-1a hash of a string's UTF-8 bytes. It is stable and well distributed, but not cryptographically secure.
+ * Returns the 32-bit FNV-1a hash of a string's UTF-8 bytes. It is stable and well distributed, but not
+ * cryptographically secure.
  */
 export function fnv1a32(text: string): number {
   let value = 0x811c9dc5;
@@ -16,9 +17,9 @@ export function fnv1a32(text: string): number {
 }
 
 /**
- * Hashes a JSON value to eight hexadecimal characters (32 bits of SHA-256). Equal values have the same hash on every machine and
- * in every release. Callers check the owner of an object whose name contains the hash, so they detect a collision and try
- * another name.
+ * Hashes a JSON value to eight hexadecimal characters (32 bits of SHA-256). Equal values have the same hash on every
+ * machine and in every release. Callers check the owner of an object whose name contains the hash, so they detect a
+ * collision and try another name.
  */
 export function hash8(value: unknown): string {
   return sha256(stableJson(value)).slice(0, 8);

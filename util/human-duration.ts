@@ -4,8 +4,8 @@ const day = 24 * hour;
 const year = 365 * day;
 
 /**
- * Formats an age as kubectl does, with the two largest units while the larger one is small, and otherwise one unit (`95s`,
- * `5m30s`, `2h`, `3d4h`).
+ * Formats an age as kubectl does, with the two largest units while the larger one is small, and otherwise one unit
+ * (`95s`, `5m30s`, `2h`, `3d4h`).
  *
  * @param milliseconds a slightly negative value counts as zero, because clocks differ
  */

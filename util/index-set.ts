@@ -1,4 +1,6 @@
-/** Sets of indexes, kept as ranges so that their cost depends on the number of gaps and not on the number of indexes. */
+/**
+ * Sets of indexes, kept as ranges so that their cost depends on the number of gaps and not on the number of indexes.
+ */
 
 import { partitionPoint } from "./partition-point.ts";
 
@@ -77,7 +79,9 @@ export function formatIndexes(set: IndexSet, maxLength = Number.POSITIVE_INFINIT
   return text;
 }
 
-/** Parses the indexes and ranges that a user selects, which can be in any order. Returns undefined if one is invalid. */
+/**
+ * Parses the indexes and ranges that a user selects, which can be in any order. Returns undefined if one is invalid.
+ */
 export function parseSelection(text: string): IndexSet | undefined {
   const ranges = text.split(",").map((range) => parseIndexes(range.trim()) ?? []);
   return ranges.some((range) => range.length === 0) ? undefined : ranges.reduce(unite);

@@ -1,6 +1,7 @@
 /**
- * Scripts set variables, outputs and directories by appending lines to files. A line break in a value that a script copies there
- * could add an entry such as `BASH_ENV=$(command)`. The agent and the GitHub step runner both use this check.
+ * Scripts set variables, outputs and directories by appending lines to files. A line break in a value that a script
+ * copies there could add an entry such as `BASH_ENV=$(command)`. The agent and the GitHub step runner both use this
+ * check.
  */
 import { stringsInJson } from "./json.ts";
 import { wordTerminator } from "./word-terminator.ts";
@@ -33,8 +34,8 @@ export const singleLineEntries = (lines: readonly string[]): EntryLines[] =>
   lines.flatMap((line, index) => (line.trim() === "" ? [] : [{ first: index, last: index }]));
 
 /**
- * Returns the index of the first line in which a value begins that continues into another entry. A script that appends a value as a
- * list of entries has asked for them, so a value that itself begins an entry does not count.
+ * Returns the index of the first line in which a value begins that continues into another entry. A script that appends
+ * a value as a list of entries has asked for them, so a value that itself begins an entry does not count.
  */
 export function findInjection(
   fileLines: readonly string[],

@@ -8,8 +8,8 @@ const written = Array.from({ length: 0x100 }, (_, byte) =>
 );
 
 /**
- * Whether none of four bytes is a control character, quote or backslash. Uses `hasless` and `haszero` from Sean Anderson's Bit
- * Twiddling Hacks.
+ * Whether none of four bytes is a control character, quote or backslash. Uses `hasless` and `haszero` from Sean
+ * Anderson's Bit Twiddling Hacks.
  */
 function isPlain(word: number): boolean {
   const quotes = word ^ 0x22222222;

@@ -21,8 +21,8 @@ export class JsonLimitError extends Error {
 }
 
 /**
- * Returns a deep copy with the semantics of a JSON round trip. Members that are undefined or functions are dropped, `toJSON` is
- * honored, and NaN and infinities become null.
+ * Returns a deep copy with the semantics of a JSON round trip. Members that are undefined or functions are dropped,
+ * `toJSON` is honored, and NaN and infinities become null.
  *
  * @param budget is charged with roughly the length of the JSON text.
  * @throws JsonLimitError if a budget is given, and it is exhausted or the nesting exceeds 512.
@@ -98,8 +98,8 @@ export function mergePatch(target: unknown, patch: unknown): unknown {
 }
 
 /**
- * Returns the smallest merge patch that turns `from` into `to`, or undefined if they are equal. Arrays are replaced whole. A
- * merge patch cannot express nulls inside `to`, so they become removals.
+ * Returns the smallest merge patch that turns `from` into `to`, or undefined if they are equal. Arrays are replaced
+ * whole. A merge patch cannot express nulls inside `to`, so they become removals.
  */
 export function diffMergePatch(from: unknown, to: unknown): Json | undefined {
   if (!isObject(from) || !isObject(to)) return jsonEqual(from, to) ? undefined : (copyJson(to ?? null) as Json);

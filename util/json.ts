@@ -34,7 +34,9 @@ export function jsonEqual(a: unknown, b: unknown): boolean {
   );
 }
 
-/** Deeper values could overflow the stack in recursive walks, including `JSON.stringify`. Real manifests stay below 100. */
+/**
+ * Deeper values could overflow the stack in recursive walks, including `JSON.stringify`. Real manifests stay below 100.
+ */
 export const maxJsonDepth = 512;
 
 export class JsonDepthError extends SyntaxError {
@@ -51,7 +53,9 @@ export function parseJson(text: string): unknown {
   return JSON.parse(text);
 }
 
-/** Describes an error of {@link parseJson} as the rest of a sentence. It never quotes the input, which may be secret. */
+/**
+ * Describes an error of {@link parseJson} as the rest of a sentence. It never quotes the input, which may be secret.
+ */
 export const jsonProblem = (error: unknown): string =>
   error instanceof JsonDepthError ? `is nested more than ${maxJsonDepth} levels deep` : "is not JSON";
 
@@ -93,7 +97,10 @@ export function withoutUndefined<T extends object>(members: T): { [K in keyof T]
   };
 }
 
-/** Returns the strings and keys in a JSON document, without building the document. Text that does not begin like JSON has none. */
+/**
+ * Returns the strings and keys in a JSON document, without building the document. Text that does not begin like JSON
+ * has none.
+ */
 export function stringsInJson(text: string): string[] {
   if (!/^\s*["[{]/.test(text)) return [];
   // The closing quote is optional, so that an unterminated string is scanned only once.

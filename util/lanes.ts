@@ -1,14 +1,17 @@
 /** Determines how independent effects run concurrently. */
 export interface Lanes<Effect> {
-  /** Returns an effect's lane. Effects in a lane run in order, and a failed effect blocks only the later effects in its lane. */
+  /**
+   * Returns an effect's lane. Effects in a lane run in order, and a failed effect blocks only the later effects in its
+   * lane.
+   */
   laneOf(effect: Effect): string;
   /** The maximum number of concurrent lanes. */
   readonly limit: number;
 }
 
 /**
- * Runs all effects, in order within each lane, with at most `limit` lanes at a time. Lanes start in the order in which they
- * first appear, and a failed lane does not block the others.
+ * Runs all effects, in order within each lane, with at most `limit` lanes at a time. Lanes start in the order in which
+ * they first appear, and a failed lane does not block the others.
  *
  * @param run may throw to end its lane, for example when its signal is aborted
  * @throws the first error, after all lanes have finished; an AggregateError if lanes failed in different ways

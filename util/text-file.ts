@@ -1,6 +1,9 @@
 import { tryOrUndefined } from "./fallback.ts";
 
-/** Byte order marks, which identify a file's encoding. PowerShell writes UTF-16 with a mark, and YAML requires support for it. */
+/**
+ * Byte order marks, which identify a file's encoding. PowerShell writes UTF-16 with a mark, and YAML requires support
+ * for it.
+ */
 const marks: readonly (readonly [encoding: string, bytes: readonly number[]])[] = [
   // This mark starts like the UTF-16 mark, and no decoder supports the encoding.
   ["utf-32le", [0xff, 0xfe, 0, 0]],

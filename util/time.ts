@@ -1,8 +1,9 @@
 const form = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/;
 
 /**
- * Formats milliseconds since the epoch as RFC 3339 in UTC, with microseconds. A double holds current times to a quarter of a
- * microsecond, so the fraction is rounded. Truncating it would lose a microsecond on each round trip through {@link parseTime}.
+ * Formats milliseconds since the epoch as RFC 3339 in UTC, with microseconds. A double holds current times to a quarter
+ * of a microsecond, so the fraction is rounded. Truncating it would lose a microsecond on each round trip through
+ * {@link parseTime}.
  */
 export function timestamp(epochMs: number): string {
   const wholeMs = Math.floor(epochMs);
@@ -11,8 +12,8 @@ export function timestamp(epochMs: number): string {
 }
 
 /**
- * Parses an RFC 3339 time into milliseconds since the epoch, with microseconds as a fraction. Returns `undefined` for a missing
- * or invalid time. The API server rejects invalid times in `date-time` fields.
+ * Parses an RFC 3339 time into milliseconds since the epoch, with microseconds as a fraction. Returns `undefined` for a
+ * missing or invalid time. The API server rejects invalid times in `date-time` fields.
  */
 export function parseTime(text: string | undefined): number | undefined {
   const match = text === undefined ? null : form.exec(text);

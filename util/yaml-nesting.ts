@@ -1,8 +1,8 @@
 import { type CST, Parser } from "yaml";
 
 /**
- * The maximum nesting depth of lists and maps. It matches the JSON limit of the local cluster's API server. Real manifests stay
- * below 100.
+ * The maximum nesting depth of lists and maps. It matches the JSON limit of the local cluster's API server. Real
+ * manifests stay below 100.
  */
 const maxNesting = 512;
 

@@ -68,7 +68,8 @@ export class MalformedReviewError extends Error {
 /**
  * Parses a request body.
  *
- * @throws MalformedReviewError if it is malformed, or is an update without the old object, which immutability checks need
+ * @throws MalformedReviewError if it is malformed, or is an update without the old object, which immutability checks
+ * need
  */
 export function readReview(body: string): ParsedReview {
   const request = requestIn(body);

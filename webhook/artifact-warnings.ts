@@ -4,8 +4,8 @@ import { isFromJob } from "#workflows/references.ts";
 import type { Lookups } from "./lookups.ts";
 
 /**
- * Returns a warning for each Runtime that has no artifact store although its jobs use artifacts. It is not an error, because the
- * jobs may be skipped. A Runtime that an expression selects is not known yet.
+ * Returns a warning for each Runtime that has no artifact store although its jobs use artifacts. It is not an error,
+ * because the jobs may be skipped. A Runtime that an expression selects is not known yet.
  */
 export async function artifactWarnings(
   plan: WorkflowPlan,

@@ -6,7 +6,10 @@ import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { runtimeErrors } from "./run-runtime.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
-/** The controller creates the chunks, so a new Batch is reviewed as if its author created the Runs. Its program is immutable. */
+/**
+ * The controller creates the chunks, so a new Batch is reviewed as if its author created the Runs. Its program is
+ * immutable.
+ */
 export const checkBatch: Check<Batch> = async (request, { lookups }) => {
   const [permission, errors] = await Promise.all([
     checkCreatePermission("a Batch", "runs", request, lookups),

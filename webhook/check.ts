@@ -63,7 +63,8 @@ export async function checkCreatePermission(
 /**
  * Requires permission to create WorkflowRuns if the request would change the code that a run executes.
  *
- * @param findSubject returns what needs the permission, if anything. It is called only for users who may lack the permission.
+ * @param findSubject returns what needs the permission, if anything. It is called only for users who may lack the
+ * permission.
  */
 export async function checkRunPermissionIf(
   request: Review,

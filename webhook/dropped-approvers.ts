@@ -8,7 +8,10 @@ import { membersOf } from "#workflows/written-values.ts";
 
 const { lastApplied } = annotations;
 
-/** `kubectl apply` removes empty keys before it sends an object. Only its annotation shows that a gate was meant to have approvers. */
+/**
+ * `kubectl apply` removes empty keys before it sends an object. Only its annotation shows that a gate was meant to have
+ * approvers.
+ */
 export function droppedApproverErrors(object: KubeObject, oldObject?: KubeObject): FieldError[] {
   const manifest = object.metadata.annotations?.[lastApplied];
   if (!manifest?.includes('"approvers"') || manifest === oldObject?.metadata.annotations?.[lastApplied]) return [];

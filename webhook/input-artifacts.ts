@@ -6,8 +6,8 @@ import { type Check, checkCreatePermission } from "./check.ts";
 import { admitted } from "./verdict.ts";
 
 /**
- * The controller copies an artifact input into the Runs of steps, and a reference can point to anything that the namespace has
- * stored. Therefore, only a user who could create such a Run directly may supply one.
+ * The controller copies an artifact input into the Runs of steps, and a reference can point to anything that the
+ * namespace has stored. Therefore, only a user who could create such a Run directly may supply one.
  */
 const checkReferences =
   <T extends WorkflowRun | WorkflowAction>(

@@ -4,8 +4,8 @@ const bracket = "[".charCodeAt(0);
 const brace = "{".charCodeAt(0);
 
 /**
- * Reports whether a JSON string has more than `limit` values, without parsing it. `{}` takes two bytes to send, but thirty times
- * as much in memory.
+ * Reports whether a JSON string has more than `limit` values, without parsing it. `{}` takes two bytes to send, but
+ * thirty times as much in memory.
  */
 export function hasMoreValues(json: string, limit: number): boolean {
   let values = 0;

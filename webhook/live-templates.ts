@@ -7,7 +7,10 @@ import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
 import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import type { Lookups } from "./lookups.ts";
 
-/** Compiles a workflow with the current versions of the Actions and Workflows that it uses. A missing template is an error. */
+/**
+ * Compiles a workflow with the current versions of the Actions and Workflows that it uses. A missing template is an
+ * error.
+ */
 export async function compileLive(
   spec: WorkflowSpec,
   namespace: string,

@@ -57,8 +57,8 @@ export interface Lookups {
   /** Returns a WorkflowRun's frozen templates, or any other object with that name. */
   snapshot(namespace: string, name: string): Promise<ControllerRevision | undefined>;
   /**
-   * Reads from the API server's cache instead of its storage. The result may be slightly stale, so a missing object may just not
-   * be cached yet. Results are reused briefly.
+   * Reads from the API server's cache instead of its storage. The result may be slightly stale, so a missing object may
+   * just not be cached yet. Results are reused briefly.
    */
   recentWorkspace(namespace: string, name: string): Promise<PersistentWorkspace | undefined>;
   /** Like `recentWorkspace`, but omits the spec and status, which may be large. */
@@ -82,7 +82,9 @@ export const lookupTimeoutMs = 1500;
 /** Requests only an object's metadata (meta.k8s.io/v1). */
 const metadataOnly = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1";
 
-/** The resource version that an API server serves from its cache. See the semantics of `get` in Kubernetes API concepts. */
+/**
+ * The resource version that an API server serves from its cache. See the semantics of `get` in Kubernetes API concepts.
+ */
 const fromWatchCache = { resourceVersion: "0" };
 
 /** The steps that start within this time share one read of their WorkflowRun, and one read of their workspace. */

@@ -12,8 +12,8 @@ import { addReviewRoutes } from "./routes.ts";
 const maxBodyBytes = 8 * 1024 * 1024;
 
 /**
- * A parsed body takes up to 20 times its size, so this budget stays below the chart's memory limit. It fits two of the largest
- * requests, or thousands of typical ones.
+ * A parsed body takes up to 20 times its size, so this budget stays below the chart's memory limit. It fits two of the
+ * largest requests, or thousands of typical ones.
  */
 const bodyBudgetBytes = 16 * 1024 * 1024;
 
@@ -21,8 +21,8 @@ const bodyBudgetBytes = 16 * 1024 * 1024;
 const connections = 1200;
 
 /**
- * An API server keeps using its open connections after the Pod has left the Service. It does not retry a review whose connection
- * closes, and rejects the user's request instead.
+ * An API server keeps using its open connections after the Pod has left the Service. It does not retry a review whose
+ * connection closes, and rejects the user's request instead.
  */
 const retireMs = 5000;
 

@@ -9,8 +9,8 @@ import { type Mutation, recordSubmitter } from "./submitter.ts";
 type MutatingHandler = (request: ReviewRequest) => HttpResponse;
 
 /**
- * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so that
- * creating a Run needs only one call.
+ * Returns the handlers of the mutating webhooks, which never reject an object. `/trim` also records the submitter, so
+ * that creating a Run needs only one call.
  *
  * @param controller the user name of the controller
  */
@@ -53,9 +53,9 @@ function handlerOf(mutate: (review: Review) => Mutation): MutatingHandler {
 }
 
 /**
- * Removes `metadata.managedFields` from new Runs, WorkflowRuns and workspaces. An API server does not track fields for an object
- * without managedFields until it is applied (SkipNonAppliedManager in k8s.io/apimachinery). They are about half of such an object,
- * and at least a quarter of the cost of its status writes.
+ * Removes `metadata.managedFields` from new Runs, WorkflowRuns and workspaces. An API server does not track fields for
+ * an object without managedFields until it is applied (SkipNonAppliedManager in k8s.io/apimachinery). They are about
+ * half of such an object, and at least a quarter of the cost of its status writes.
  */
 function trimManagedFields(review: Review): readonly object[] {
   return isUnapplied(review) ? [{ op: "remove", path: "/metadata/managedFields" }] : [];

@@ -11,8 +11,8 @@ export function controllingWorkflowRun({ metadata }: KubeObject): OwnerReference
 }
 
 /**
- * Returns what is missing to prove that a Run and a workspace belong to the same job of one WorkflowRun, or undefined if the
- * proof is complete.
+ * Returns what is missing to prove that a Run and a workspace belong to the same job of one WorkflowRun, or undefined
+ * if the proof is complete.
  *
  * - W1: The Run's controller is a WorkflowRun.
  * - W2: The workspace's controller is a WorkflowRun.

@@ -1,6 +1,6 @@
 /**
- * Records who created a WorkflowAction. This webhook is skipped while it is unavailable, so that a Stop still works. The chart's
- * requester policy rejects forged values, and the CRD rejects changes.
+ * Records who created a WorkflowAction. This webhook is skipped while it is unavailable, so that a Stop still works.
+ * The chart's requester policy rejects forged values, and the CRD rejects changes.
  */
 
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";

@@ -4,7 +4,10 @@ import { checkRunPermissionIf, type Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** Writing an Action or Workflow that a schedule or a webhook uses runs code, so it needs the same permission as that trigger. */
+/**
+ * Writing an Action or Workflow that a schedule or a webhook uses runs code, so it needs the same permission as that
+ * trigger.
+ */
 export function checkScheduledUse(request: Review, lookups: Lookups): Promise<Verdict> {
   return checkRunPermissionIf(request, lookups, async () => {
     const caller = await triggeredCaller(request, lookups);

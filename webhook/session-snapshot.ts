@@ -6,8 +6,8 @@ import type { Check } from "./check.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 
 /**
- * Decides whether a new session may start from its snapshot. The session reveals the files, so its creator must be allowed to get
- * the snapshot. Only admission knows the requester, so agents trust this decision.
+ * Decides whether a new session may start from its snapshot. The session reveals the files, so its creator must be
+ * allowed to get the snapshot. Only admission knows the requester, so agents trust this decision.
  */
 export const checkSnapshot: Check<Run> = async ({ object: { spec }, namespace, requester }, { lookups }) => {
   const name = spec.mode?.session?.snapshot;

@@ -1,4 +1,7 @@
-/** Validates `spec.github.workflows`. The CRD has no schema for the specs, because that would slow down every status write. */
+/**
+ * Validates `spec.github.workflows`. The CRD has no schema for the specs, because that would slow down every status
+ * write.
+ */
 
 import { Ajv, type ValidateFunction } from "ajv";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";

@@ -1,6 +1,6 @@
 /**
- * Validates the definitions in `spec.trial` like stored Workflows and Actions. The CRD has no schema for them, because that
- * would slow down every status write.
+ * Validates the definitions in `spec.trial` like stored Workflows and Actions. The CRD has no schema for them, because
+ * that would slow down every status write.
  */
 import { Ajv, type ErrorObject } from "ajv";
 import { kinds } from "#api/crd/kinds.ts";

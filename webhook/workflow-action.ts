@@ -16,8 +16,9 @@ import { controllingWorkflowRun } from "./ownership.ts";
 import { admitted, verdictOf } from "./verdict.ts";
 
 /**
- * Validates the inputs of a Retry against the WorkflowRun's frozen Workflow, if it is available, and checks the permission to
- * change code or switch off a gate. The controller checks everything else about the target when it applies the action.
+ * Validates the inputs of a Retry against the WorkflowRun's frozen Workflow, if it is available, and checks the
+ * permission to change code or switch off a gate. The controller checks everything else about the target when it
+ * applies the action.
  */
 export const checkWorkflowAction: Check<WorkflowAction> = async (request, { lookups }) => {
   // A Skip bypasses a job, and its outputs can select code.

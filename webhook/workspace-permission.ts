@@ -22,21 +22,22 @@ export const checkWorkspace: Check<Run> = async ({ object: run, namespace, reque
   run.spec.workspace === undefined ? admitted : authorizeUse({ namespace, run, requester }, lookups, controller);
 
 /**
- * Decides whether a new Run may use its workspace. Only admission knows the requester, so the scheduler and agents trust this
- * decision.
+ * Decides whether a new Run may use its workspace. Only admission knows the requester, so the scheduler and agents
+ * trust this decision.
  *
  * - P1: The request has no user -> undecided
  * - P2: The workspace does not exist -> invalid
  * - P3: The workspace belongs to another Runtime -> invalid
- * - P4: The controller, with a Run and workspace of one live job -> admitted without a review, from the API server's cache
+ * - P4: The controller, with a Run and workspace of one live job -> admitted without a review, from the API server's
+ *   cache
  * - P5: The controller, in any other case -> forbidden without a review, after checking the stored objects
  * - P6: Any other user with the `use` permission -> admitted
  * - P7: Any other user -> forbidden
  * - P8: No response, or an unreadable response -> undecided
  *
- * The workspace's phase does not affect permission. A Run in a Pending, Lost or Released workspace is admitted and waits. Later
- * changes to labels and owner references do not matter either, because they are checked only here and spec.workspace is
- * immutable.
+ * The workspace's phase does not affect permission. A Run in a Pending, Lost or Released workspace is admitted and
+ * waits. Later changes to labels and owner references do not matter either, because they are checked only here and
+ * spec.workspace is immutable.
  *
  * @param controller the controller's user name, which is the only identity that P4 and P5 apply to
  */
@@ -68,10 +69,10 @@ async function decide(
 }
 
 /**
- * Decides a request from the controller, which creates most Runs, each right after its job's workspace. The API server's cache
- * usually has both objects, is twice as fast as its storage, and is no staler than the roles that it uses for other users'
- * reviews. A Run of a just-deleted WorkflowRun is deleted with it. The cache can only admit a request. Any mismatch is rechecked
- * against storage.
+ * Decides a request from the controller, which creates most Runs, each right after its job's workspace. The API
+ * server's cache usually has both objects, is twice as fast as its storage, and is no staler than the roles that it
+ * uses for other users' reviews. A Run of a just-deleted WorkflowRun is deleted with it. The cache can only admit a
+ * request. Any mismatch is rechecked against storage.
  */
 async function authorizeController(
   use: WorkspaceUse & { readonly requester: Requester },

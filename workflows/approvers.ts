@@ -37,7 +37,8 @@ export function approverErrors(approvers: Approvers, path: string): FieldError[]
 }
 
 /**
- * Returns the users who submitted a run, changed its inputs or supplied outputs, or undefined if one of them is unknown.
+ * Returns the users who submitted a run, changed its inputs or supplied outputs, or undefined if one of them is
+ * unknown.
  *
  * @param root the top-level run, which receives every Retry
  */

@@ -31,8 +31,8 @@ const failure = (reason: ArtifactFailure["reason"], message: string): ArtifactFa
 });
 
 /**
- * Resolves all artifacts that a job's steps download, before its first Run. The producers have finished, so a missing artifact
- * fails the job immediately, with a message that lists the available artifacts.
+ * Resolves all artifacts that a job's steps download, before its first Run. The producers have finished, so a missing
+ * artifact fails the job immediately, with a message that lists the available artifacts.
  *
  * @param jobs `status.jobs` of the WorkflowRun
  * @param values the `needs`, `inputs`, `run` and `matrix` contexts, for names with expressions
@@ -54,8 +54,8 @@ export function resolveArtifacts(job: JobPlan, jobs: Jobs, values: ContextValues
 }
 
 /**
- * Selects from what a job's successful steps have stored, however the job ended, such as the state that a cleanup job needs. A
- * named artifact must exist, and a pattern may match nothing.
+ * Selects from what a job's successful steps have stored, however the job ended, such as the state that a cleanup job
+ * needs. A named artifact must exist, and a pattern may match nothing.
  *
  * @param undoes the jobs whose work the downloading job reverses
  */

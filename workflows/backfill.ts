@@ -15,7 +15,10 @@ const day = 86_400_000;
 /** A backfill starts no run this close to a scheduled time, because the controller might not see that run in time. */
 const scheduleMarginMs = 10_000;
 
-/** Yields the past times from `from` to `to`, inclusive. Each bound is an RFC 3339 time, or a date in the entry's time zone. */
+/**
+ * Yields the past times from `from` to `to`, inclusive. Each bound is an RFC 3339 time, or a date in the entry's time
+ * zone.
+ */
 export function* timesBetween(
   schedule: Schedule,
   from: string,
@@ -100,7 +103,8 @@ const isSameWork = (run: New<WorkflowRun>, other: WorkflowRun): boolean =>
   jsonEqual(run.spec.inputs ?? {}, other.spec.inputs ?? {});
 
 /**
- * Returns the failed runs for which a later run does the same work. A Retry of such a run could overwrite the later run's results.
+ * Returns the failed runs for which a later run does the same work. A Retry of such a run could overwrite the later
+ * run's results.
  *
  * @param runs the Workflow's top-level runs in the cluster, followed by its runs in the archive
  */
@@ -124,8 +128,8 @@ function supersedes(other: WorkflowRun, run: WorkflowRun): boolean {
 const creationOf = ({ metadata }: WorkflowRun): number => parseTime(metadata.creationTimestamp) ?? 0;
 
 /**
- * Concurrent backfills choose the same name, so they share the run. The run lacks the labels of a scheduled run, so `Replace`
- * and the entry's history limits ignore it.
+ * Concurrent backfills choose the same name, so they share the run. The run lacks the labels of a scheduled run, so
+ * `Replace` and the entry's history limits ignore it.
  */
 function backfillRun(entry: Entry, time: number, usedNames: ReadonlySet<string>): New<WorkflowRun> {
   const { name: workflow, namespace = "" } = entry.workflow.metadata;

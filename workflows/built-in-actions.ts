@@ -1,10 +1,16 @@
-/** The names and inputs of the built-in actions. This module is pure, so that lint, the controller and the runner can share it. */
+/**
+ * The names and inputs of the built-in actions. This module is pure, so that lint, the controller and the runner can
+ * share it.
+ */
 import type { Scalar } from "./runner-protocol.ts";
 
 interface Entry {
   /** The inputs that the action implements, separated by spaces. */
   readonly inputs: string;
-  /** Inputs that only control how GitHub's version transfers data or reports progress. They cannot change a job's result. */
+  /**
+   * Inputs that only control how GitHub's version transfers data or reports progress. They cannot change a job's
+   * result.
+   */
   readonly irrelevant?: string;
   /** Unsupported inputs, each with the value that asks for what the action does anyway. */
   readonly only?: Readonly<Record<string, string>>;

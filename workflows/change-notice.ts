@@ -1,4 +1,7 @@
-/** The notice that a Retry or a Skip does not use changed definitions. The controller writes it, and krt repeats it after a failure. */
+/**
+ * The notice that a Retry or a Skip does not use changed definitions. The controller writes it, and krt repeats it
+ * after a failure.
+ */
 import { listOf } from "./field-error.ts";
 
 /** Adds the notice to the description of a Retry or a Skip. */

@@ -7,9 +7,9 @@ import { truthWords } from "./yaml-words.ts";
 const advice = "This applies to kubectl and GitOps tools. krt keeps what you typed.";
 
 /**
- * Returns warnings for values that kubectl may have changed before sending a workflow. YAML 1.1 turns `1.10` into `1.1`, rounds
- * long numbers, and renames the job `y` to "true". Some changes are undetectable, such as `NO` becoming `false` and `0123`
- * becoming `83`.
+ * Returns warnings for values that kubectl may have changed before sending a workflow. YAML 1.1 turns `1.10` into
+ * `1.1`, rounds long numbers, and renames the job `y` to "true". Some changes are undetectable, such as `NO` becoming
+ * `false` and `0123` becoming `83`.
  *
  * @param spec the spec of a Workflow, WorkflowRun or Action
  */

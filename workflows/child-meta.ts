@@ -50,8 +50,8 @@ export function childMeta(name: string, component: string, child: Ownership): Ne
 }
 
 /**
- * Returns the annotations that charge a child to the share of the user who created the WorkflowRun. All Runs of a WorkflowRun
- * form one group, including the Runs of the Workflows that it calls.
+ * Returns the annotations that charge a child to the share of the user who created the WorkflowRun. All Runs of a
+ * WorkflowRun form one group, including the Runs of the Workflows that it calls.
  */
 export function shareAnnotations({ metadata }: WorkflowRun): Record<string, string> {
   const submitter = metadata.annotations?.[annotations.submitter];
@@ -62,8 +62,8 @@ export function shareAnnotations({ metadata }: WorkflowRun): Record<string, stri
 }
 
 /**
- * Reports whether an object with a child's name is controlled by this WorkflowRun. Any other object is a name collision and is
- * never adopted.
+ * Reports whether an object with a child's name is controlled by this WorkflowRun. Any other object is a name collision
+ * and is never adopted.
  */
 export function isChildOf(object: { readonly metadata: NewMeta }, owner: WorkflowRun): boolean {
   const controller = object.metadata.ownerReferences?.find((reference) => reference.controller === true);

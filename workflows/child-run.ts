@@ -61,9 +61,9 @@ export type ChildRunResult =
   | { readonly ok: false; readonly reason: "RuntimeNotFound" | CannotStartReason; readonly message: string };
 
 /**
- * Builds the child Run for one attempt of a step. It has a controller owner and no TTL, so the Run and its artifacts live as
- * long as the WorkflowRun. The script receives expression values as environment variables. A step with `retry` is a single Run
- * with several attempts, which are recorded in its status and keep the job's files.
+ * Builds the child Run for one attempt of a step. It has a controller owner and no TTL, so the Run and its artifacts
+ * live as long as the WorkflowRun. The script receives expression values as environment variables. A step with `retry`
+ * is a single Run with several attempts, which are recorded in its status and keep the job's files.
  */
 export function childRun(input: ChildRunInput): ChildRunResult {
   const { runtime, step, values, env } = input;

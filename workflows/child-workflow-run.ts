@@ -24,7 +24,8 @@ export interface ChildWorkflowRunInput {
 }
 
 /**
- * Builds the WorkflowRun for a job that uses a Workflow. Its template comes from its owner's snapshot, and it ends with its job.
+ * Builds the WorkflowRun for a job that uses a Workflow. Its template comes from its owner's snapshot, and it ends with
+ * its job.
  */
 export function childWorkflowRun(input: ChildWorkflowRunInput): New<WorkflowRun> {
   const { owner, job, jobAttempt, workflow, inputs, caller } = input;

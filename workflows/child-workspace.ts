@@ -24,9 +24,9 @@ export interface ChildWorkspaceInput {
 }
 
 /**
- * Builds the workspace that the steps of one job attempt share. It already has the cleanup finalizer that binding requires,
- * which saves one write per job. The controller sets a TTL only when the attempt ends, so that a gate, a suspension or a long
- * queue never loses files.
+ * Builds the workspace that the steps of one job attempt share. It already has the cleanup finalizer that binding
+ * requires, which saves one write per job. The controller sets a TTL only when the attempt ends, so that a gate, a
+ * suspension or a long queue never loses files.
  */
 export function childWorkspace(input: ChildWorkspaceInput): New<PersistentWorkspace> {
   const { owner, job, jobAttempt, pod, archive } = input;

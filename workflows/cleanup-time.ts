@@ -1,4 +1,7 @@
-/** Adds up the timeouts that extend the five minutes for cleanup. All results are in milliseconds, and 0 without timeouts. */
+/**
+ * Adds up the timeouts that extend the five minutes for cleanup. All results are in milliseconds, and 0 without
+ * timeouts.
+ */
 import { backoffAfter } from "#api/runs/spec.ts";
 import { parseDuration } from "#util/duration.ts";
 import { callOf, type JobPlan, type RetryPlan, type StepPlan, stepsOf, type WorkflowPlan } from "./plan.ts";

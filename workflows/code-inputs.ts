@@ -1,6 +1,6 @@
 /**
- * Finds the inputs that select the code that a run fetches, or the scope of its caches. The search reads the expressions as text,
- * so it works for every syntax. If the source of a value is unclear, every input counts.
+ * Finds the inputs that select the code that a run fetches, or the scope of its caches. The search reads the
+ * expressions as text, so it works for every syntax. If the source of a value is unclear, every input counts.
  */
 import { isObject } from "#util/json.ts";
 import { inputsReadBy, type Node, objectsIn, valuesOf, wildcard } from "./input-flow.ts";

@@ -47,8 +47,9 @@ export const maxJobs = boundOf(WorkflowSpec.properties.jobs);
 type Spec = WorkflowSpec;
 
 /**
- * Compiles a workflow with everything that it uses, including the graph, ids, artifacts, inputs and expressions. Reports all
- * errors that it finds. Fields that are not implemented yet are checked separately, by `unsupported` in api/.
+ * Compiles a workflow with everything that it uses, including the graph, ids, artifacts, inputs and expressions.
+ * Reports all errors that it finds. Fields that are not implemented yet are checked separately, by `unsupported` in
+ * api/.
  */
 export function compileWorkflow(spec: Spec, compileOptions: CompileOptions = { path: "spec" }): Compiled<WorkflowPlan> {
   return finish(compilingWorkflow(spec, compileOptions));

@@ -6,8 +6,9 @@ import type { ContextValues } from "./expressions/evaluate.ts";
 const entryStart = /^(?:[^\s=<]+(?:=|<<)|\/)/m;
 
 /**
- * The agent lets a script append a whole variable as a list of entries. In a variable such as `TITLE=${{ inputs.title }}`, the title
- * must still not add an entry. This function returns such parts as additional variables, because the agent checks every variable.
+ * The agent lets a script append a whole variable as a list of entries. In a variable such as
+ * `TITLE=${{ inputs.title }}`, the title must still not add an entry. This function returns such parts as additional
+ * variables, because the agent checks every variable.
  */
 export function embeddedValues(variables: readonly EnvVar[], scopes: () => readonly ContextValues[]): EnvVar[] {
   const passed = variables.flatMap(({ value }) => value ?? []);

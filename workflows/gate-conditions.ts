@@ -1,7 +1,7 @@
 /**
- * Finds work that runs although the gate before it was rejected. A rejected gate is a failure, so it satisfies `if: failure()`.
- * Only gates with such a condition are checked, because the same condition after an ordinary gate is usually cleanup.
- * Also warns about work that runs if a Stop or a replacement comes before the answer.
+ * Finds work that runs although the gate before it was rejected. A rejected gate is a failure, so it satisfies
+ * `if: failure()`. Only gates with such a condition are checked, because the same condition after an ordinary gate is
+ * usually cleanup. Also warns about work that runs if a Stop or a replacement comes before the answer.
  */
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { invalid } from "#api/validation/rule.ts";
@@ -15,7 +15,10 @@ type Work = PlainJob | PlainStep;
 
 const maxWarnings = 10;
 
-/** Reads the conditions as text, because a Workflow cannot be compiled until the Actions and Workflows that it uses exist. */
+/**
+ * Reads the conditions as text, because a Workflow cannot be compiled until the Actions and Workflows that it uses
+ * exist.
+ */
 export function gateConditionWarnings(written: WorkflowSpec["jobs"] = {}): FieldError[] {
   if (!Object.values(written).some(({ steps }) => steps?.some(({ suspend }) => suspend))) return [];
   const jobs = plainJobs({ jobs: written });

@@ -6,8 +6,8 @@ export type GateOutputs =
   | { readonly ok: false; readonly message: string; readonly causes: Cause[] };
 
 /**
- * Returns the outputs of a resumed gate, using defaults for values that were not supplied. Fails if a value is missing or
- * unexpected.
+ * Returns the outputs of a resumed gate, using defaults for values that were not supplied. Fails if a value is missing
+ * or unexpected.
  *
  * @param gate the gate's name, for messages
  */

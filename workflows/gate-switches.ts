@@ -1,6 +1,6 @@
 /**
- * Finds out whether a Retry could switch off a gate with approvers. A *switch* is a value that decides whether the gate asks, or
- * whether later work runs without its approval.
+ * Finds out whether a Retry could switch off a gate with approvers. A *switch* is a value that decides whether the gate
+ * asks, or whether later work runs without its approval.
  */
 
 import type { Expr } from "@actions/expressions";
@@ -26,7 +26,10 @@ import { gatesPassedByStop, hasStatusFunction, isTooLargeToCheck } from "./stopp
 export interface GateSwitches {
   /** Whether an input reaches a switch. Any input can reach the outputs of a step or a job. */
   usesInput(name: string): boolean;
-  /** Whether a switch can depend on the attempt number, on a Stop or a replacement, or on the answer to a gate that anyone may open. */
+  /**
+   * Whether a switch can depend on the attempt number, on a Stop or a replacement, or on the answer to a gate that
+   * anyone may open.
+   */
   readonly canChangeWithoutInputs: boolean;
 }
 
@@ -117,7 +120,9 @@ function switchesInJob(job: JobSpec, called: GateSwitches | undefined): string[]
   ];
 }
 
-/** Some later jobs can run although a gate has not opened. The condition of an earlier job can then skip the gate alone. */
+/**
+ * Some later jobs can run although a gate has not opened. The condition of an earlier job can then skip the gate alone.
+ */
 function switchesAround(gated: ReadonlySet<string>, spec: WorkflowSpec, isCalled: boolean): string[] {
   const { graph } = buildGraph(plainJobs(spec), "");
   const switches: string[] = [];
@@ -146,7 +151,10 @@ function ownCondition(conditional: Conditional): string[] {
   return [...referencesOf(tree), ...(needsFailure ? ["steps"] : [])];
 }
 
-/** Later work usually requires a result in order to respect the gate, or to report a failure. That opens no other way in. */
+/**
+ * Later work usually requires a result in order to respect the gate, or to report a failure. That opens no other way
+ * in.
+ */
 function laterCondition(conditional: Conditional): string[] {
   const tree = parseCondition(conditional.if);
   if (tree === undefined) return referencesOf(tree);

@@ -74,8 +74,8 @@ function checkNeed(
 }
 
 /**
- * Finds cycles, and removes the edge that closes each from `needs`. In a returned cycle, each job needs the next, and the last
- * needs the first.
+ * Finds cycles, and removes the edge that closes each from `needs`. In a returned cycle, each job needs the next, and
+ * the last needs the first.
  */
 function breakCycles(ids: readonly string[], needs: Map<string, string[]>): string[][] {
   const cycles: string[][] = [];

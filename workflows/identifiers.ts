@@ -7,8 +7,8 @@ const form = "Use at most 63 letters, digits, - and _. Start with a letter, and 
 const identifier = new RegExp(identifierPattern);
 
 /**
- * Validates the syntax of job ids or step names, and checks that no two collide in object names and expressions, which ignore
- * case and treat `_` as `-`.
+ * Validates the syntax of job ids or step names, and checks that no two collide in object names and expressions, which
+ * ignore case and treat `_` as `-`.
  *
  * @param what `job` or `step`
  * @param entries each id with the path of its field

@@ -1,4 +1,7 @@
-/** Traces values in a spec back to its inputs, by reading the expressions as text. If a source is unclear, every input counts. */
+/**
+ * Traces values in a spec back to its inputs, by reading the expressions as text. If a source is unclear, every input
+ * counts.
+ */
 import { isObject } from "#util/json.ts";
 import { splitTemplate } from "./expressions/template.ts";
 

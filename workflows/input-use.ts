@@ -17,8 +17,8 @@ import { isFromJob } from "./references.ts";
 import { stepKind } from "./steps/kinds.ts";
 
 /**
- * Reports whether a job uses one of these inputs outside its matrix. Workflow variables count as part of every job with steps.
- * An input that selects the commit counts for every job, so that no result or approval of other code is kept.
+ * Reports whether a job uses one of these inputs outside its matrix. Workflow variables count as part of every job with
+ * steps. An input that selects the commit counts for every job, so that no result or approval of other code is kept.
  */
 export function usesInputs(
   plan: Pick<WorkflowPlan, "env" | "source">,

@@ -53,7 +53,8 @@ const failed = (message: string, path: readonly (string | number)[] = [], advice
 const form = "Use a map of lists, for example {version: [1, 2]}. The exclude and include keys take lists of maps.";
 
 /**
- * Returns all combinations of a matrix's lists, with the first key varying slowest. `exclude` and `include` work as on GitHub.
+ * Returns all combinations of a matrix's lists, with the first key varying slowest. `exclude` and `include` work as on
+ * GitHub.
  *
  * @param matrix any JSON value
  */
@@ -114,8 +115,9 @@ function combinations(lists: readonly (readonly [key: string, values: readonly u
 }
 
 /**
- * Reports whether the row contains all members of the part with equal values. Nested objects may also match partially. Equality
- * is the same as `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are case-insensitive.
+ * Reports whether the row contains all members of the part with equal values. Nested objects may also match partially.
+ * Equality is the same as `==` in expressions, so `18` equals `"18"` and `linux` equals `Linux`. Keys are
+ * case-insensitive.
  */
 function contains(row: unknown, part: unknown): boolean {
   if (isObject(row) && isObject(part)) {
@@ -135,8 +137,8 @@ const keyIn = (map: Values, name: string): string | undefined =>
   Object.hasOwn(map, name) ? name : Object.keys(map).find((key) => same(key, name));
 
 /**
- * Adds each map to every combination whose original values it does not change. A map that fits no combination becomes a new
- * combination. Values that an earlier map added may be overwritten.
+ * Adds each map to every combination whose original values it does not change. A map that fits no combination becomes a
+ * new combination. Values that an earlier map added may be overwritten.
  */
 function included(rows: readonly Values[], include: readonly Values[], axes: Values): Values[] {
   const extended = rows.map((row) => ({ original: row, row }));

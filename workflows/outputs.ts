@@ -36,7 +36,8 @@ export function evaluateOutputs(outputs: ReadonlyMap<string, Template>, values: 
 }
 
 /**
- * Evaluates the declared outputs of an unsuccessful job, Action or Workflow, keeping those that have a value and fit the limits.
+ * Evaluates the declared outputs of an unsuccessful job, Action or Workflow, keeping those that have a value and fit
+ * the limits.
  */
 export function knownOutputs(outputs: ReadonlyMap<string, Template>, values: ContextValues): Record<string, string> {
   const members: [string, string][] = [];

@@ -215,7 +215,9 @@ export interface JobPlan {
   /** Defaults to success(). */
   readonly if?: Condition;
   readonly env: EnvPlan;
-  /** The keys of Secrets that the job reads with `valueFrom`. Every step masks them, because steps share their files. */
+  /**
+   * The keys of Secrets that the job reads with `valueFrom`. Every step masks them, because steps share their files.
+   */
   readonly maskedKeys?: readonly { readonly name: string; readonly key: string }[];
   /** Declared outputs by name. A job that calls a Workflow declares none, and has the Workflow's outputs. */
   readonly outputs: ReadonlyMap<string, Template>;
@@ -321,16 +323,16 @@ export interface CompileOptions {
   /** Path of the spec, which is `spec` in an object. */
   readonly path: string;
   /**
-   * Returns the language of a Runtime's scripts. If it is absent or returns undefined, expression placement is checked only in
-   * scripts with a shell or a `#!` line, and again when the child Run is created.
+   * Returns the language of a Runtime's scripts. If it is absent or returns undefined, expression placement is checked
+   * only in scripts with a shell or a `#!` line, and again when the child Run is created.
    */
   readonly languageOf?: (runtime: string) => Language | undefined;
   /** The available Actions and Workflows. Defaults to none. */
   readonly templates?: Templates;
 }
 
-// Behaviour that every kind of work has is defined in its record, in jobs/ and steps/. These accessors are for callers that need
-// only one kind.
+// Behaviour that every kind of work has is defined in its record, in jobs/ and steps/. These accessors are for callers
+// that need only one kind.
 
 /** Returns the work of a job that has steps. */
 export const chainOf = ({ work }: Pick<JobPlan, "work">): StepsWork | undefined =>

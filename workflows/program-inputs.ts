@@ -10,7 +10,9 @@ const problem = {
   advice: "Write the program's name in the script, or give the input the type choice and list the programs in options.",
 };
 
-/** Warns about `sudo ${{ inputs.tool }}`. It is not an error, because the author may trust everyone who sets the input. */
+/**
+ * Warns about `sudo ${{ inputs.tool }}`. It is not an error, because the author may trust everyone who sets the input.
+ */
 export function programWarnings(
   plan: WorkflowPlan,
   { languageOf: runtime }: Pick<CompileOptions, "languageOf">,

@@ -51,8 +51,9 @@ type ParsedReference = Pick<ArtifactReference, "job" | "perInstance"> & { readon
 const form = /^jobs\.([A-Za-z][A-Za-z0-9_-]{0,62})(\.instances\.\*)?\.artifacts(?:\.(.+))?$/s;
 
 /**
- * Parses `jobs.JOB[.instances.*].artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name, including
- * dots. Without a name, it refers to all of the job's artifacts. Returns `undefined` if the string has another form.
+ * Parses `jobs.JOB[.instances.*].artifacts.NAME`. A job id has no dot, so everything after `.artifacts.` is the name,
+ * including dots. Without a name, it refers to all of the job's artifacts. Returns `undefined` if the string has
+ * another form.
  */
 export function parseArtifactReference(from: string): ParsedReference | undefined {
   const match = form.exec(from);
@@ -149,7 +150,10 @@ export function checkArtifactName(name: string): PathViolation | undefined {
   return { message: `the artifact name "${name}" contains a slash`, advice: "Use a file name without a directory." };
 }
 
-/** Checks that a job may use the artifacts that `from` refers to. An output of the Workflow has no `jobId`, and may use any job. */
+/**
+ * Checks that a job may use the artifacts that `from` refers to. An output of the Workflow has no `jobId`, and may use
+ * any job.
+ */
 function checkSource(
   from: string,
   jobId: string | undefined,
@@ -226,8 +230,8 @@ function checkDeclaredArtifact(
 }
 
 /**
- * Reports whether a name matches a pattern, in which `*` is any string and `?` is one character. The running time is at most the
- * product of their lengths.
+ * Reports whether a name matches a pattern, in which `*` is any string and `?` is one character. The running time is at
+ * most the product of their lengths.
  */
 export function matchesPattern(name: string, pattern: string): boolean {
   const text = [...name];

@@ -7,7 +7,9 @@ import { headValues, memberOf, progressOfNeeds } from "./values.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;
 
-/** Whether the condition that skipped a job is true in the new attempt. Release 0.2.0 also recorded a Stop in this way. */
+/**
+ * Whether the condition that skipped a job is true in the new attempt. Release 0.2.0 also recorded a Stop in this way.
+ */
 export const isNoLongerExcluded = (job: JobPlan, jobs: Jobs, values: RunValues): boolean =>
   memberOf(jobs, job.id)?.reason === "ConditionNotMet" && holds(job, jobs, values);
 
@@ -31,7 +33,10 @@ export function isCleanupJob(job: JobPlan, jobs: Jobs, values: RunValues): boole
   );
 }
 
-/** Whether a job's condition would be true if its dependencies ended in these phases. An undefined phase keeps the last result. */
+/**
+ * Whether a job's condition would be true if its dependencies ended in these phases. An undefined phase keeps the last
+ * result.
+ */
 export function wouldRun(
   job: JobPlan,
   jobs: Jobs,
@@ -47,7 +52,8 @@ export function wouldRun(
 }
 
 /**
- * Whether the failure of a dependency would keep a job from running, but its cancellation might not, as with `!failure()`.
+ * Whether the failure of a dependency would keep a job from running, but its cancellation might not, as with
+ * `!failure()`.
  *
  * @param reopened the jobs that get a new result
  */

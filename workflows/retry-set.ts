@@ -36,7 +36,10 @@ export interface RerunInstance {
   readonly runs: boolean;
 }
 
-/** How a job runs again, either in full or as these matrix instances. Its other previous instances remain only in the history. */
+/**
+ * How a job runs again, either in full or as these matrix instances. Its other previous instances remain only in the
+ * history.
+ */
 export type Rerun = "all" | readonly RerunInstance[];
 
 /** The jobs that run again, by ID and in graph order. */
@@ -49,8 +52,8 @@ type RetrySetResult =
 
 /**
  * Returns the jobs to rerun, by ID and in graph order. These are the jobs that match the selector and did not succeed
- * or never ran, jobs that use a changed input, the gates before those jobs, cleanup jobs, undone jobs, and all jobs that depend on any
- * of them. A matrix instance is identified by its values. If only the matrix of a job uses a changed
+ * or never ran, jobs that use a changed input, the gates before those jobs, cleanup jobs, undone jobs, and all jobs
+ * that depend on any of them. A matrix instance is identified by its values. If only the matrix of a job uses a changed
  * input, the instances that remain in the matrix are kept.
  */
 export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): RetrySetResult {
@@ -75,7 +78,9 @@ export function retrySet(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice): R
   return { ok: true, set: new Map(plan.order.flatMap((id) => entryOf(set, id))) };
 }
 
-/** If the Git source was not fetched, returns the job that fetches it, and the jobs that need its files or its commit. */
+/**
+ * If the Git source was not fetched, returns the job that fetches it, and the jobs that need its files or its commit.
+ */
 function jobsLackingSource(plan: WorkflowPlan, jobs: Jobs, values: RunValues): JobPlan[] {
   if (plan.source?.fetch === undefined) return [];
   // The top-level run can reject the result of a successful fetch.
@@ -105,7 +110,10 @@ function addDependentsAndUndone(plan: WorkflowPlan, jobs: Jobs, values: RunValue
   if (undone.length > 0) addDependentsAndUndone(plan, jobs, values, set);
 }
 
-/** Anyone who may retry a run could otherwise replace a rejection with a Stop, so a gate with approvers always asks again. */
+/**
+ * Anyone who may retry a run could otherwise replace a rejection with a Stop, so a gate with approvers always asks
+ * again.
+ */
 function addStoppedApprovals(plan: WorkflowPlan, jobs: Jobs, choice: RetryChoice, set: Map<string, Rerun>): void {
   const earlier = new Set([...set.keys()].flatMap((id) => plan.jobs.get(id)?.ancestors ?? []));
   const gates = [
@@ -134,7 +142,10 @@ export function bypassedGates({ plan, jobs, values, set, skipped }: UndoContext)
     );
 }
 
-/** Returns the stopped jobs that must run again so that the gates ask. A gate is skipped if one of its dependencies stays stopped. */
+/**
+ * Returns the stopped jobs that must run again so that the gates ask. A gate is skipped if one of its dependencies
+ * stays stopped.
+ */
 export function stoppedWorkOf(
   gates: readonly JobPlan[],
   plan: WorkflowPlan,
@@ -158,7 +169,9 @@ const isUndecided = (status: JobStatus | undefined): boolean => status?.phase ==
 
 const wasStopped = (status: JobStatus | undefined): boolean => isUndecided(status) && hasWorkLeft(status);
 
-/** Returns the jobs whose gates come before a job that the changed inputs affect, directly or through its dependencies. */
+/**
+ * Returns the jobs whose gates come before a job that the changed inputs affect, directly or through its dependencies.
+ */
 export function outdatedApprovals(plan: WorkflowPlan, jobs: Jobs, changed: ReadonlySet<string>): string[] {
   return gatesBefore(plan, jobs, (job) => usesInputs(plan, job, changed) || matrixUsesInputs(job, changed));
 }
@@ -190,8 +203,8 @@ export function instanceKeys(jobs: Jobs, id: string): string[] {
 }
 
 /**
- * Returns how the job runs again, regardless of its needs. Returns undefined if it is kept, or a message if its matrix now has
- * no values.
+ * Returns how the job runs again, regardless of its needs. Returns undefined if it is kept, or a message if its matrix
+ * now has no values.
  */
 function chosenOf(
   plan: WorkflowPlan,

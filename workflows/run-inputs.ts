@@ -20,7 +20,9 @@ export function inputsOfRun(inputs: ReadonlyMap<string, InputPlan>, run: Workflo
   return inputValues(inputs, givenInputs(run), usedBy(run), "spec.inputs");
 }
 
-/** Returns the values that the jobs of a run see, including all defaults. For invalid inputs, returns the given values. */
+/**
+ * Returns the values that the jobs of a run see, including all defaults. For invalid inputs, returns the given values.
+ */
 export function effectiveInputs(workflow: WorkflowSpec, run: WorkflowRun): RawInputs {
   const { inputs } = compileInputs(plainTriggers(workflow).inputs, "spec.inputs");
   const result = inputsOfRun(inputs, run);

@@ -7,7 +7,10 @@ import { type Compiled, callOf, type JobPlan, type MatrixPlan, stepsOf, type Wor
 import { type ArtifactSource, isFromJob, matchesPattern } from "./references.ts";
 import { stepKind } from "./steps/kinds.ts";
 
-/** The maximum number of steps in one WorkflowRun. It allows the largest matrix of the longest job, and other jobs around it. */
+/**
+ * The maximum number of steps in one WorkflowRun. It allows the largest matrix of the longest job, and other jobs
+ * around it.
+ */
 export const maxRunSteps = 40_000;
 
 /** The maximum number of steps that the status lists for a job, including the steps of its Actions. */
@@ -43,8 +46,8 @@ export function downloadLimitError(
 }
 
 /**
- * Reports a run that has too many steps, or a step with too many downloads. A matrix that cannot be evaluated yet counts as one
- * instance.
+ * Reports a run that has too many steps, or a step with too many downloads. A matrix that cannot be evaluated yet
+ * counts as one instance.
  *
  * @param values the contexts that are known so far
  * @param knownSize returns the number of instances of a matrix that has already been decided

@@ -1,4 +1,7 @@
-/** The messages between the controller and the step runner, which executes a built-in action, a service or a GitHub step in the Pod. */
+/**
+ * The messages between the controller and the step runner, which executes a built-in action, a service or a GitHub step
+ * in the Pod.
+ */
 
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject;
 export interface JsonObject {
@@ -40,7 +43,9 @@ export type SecretSource =
       /** The value comes from a ConfigMap, so outputs may contain it. */
       readonly isPublic?: true;
     }
-  /** An entry in the `secrets` of a calling job, with the contexts and secrets of the caller that the entry refers to. */
+  /**
+   * An entry in the `secrets` of a calling job, with the contexts and secrets of the caller that the entry refers to.
+   */
   | { readonly template: string; readonly contexts: JsonObject; readonly secrets: SecretSources };
 
 /** The keys are in upper case. `github.token` is the secret `GITHUB_TOKEN`. */
@@ -51,8 +56,8 @@ export type StepOutcome = "success" | "failure" | "cancelled" | "skipped";
 /** What the runner has to do. `key` is the name of the main step in the job's status, and is unique within the job. */
 export type StepTask =
   /**
-   * Prepares the job's directories and starts its services. This is always the first Run of a job. If `github.sha` is empty, the
-   * outputs `ref` and `commit` report the latest commit of `github.ref`.
+   * Prepares the job's directories and starts its services. This is always the first Run of a job. If `github.sha` is
+   * empty, the outputs `ref` and `commit` report the latest commit of `github.ref`.
    */
   | {
       readonly phase: "setup";
@@ -61,8 +66,8 @@ export type StepTask =
       readonly inPod?: true;
     }
   /**
-   * `main` first runs any `pre` script that has not run yet. `post` runs the post scripts that the main step registered, in
-   * reverse order.
+   * `main` first runs any `pre` script that has not run yet. `post` runs the post scripts that the main step
+   * registered, in reverse order.
    */
   | { readonly phase: "pre" | "main" | "post"; readonly key: string; readonly step: GithubStep }
   /** Runs any post scripts that are still registered, and then evaluates the job's outputs. */
@@ -72,7 +77,10 @@ export type StepTask =
 export interface AvailableArtifact {
   /** The name under which the artifact is stored. */
   readonly name: string;
-  /** Where the agent has put the artifact, relative to the workspace. Not set if the step reached the limit on artifacts. */
+  /**
+   * Where the agent has put the artifact, relative to the workspace. Not set if the step reached the limit on
+   * artifacts.
+   */
   readonly path?: string;
 }
 
@@ -80,9 +88,14 @@ export interface AvailableArtifact {
 export interface StepRequest {
   readonly version: 1;
   readonly task: StepTask;
-  /** The step that was cancelled just before. If it was running a composite action, the action's cleanup steps run before `task`. */
+  /**
+   * The step that was cancelled just before. If it was running a composite action, the action's cleanup steps run
+   * before `task`.
+   */
   readonly interrupted?: { readonly key: string; readonly step: GithubStep };
-  /** The runner adds `env`, `steps`, `runner`, `secrets`, and the members of `github` and `job` that only the Pod knows. */
+  /**
+   * The runner adds `env`, `steps`, `runner`, `secrets`, and the members of `github` and `job` that only the Pod knows.
+   */
   readonly contexts: {
     readonly github: JsonObject;
     readonly inputs: JsonObject;
@@ -92,9 +105,15 @@ export interface StepRequest {
     readonly strategy: JsonObject;
     readonly job?: JsonObject;
   };
-  /** The members of `matrix` and `inputs` whose values are written in a workflow file. All other members come from outside. */
+  /**
+   * The members of `matrix` and `inputs` whose values are written in a workflow file. All other members come from
+   * outside.
+   */
   readonly literal: { readonly matrix: readonly string[]; readonly inputs: readonly string[] };
-  /** The `env` of the workflow, of the job's container and of the job, in that order. Later entries override earlier entries. */
+  /**
+   * The `env` of the workflow, of the job's container and of the job, in that order. Later entries override earlier
+   * entries.
+   */
   readonly env: readonly Mapping[];
   /** The job's defaults, merged over the workflow's defaults. */
   readonly defaults: RunDefaults;
@@ -102,19 +121,29 @@ export interface StepRequest {
   readonly jobStatus: "success" | "failure" | "cancelled";
   /** The results of the earlier steps that have an `id`. The runner keeps their outputs. */
   readonly steps: Readonly<Record<string, { readonly outcome: StepOutcome; readonly conclusion: StepOutcome }>>;
-  /** Only the secrets that the task, `interrupted`, `env` or `defaults` refer to, and the token if an action can read it. */
+  /**
+   * Only the secrets that the task, `interrupted`, `env` or `defaults` refer to, and the token if an action can read
+   * it.
+   */
   readonly secrets: SecretSources;
-  /** The repository and ref of the workflow file, if it is in another repository. `uses: $/path` is relative to them. */
+  /**
+   * The repository and ref of the workflow file, if it is in another repository. `uses: $/path` is relative to them.
+   */
   readonly origin?: { readonly repository: string; readonly ref: string };
   /** The job's `runs-on` labels. */
   readonly labels: readonly string[];
-  /** The step belongs to a kruntimes workflow, in which the other steps are plain scripts that share files through the agent. */
+  /**
+   * The step belongs to a kruntimes workflow, in which the other steps are plain scripts that share files through the
+   * agent.
+   */
   readonly native?: boolean;
   /** Only set for a step that can download artifacts. */
   readonly artifacts?: readonly AvailableArtifact[];
 }
 
-/** The output of the Run in which the runner returns a {@link StepResult} as JSON. All other outputs belong to the step. */
+/**
+ * The output of the Run in which the runner returns a {@link StepResult} as JSON. All other outputs belong to the step.
+ */
 export const resultOutput = "krt-result";
 
 /** What the runner reports in addition to its exit code. The runner can omit an empty result. */

@@ -7,8 +7,8 @@ import type { YamlMap } from "./written-values.ts";
 const label = new RegExp(patterns.label);
 
 /**
- * Converts a runner label or an image to a Runtime name. `ubuntu-24.04` becomes `ubuntu-24-04`, and `ghcr.io/org/node:20`
- * becomes `node-20`.
+ * Converts a runner label or an image to a Runtime name. `ubuntu-24.04` becomes `ubuntu-24-04`, and
+ * `ghcr.io/org/node:20` becomes `node-20`.
  */
 export const toRuntimeName = (text: string): string =>
   (

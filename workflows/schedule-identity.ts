@@ -25,8 +25,8 @@ const similarity = (old: Partial<Fingerprint>, entry: Fingerprint): number =>
   weights.reduce((sum, [key, weight]) => ((old[key] ?? entry[key]) === entry[key] ? sum + weight : sum), 0);
 
 /**
- * Returns the predecessor of each entry, or undefined for a new entry. The most similar pairs are matched first, and the position
- * in the list only breaks ties.
+ * Returns the predecessor of each entry, or undefined for a new entry. The most similar pairs are matched first, and
+ * the position in the list only breaks ties.
  */
 export function findPredecessors<Old extends Partial<Fingerprint>>(
   previous: readonly Old[],

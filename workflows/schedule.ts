@@ -20,8 +20,8 @@ export function nextTime({ cron, timezone = "UTC", timeZone = timezone }: Schedu
 }
 
 /**
- * Returns the latest time after `since` and up to `now`, unless it is too late to start. Like a CronJob, it catches up on only
- * one time.
+ * Returns the latest time after `since` and up to `now`, unless it is too late to start. Like a CronJob, it catches up
+ * on only one time.
  */
 export function dueTime(schedule: Schedule, since: number, now: number): number | undefined {
   const { startingDeadlineSeconds = Number.POSITIVE_INFINITY } = schedule;

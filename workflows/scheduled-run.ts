@@ -1,4 +1,7 @@
-/** The runs of an `on.schedule` entry, which the controller and backfills create. Times are in milliseconds since the epoch. */
+/**
+ * The runs of an `on.schedule` entry, which the controller and backfills create. Times are in milliseconds since the
+ * epoch.
+ */
 import { inputArtifacts } from "#api/artifacts/input-artifacts.ts";
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
@@ -46,7 +49,10 @@ export function belongsTo({ id, initialIndex }: EntryStatus, { metadata }: Workf
 export const isBackfillOf = ({ id }: EntryStatus, { metadata }: WorkflowRun): boolean =>
   metadata.labels?.[labels.backfill] === id;
 
-/** Selects the unfinished runs of a Workflow's entries and backfills. It omits called runs and webhook runs, which can be many. */
+/**
+ * Selects the unfinished runs of a Workflow's entries and backfills. It omits called runs and webhook runs, which can
+ * be many.
+ */
 export const unfinishedRunsSelector = (workflow: string): { labelSelector: string; fieldSelector: string } => ({
   labelSelector: `${labels.workflow}=${labelValue(workflow)},!${labels.workflowRunUID},!${labels.trigger}`,
   fieldSelector: "status.completionTime=",
@@ -87,7 +93,9 @@ export const handledUntil = ({ status }: Entry): number =>
 export const firstOpenTime = (entry: Entry): number | undefined =>
   entry.spec.suspend ? undefined : nextTime(entry.spec, handledUntil(entry));
 
-/** Release 0.2.0 derived the name from the index. The same name prevents a second run during an upgrade or a rollback. */
+/**
+ * Release 0.2.0 derived the name from the index. The same name prevents a second run during an upgrade or a rollback.
+ */
 export const runName = ({ workflow, status }: Entry, time: number): string =>
   scheduledRunName(workflow.metadata.name, status.initialIndex ?? status.id, time);
 
@@ -113,7 +121,9 @@ export function scheduleErrors(
   return values.ok ? [] : values.errors;
 }
 
-/** Up to release 0.2.0, all inputs were text. Only this kind is evaluated, so the stored schedules keep their meaning. */
+/**
+ * Up to release 0.2.0, all inputs were text. Only this kind is evaluated, so the stored schedules keep their meaning.
+ */
 const usesScheduledTime = (value: unknown): value is string =>
   typeof value === "string" && /\brun(\.|\[')scheduled-(time|date)/i.test(value);
 

@@ -58,7 +58,10 @@ function withDependents(plan: WorkflowPlan, jobs: Jobs, selected: ReadonlySet<st
   return set;
 }
 
-/** Otherwise, the Skips of two jobs after the same gate would reverse each other. A job with a condition must evaluate it again. */
+/**
+ * Otherwise, the Skips of two jobs after the same gate would reverse each other. A job with a condition must evaluate
+ * it again.
+ */
 const staysSkipped = (job: JobPlan, jobs: Jobs): boolean =>
   memberOf(jobs, job.id)?.reason === "SkippedByUser" && job.if === undefined && !job.undoes?.length;
 

@@ -1,7 +1,7 @@
 /**
- * Finds jobs that an optional job probably skips by accident. The run then succeeds without their work. As on GitHub, `success()`
- * requires all direct and indirect dependencies. A skipped job therefore skips a job that joins it with other work, and everything
- * after a job that runs regardless.
+ * Finds jobs that an optional job probably skips by accident. The run then succeeds without their work. As on GitHub,
+ * `success()` requires all direct and indirect dependencies. A skipped job therefore skips a job that joins it with
+ * other work, and everything after a job that runs regardless.
  */
 import type { Expr } from "@actions/expressions";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";

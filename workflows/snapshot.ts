@@ -18,7 +18,9 @@ export interface FrozenTemplate<Spec> {
   readonly spec: Spec;
 }
 
-/** A frozen copy of everything that a WorkflowRun refers to, so that later template edits do not affect a started run. */
+/**
+ * A frozen copy of everything that a WorkflowRun refers to, so that later template edits do not affect a started run.
+ */
 export interface Snapshot {
   /** The Workflow of `workflowRef`. Absent if the WorkflowRun has inline jobs. */
   readonly workflow?: FrozenTemplate<WorkflowSpec>;

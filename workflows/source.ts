@@ -73,15 +73,17 @@ interface JobInRun {
 }
 
 /**
- * Returns the input that delivers the source, if the job gets it. Every Run of the job has this input, because any of them
- * can be the first to reach a Pod. The agent unpacks it only once.
+ * Returns the input that delivers the source, if the job gets it. Every Run of the job has this input, because any of
+ * them can be the first to reach a Pod. The agent unpacks it only once.
  */
 export function sourceInputs({ plan, job, gitArtifact }: JobInRun): RunArtifactInput[] {
   const ref = plan.source?.artifact ?? gitArtifact;
   return ref !== undefined && receivesSource(plan, job) ? [{ ref, path: initialPath, initial: true }] : [];
 }
 
-/** Reports a Runtime that cannot read the job's source. A missing Runtime is not an error, because the job waits for it. */
+/**
+ * Reports a Runtime that cannot read the job's source. A missing Runtime is not an error, because the job waits for it.
+ */
 export function checkSourceStore(
   context: JobInRun,
   runtime: StoreOwner | undefined,
@@ -117,7 +119,10 @@ const placeholder: ArtifactRef = {
   digest: `sha256:${"0".repeat(64)}`,
 };
 
-/** Lets a client validate a Workflow before it uploads the folder. An invalid `path` stays, so that validation reports it. */
+/**
+ * Lets a client validate a Workflow before it uploads the folder. An invalid `path` stays, so that validation reports
+ * it.
+ */
 export function withPlaceholderSource(spec: WorkflowSpec): WorkflowSpec {
   const { path, ...source } = spec.source ?? {};
   if (typeof path !== "string" || path === "" || source.artifact !== undefined) return spec;

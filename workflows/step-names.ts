@@ -31,8 +31,8 @@ export function wantedName({ id, name, uses, run }: YamlMap, index: number): str
 const maxLineLength = 60;
 
 /**
- * Returns the line that displays each script without a name or an ID. Expressions are not evaluated, so the line cannot reveal a value.
- * A repeated line gets a number.
+ * Returns the line that displays each script without a name or an ID. Expressions are not evaluated, so the line cannot
+ * reveal a value. A repeated line gets a number.
  */
 export function firstLines(steps: readonly YamlMap[]): (string | undefined)[] {
   const counts = new Map<string, number>();

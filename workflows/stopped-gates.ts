@@ -81,7 +81,10 @@ export function* gatesPassedByStop(
   }
 }
 
-/** Returns the jobs that end as cancelled if they are replaced, among a job and its dependencies. A matrix fails instead. */
+/**
+ * Returns the jobs that end as cancelled if they are replaced, among a job and its dependencies. A matrix fails
+ * instead.
+ */
 const replaceableUpTo = (jobId: string, jobs: Readonly<Record<string, PlainJob>>, graph: JobGraph): string[] =>
   [jobId, ...ancestorsOf(jobId, graph)].filter((id) => jobs[id]?.concurrency !== undefined && !jobs[id].strategy);
 
@@ -147,7 +150,9 @@ function unansweredOutcomes({ name, replaceable }: Gate): GateOutcome[] {
   return [...stops, ...replacements];
 }
 
-/** Ignores cleanup such as `if: cancelled()`, which an approval does not start. An invalid condition passes any gate. */
+/**
+ * Ignores cleanup such as `if: cancelled()`, which an approval does not start. An invalid condition passes any gate.
+ */
 function findPassed(
   tree: Expr | undefined,
   gates: readonly Gate[],
@@ -224,7 +229,10 @@ const pathsIn = (value: unknown): (readonly string[])[] =>
 /** Limits the time of an admission request. */
 const maxCost = 500_000;
 
-/** Whether the number of gates and replacements times the length of all conditions exceeds the limit for {@link gatesPassedByStop}. */
+/**
+ * Whether the number of gates and replacements times the length of all conditions exceeds the limit for
+ * {@link gatesPassedByStop}.
+ */
 export function isTooLargeToCheck(jobs: Readonly<Record<string, PlainJob>>, gated: ReadonlySet<string>): boolean {
   const steps = Object.values(jobs).flatMap((job) => job.steps ?? []);
   const gates = Math.max(gated.size, steps.filter(({ suspend }) => suspend).length);

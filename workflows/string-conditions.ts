@@ -14,8 +14,8 @@ interface Definition extends Pick<WorkflowSpec, "inputs" | "github"> {
 }
 
 /**
- * The text before and after an expression that is used as a Boolean. Shell scripts do not have these forms, so the check
- * does not need the Runtime, which may not exist yet.
+ * The text before and after an expression that is used as a Boolean. Shell scripts do not have these forms, so the
+ * check does not need the Runtime, which may not exist yet.
  */
 const conditions: readonly (readonly [before: RegExp, after: RegExp])[] = [
   [/\b(?:if|elif|while) (?:.*\b(?:and|or|not) )?[ (]*$/, /^[ )]*(?::|(?:and|or|else)\b)/],

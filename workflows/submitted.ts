@@ -1,4 +1,6 @@
-/** A run can carry the definitions that were submitted with it, so that no other submission changes what it executes. */
+/**
+ * A run can carry the definitions that were submitted with it, so that no other submission changes what it executes.
+ */
 import { pruned } from "#api/crd/pruned.ts";
 import { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";

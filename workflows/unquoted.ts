@@ -11,7 +11,10 @@ const problem = {
   advice: "Put double quotes around the expression. To split the value into words instead, wrap it in words(...).",
 };
 
-/** Warns about unquoted values that the author may expect the shell to split. Values that never contain a space are skipped. */
+/**
+ * Warns about unquoted values that the author may expect the shell to split. Values that never contain a space are
+ * skipped.
+ */
 export function unquotedWarnings(
   plan: WorkflowPlan,
   { languageOf: runtime }: Pick<CompileOptions, "languageOf">,

@@ -29,8 +29,8 @@ export function outcomeOf({ phase }: Pick<JobStatus | StepStatus, "phase">): Res
 }
 
 /**
- * Returns a job's `result` or a step's `conclusion`, which other jobs and steps act on. A failure with `continue-on-error` does
- * not count as a failure, and nor does a job that a user has skipped.
+ * Returns a job's `result` or a step's `conclusion`, which other jobs and steps act on. A failure with
+ * `continue-on-error` does not count as a failure, and nor does a job that a user has skipped.
  */
 export function resultOf(member: Pick<JobStatus | StepStatus, "phase" | "continued">): Result | undefined {
   const outcome = outcomeOf(member);
@@ -65,7 +65,10 @@ export function runValues(run: WorkflowRun, inputs: RunValues["inputs"], plan?: 
   };
 }
 
-/** Adds the reason why the run fails, or will fail, to the `run` context. It is rarely used, so the jobs are scanned lazily. */
+/**
+ * Adds the reason why the run fails, or will fail, to the `run` context. It is rarely used, so the jobs are scanned
+ * lazily.
+ */
 function withFailure(run: RunValues["run"], jobs: Jobs): RunValues["run"] {
   if (jobs === undefined || run.reason !== "") return run;
   return {

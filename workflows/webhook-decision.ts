@@ -105,7 +105,10 @@ function problemWith(value: string, input: InputPlan | undefined): string | unde
 type Value = data.ExpressionData;
 type Functions = Map<string, FunctionDefinition>;
 
-/** Returns the functions, with the arguments of `join` and `format` changed. Both turn every object into the word `Object`. */
+/**
+ * Returns the functions, with the arguments of `join` and `format` changed. Both turn every object into the word
+ * `Object`.
+ */
 function withArguments(changes: Record<"join" | "format", (args: Value[]) => Value[]>): Functions {
   const changed = new Map(functions);
   for (const [name, change] of Object.entries(changes)) {

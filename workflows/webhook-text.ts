@@ -1,6 +1,7 @@
 /**
- * A path with `..` and a Node.js option such as `--require` are ordinary values when an author or a user writes them. They are rejected
- * only if the sender of a webhook chose them. The gateway knows which text is the sender's, so it lists the affected inputs in the run.
+ * A path with `..` and a Node.js option such as `--require` are ordinary values when an author or a user writes them.
+ * They are rejected only if the sender of a webhook chose them. The gateway knows which text is the sender's, so it
+ * lists the affected inputs in the run.
  */
 
 import type { EnvVar } from "#api/kinds/run.ts";

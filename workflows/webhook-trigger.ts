@@ -18,7 +18,9 @@ import type { WebhookTrigger } from "./plain/triggers.ts";
 
 const dayMs = 86_400_000;
 
-/** The gateway evaluates the triggers of all namespaces, and each reference or function call can read the whole body. */
+/**
+ * The gateway evaluates the triggers of all namespaces, and each reference or function call can read the whole body.
+ */
 const maxTriggerBytes = 16_384;
 export const maxOperations = 128;
 

@@ -35,13 +35,17 @@ export interface ArchivedFamily {
   readonly runs: readonly Run[];
 }
 
-/** Marks an object that was read from the archive. The value is the object's UID, so the mark has no effect on a copy. */
+/**
+ * Marks an object that was read from the archive. The value is the object's UID, so the mark has no effect on a copy.
+ */
 export const fromArchiveAnnotation = `${archiveGroup}/uid`;
 
 export const isFromArchive = ({ metadata }: KubeObject): boolean =>
   metadata.uid !== undefined && metadata.annotations?.[fromArchiveAnnotation] === metadata.uid;
 
-/** Returns the string that finds an object again. Names can repeat in the archive, so an archived object needs its UID. */
+/**
+ * Returns the string that finds an object again. Names can repeat in the archive, so an archived object needs its UID.
+ */
 export const lookupName = (object: KubeObject): string =>
   isFromArchive(object) ? object.metadata.uid : object.metadata.name;
 

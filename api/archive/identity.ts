@@ -1,4 +1,7 @@
-/** How a cluster remembers which database is its archive. Any other database would report that no run needs the stored data. */
+/**
+ * How a cluster remembers which database is its archive. Any other database would report that no run needs the stored
+ * data.
+ */
 import { localInstallation } from "../functions/demand.ts";
 import type { KubeObject } from "../meta.ts";
 

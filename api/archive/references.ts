@@ -1,4 +1,7 @@
-/** The request with which an agent, which has no database credentials, asks which store entries the archive no longer needs. */
+/**
+ * The request with which an agent, which has no database credentials, asks which store entries the archive no longer
+ * needs.
+ */
 
 import { annotations } from "../labels.ts";
 import type { AgentPod } from "../runtimes/agent-version.ts";
@@ -23,14 +26,16 @@ export interface ReferenceReview {
   readonly status?: {
     /** Lists what may be deleted, so that an incomplete response deletes too little instead of too much. */
     readonly unreferenced: readonly string[];
-    /** The response to `expiry`, as `ENTRY/NAME`. An artifact that is held must be kept, even if it is also released. */
+    /**
+     * The response to `expiry`, as `ENTRY/NAME`. An artifact that is held must be kept, even if it is also released.
+     */
     readonly artifacts?: { readonly released: readonly string[]; readonly held: readonly string[] };
   };
 }
 
 /**
- * Whether the agent of a Pod or Pod template would delete the data of archived runs. The Pod is either from an earlier release,
- * or was created before the archive was enabled.
+ * Whether the agent of a Pod or Pod template would delete the data of archived runs. The Pod is either from an earlier
+ * release, or was created before the archive was enabled.
  */
 export const sweepsWithoutArchive = ({ metadata }: Pick<AgentPod, "metadata">): boolean =>
   metadata?.annotations?.[annotations.archiveAware] !== "true";

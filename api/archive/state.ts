@@ -8,7 +8,10 @@ export const archiveFinalizer = "kruntimes.io/archive";
 
 export const archivedAnnotation = "kruntimes.io/archived";
 
-/** The annotation's value. It does not apply to a later attempt, or to a run that was created from a copy of the manifest. */
+/**
+ * The annotation's value. It does not apply to a later attempt, or to a run that was created from a copy of the
+ * manifest.
+ */
 export const archivedMark = ({ metadata, status }: WorkflowRun): string => `${metadata.uid}/${status?.attempt ?? 1}`;
 
 export const isArchived = (run: WorkflowRun): boolean =>

@@ -1,6 +1,6 @@
 /**
- * How a program with `mode.task.cache` uses the caches in the artifact store. The program and the agent exchange files in
- * `$KRUNTIME_CACHE_DIR`, because the workspace volume is all that their containers are sure to share:
+ * How a program with `mode.task.cache` uses the caches in the artifact store. The program and the agent exchange files
+ * in `$KRUNTIME_CACHE_DIR`, because the workspace volume is all that their containers are sure to share:
  *
  * 1. The program picks an ID. To save an entry, it writes `ID.data`.
  * 2. The program renames a complete request to `ID.request`.

@@ -1,6 +1,7 @@
 /**
- * The lifetime of artifacts. It counts from the end of their *owner*, which is the top-level WorkflowRun, or the Run that stored
- * them if that Run is not a step. The controller, the sweep and the clients all decide with these functions.
+ * The lifetime of artifacts. It counts from the end of their *owner*, which is the top-level WorkflowRun, or the Run
+ * that stored them if that Run is not a step. The controller, the sweep and the clients all decide with these
+ * functions.
  */
 
 import { parseTime, timestamp } from "#util/time.ts";
@@ -45,7 +46,9 @@ export const callerOf = ({ metadata }: KubeObject) =>
       controller && kind === workflowRuns.kind && apiVersion.startsWith(`${group}/`),
   );
 
-/** Returns the lifetime as far as the object itself shows it. For a part of a WorkflowRun, the lifetime has no limit. */
+/**
+ * Returns the lifetime as far as the object itself shows it. For a part of a WorkflowRun, the lifetime has no limit.
+ */
 export const ownLifetimeOf = (object: Run | WorkflowRun): ArtifactLifetime =>
   callerOf(object) ? {} : lifetimeOf(object);
 
@@ -79,8 +82,8 @@ function isAtOrBefore(time: string | undefined, limit: string | undefined): bool
 }
 
 /**
- * Returns `status.expiredArtifacts` for a run that is reopened now. The next end of the run starts the lifetimes again, but not
- * for the artifacts that the sweep may already have removed.
+ * Returns `status.expiredArtifacts` for a run that is reopened now. The next end of the run starts the lifetimes again,
+ * but not for the artifacts that the sweep may already have removed.
  *
  * The record covers every retention that has elapsed, because the run does not list the artifacts of its failed steps.
  */

@@ -1,9 +1,9 @@
 /**
- * The Upload API, which stores content that is too large for a spec in a Runtime's artifact store. Shared by the servers and their
- * clients.
+ * The Upload API, which stores content that is too large for a spec in a Runtime's artifact store. Shared by the
+ * servers and their clients.
  *
- * An upload is addressed by its digest and is sent in parts, because neither the API server nor the gateway forwards a large or slow
- * request. Every request is idempotent, and any agent of the Runtime can handle it.
+ * An upload is addressed by its digest and is sent in parts, because neither the API server nor the gateway forwards a
+ * large or slow request. Every request is idempotent, and any agent of the Runtime can handle it.
  */
 
 import { type Static, Type } from "@sinclair/typebox";

@@ -14,7 +14,9 @@ export const linesOf = (text: string): string[] => (text === "" ? [] : text.repl
 export const completionsOf = ({ completions, items }: BatchSpec): number =>
   completions ?? linesOf(items?.inline ?? "").length;
 
-/** Returns the spec of a Batch. If its items are in an artifact and have been listed, the list replaces the artifact. */
+/**
+ * Returns the spec of a Batch. If its items are in an artifact and have been listed, the list replaces the artifact.
+ */
 export const listedSpec = ({ spec, status }: Batch): BatchSpec => ({ ...spec, ...status?.ledger?.listed });
 
 /** Whether each item runs in a separate working directory. */

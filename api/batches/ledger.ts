@@ -1,6 +1,7 @@
 /**
- * The state of every item of a Batch. Each index is pending, in one active chunk, failed or succeeded. One status write moves an
- * index and records the segment with its result, so an index has exactly one result even if its item ran twice.
+ * The state of every item of a Batch. Each index is pending, in one active chunk, failed or succeeded. One status write
+ * moves an index and records the segment with its result, so an index has exactly one result even if its item ran
+ * twice.
  */
 import { type IndexSet, sizeOf, span, subtract, unite } from "#util/index-set.ts";
 import type { ActiveChunk, StoredLedger } from "../kinds/batch.ts";

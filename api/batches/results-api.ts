@@ -1,4 +1,6 @@
-/** The Results API, which reads the results of a Batch from the artifact store. Shared by the servers and their clients. */
+/**
+ * The Results API, which reads the results of a Batch from the artifact store. Shared by the servers and their clients.
+ */
 import type { ResultsQuery } from "../gateway/batches.ts";
 import type { StoredLedger } from "../kinds/batch.ts";
 

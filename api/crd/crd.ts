@@ -43,8 +43,8 @@ export interface CustomResourceVersion {
 }
 
 /**
- * Builds the CustomResourceDefinition of a kind. `transition` is the rule that restricts `status` to the transitions of the
- * kind's statechart. It is a parameter because the statecharts depend on this folder.
+ * Builds the CustomResourceDefinition of a kind. `transition` is the rule that restricts `status` to the transitions of
+ * the kind's statechart. It is a parameter because the statecharts depend on this folder.
  */
 export function customResourceDefinition(entry: KindEntry, transition?: CelRule): CustomResourceDefinition {
   const { kind, plural } = entry.resource;

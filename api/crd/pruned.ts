@@ -3,7 +3,8 @@ import { isObject } from "#util/json.ts";
 import type { PathSegment } from "../kubernetes/field-error.ts";
 
 /**
- * Returns a value as an API server would store it: with the schema's defaults, and without empty keys or unknown fields.
+ * Returns a value as an API server would store it: with the schema's defaults, and without empty keys or unknown
+ * fields.
  *
  * @param onUnknown called with the path of each unknown field
  */

@@ -1,7 +1,10 @@
 import type { TSchema } from "@sinclair/typebox";
 import type { CelRule } from "../schema/kind.ts";
 
-/** A node of a structural schema: the subset of OpenAPI v3 that a CustomResourceDefinition may hold (apiextensions.k8s.io/v1). */
+/**
+ * A node of a structural schema: the subset of OpenAPI v3 that a CustomResourceDefinition may hold
+ * (apiextensions.k8s.io/v1).
+ */
 export interface Structural {
   description?: string;
   type?: "object" | "array" | "string" | "integer" | "number" | "boolean";
@@ -61,10 +64,11 @@ const nested = ["properties", "additionalProperties", "items"] as const;
 const knownKeywords: ReadonlySet<string> = new Set([...before, ...nested]);
 
 /**
- * Converts a TypeBox type to a structural schema. Properties keep their order and keywords get a fixed order, so the output is
- * stable.
+ * Converts a TypeBox type to a structural schema. Properties keep their order and keywords get a fixed order, so the
+ * output is stable.
  *
- * @throws Error if the type uses a keyword that structural schemas do not support. The message includes the path of the node.
+ * @throws Error if the type uses a keyword that structural schemas do not support. The message includes the path of the
+ * node.
  */
 export function structural(schema: TSchema, path = "$"): Structural {
   const foreign = Object.keys(schema).filter((keyword) => !knownKeywords.has(keyword));

@@ -10,8 +10,8 @@ const runPath = (namespace: string, name: string): string =>
   `${functionsRoot}/${functionsVersion}/namespaces/${encodeURIComponent(namespace)}/runs/${encodeURIComponent(name)}`;
 
 /**
- * The path that calls a Function or a function Run. The subresource is named `proxy`, because the API server ends requests to
- * most other subresources after 60 seconds, and counts them against its concurrency limits.
+ * The path that calls a Function or a function Run. The subresource is named `proxy`, because the API server ends
+ * requests to most other subresources after 60 seconds, and counts them against its concurrency limits.
  */
 export const aggregatedCallPath = (namespace: string, name: string, route = "call"): string =>
   `${runPath(namespace, name)}/proxy/${route}`;
@@ -29,7 +29,10 @@ export const appHeaders = {
   cookie: "kruntimes-app-cookie",
 } as const;
 
-/** Starts the name of each cookie of a web application. Other cookies of the host can be credentials, so no function gets them. */
+/**
+ * Starts the name of each cookie of a web application. Other cookies of the host can be credentials, so no function
+ * gets them.
+ */
 export const appCookiePrefix = "kruntimes-app.";
 
 /** Whether browsers apply a response header to the whole origin. The name must be in lower case. */
@@ -41,7 +44,10 @@ export const isOriginWide = (header: string): boolean =>
 /** Gives a page an opaque origin, so that its scripts cannot use the gateway or another function. */
 export const sandboxPolicy = "sandbox allow-scripts allow-forms allow-downloads";
 
-/** Replaces `Location` in responses through the API server, so that a function cannot redirect a client that has credentials. */
+/**
+ * Replaces `Location` in responses through the API server, so that a function cannot redirect a client that has
+ * credentials.
+ */
 export const locationHeader = "kruntimes-location";
 
 /** The reason of the 503 response to a call that waited for a replica in vain. The call did not start. */

@@ -1,6 +1,6 @@
 /**
- * How the gateway and the extension API report the calls in flight to the Function controller. Each process has one key in a
- * shared ConfigMap, so it needs one write for all Functions, and no permission to change a Function.
+ * How the gateway and the extension API report the calls in flight to the Function controller. Each process has one key
+ * in a shared ConfigMap, so it needs one write for all Functions, and no permission to change a Function.
  */
 
 import { type Static, Type } from "@sinclair/typebox";
@@ -33,7 +33,9 @@ const DemandReport = Type.Object({
 });
 export type DemandReport = Static<typeof DemandReport>;
 
-/** Returns the calls in flight by Function UID, summed over the current reports. A Function without calls has no entry. */
+/**
+ * Returns the calls in flight by Function UID, summed over the current reports. A Function without calls has no entry.
+ */
 export function callsInFlight(data: Readonly<Record<string, string>> | undefined, now: number): Map<string, number> {
   const total = new Map<string, number>();
   for (const text of Object.values(data ?? {})) {

@@ -1,4 +1,7 @@
-/** How a Function relates to its replicas and revisions. The controller, the routers and the clients all rely on these rules. */
+/**
+ * How a Function relates to its replicas and revisions. The controller, the routers and the clients all rely on these
+ * rules.
+ */
 import { parseDuration } from "#util/duration.ts";
 import type { FunctionResource, FunctionRevision, FunctionSpec } from "../kinds/function.ts";
 import type { Run } from "../kinds/run.ts";
@@ -6,7 +9,9 @@ import { apiVersion, labels } from "../labels.ts";
 import type { KubeObject, OwnerReference } from "../meta.ts";
 import { functions } from "../resources.ts";
 
-/** Returns the label selector for the replicas of a Function. Anyone can set a label, so also check {@link isReplicaOf}. */
+/**
+ * Returns the label selector for the replicas of a Function. Anyone can set a label, so also check {@link isReplicaOf}.
+ */
 export const replicaSelector = (name: string): string => `${labels.function}=${name}`;
 
 /** Returns the Function that controls an object. Admission lets only the controller set this reference on a Run. */
@@ -20,8 +25,9 @@ export const isReplicaOf = (run: KubeObject, owner: KubeObject): boolean =>
   controllingFunction(run)?.uid === owner.metadata.uid;
 
 /**
- * Whether a replica can receive calls. The controller retires a replica with a `Drain` termination. The replica then finishes the
- * calls that it has accepted, and rejects later calls before they start, so a router can send them to another replica.
+ * Whether a replica can receive calls. The controller retires a replica with a `Drain` termination. The replica then
+ * finishes the calls that it has accepted, and rejects later calls before they start, so a router can send them to
+ * another replica.
  */
 export const acceptsCalls = ({ metadata, spec, status }: Run): boolean =>
   status?.phase === "Ready" && spec.termination === undefined && metadata.deletionTimestamp === undefined;
@@ -44,8 +50,8 @@ export function scalingOf({ replicas = 1, autoscaling, template }: FunctionSpec)
 }
 
 /**
- * Returns the revision to roll back to: the given number, or by default the newest earlier revision that was deployed. To roll
- * back, a client replaces `spec.template` with the `data` of that revision's ControllerRevision.
+ * Returns the revision to roll back to: the given number, or by default the newest earlier revision that was deployed.
+ * To roll back, a client replaces `spec.template` with the `data` of that revision's ControllerRevision.
  */
 export function rollbackTarget({ status }: FunctionResource, number?: number): FunctionRevision | undefined {
   return status?.revisions?.findLast((revision) =>

@@ -1,12 +1,15 @@
 /**
- * Framing for the streamed response of a function. The HTTP status is sent before the first item, and proxies drop trailers, so a
- * later failure has to travel in the body.
+ * Framing for the streamed response of a function. The HTTP status is sent before the first item, and proxies drop
+ * trailers, so a later failure has to travel in the body.
  *
- * A frame is one byte for its type, the length of its payload in four bytes (big endian), and the payload. Data frames carry the
- * body. The end frame is empty after a success, and holds a Status in JSON after a failure.
+ * A frame is one byte for its type, the length of its payload in four bytes (big endian), and the payload. Data frames
+ * carry the body. The end frame is empty after a success, and holds a Status in JSON after a failure.
  */
 
-/** A client sends this header to ask for frames. A response has the header if its body is framed; older agents never set it. */
+/**
+ * A client sends this header to ask for frames. A response has the header if its body is framed; older agents never set
+ * it.
+ */
 export const framingHeader = "kruntimes-framing";
 export const framingVersion = "1";
 

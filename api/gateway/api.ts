@@ -4,16 +4,16 @@ import { sha256 } from "#util/hash.ts";
 export type { Task } from "./tasks.ts";
 
 /**
- * The ConfigMap in which any authenticated user can find the gateway's address. It contains `url`, and also `ca.crt` if a private
- * CA signed the certificate. With `trustSystemCAs: "true"`, clients also trust their system's CAs.
+ * The ConfigMap in which any authenticated user can find the gateway's address. It contains `url`, and also `ca.crt` if
+ * a private CA signed the certificate. With `trustSystemCAs: "true"`, clients also trust their system's CAs.
  */
 export const gatewayAddress = { namespace: "kube-public", name: "kruntimes-gateway" } as const;
 
 /** Identifies a call in logs. The gateway generates the ID unless the caller supplies one. */
 export const callIdHeader = "kruntimes-call-id";
 /**
- * Set on responses from kruntimes itself, to the reason of the Status in the body. A function may respond with the same status
- * code.
+ * Set on responses from kruntimes itself, to the reason of the Status in the body. A function may respond with the same
+ * status code.
  */
 export const failureHeader = "kruntimes-failure";
 

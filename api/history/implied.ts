@@ -1,6 +1,7 @@
 /**
- * Reads the transitions that the ordinary status fields of an object prove. These functions never guess: they omit whatever two
- * different histories could have produced. Stored objects rely on these rules, so a rule can be added but must not be removed.
+ * Reads the transitions that the ordinary status fields of an object prove. These functions never guess: they omit
+ * whatever two different histories could have produced. Stored objects rely on these rules, so a rule can be added but
+ * must not be removed.
  */
 
 import type { Batch } from "../kinds/batch.ts";

@@ -1,9 +1,10 @@
 /**
- * The history of an object is `status.history`, followed by the later transitions that its timestamps imply. A writer therefore
- * stores nothing while the timestamps describe its transitions exactly. Otherwise, it stores every transition that is known.
+ * The history of an object is `status.history`, followed by the later transitions that its timestamps imply. A writer
+ * therefore stores nothing while the timestamps describe its transitions exactly. Otherwise, it stores every transition
+ * that is known.
  *
- * Components of earlier releases preserve `status.history` but do not add to it. Their transitions are read from the timestamps,
- * and the next current writer stores them. The order does not depend on the clocks of different writers.
+ * Components of earlier releases preserve `status.history` but do not add to it. Their transitions are read from the
+ * timestamps, and the next current writer stores them. The order does not depend on the clocks of different writers.
  */
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
@@ -11,7 +12,10 @@ import type { Transition } from "../kinds/history.ts";
 import { impliedTransitions, type KindWithHistory, type ObjectsWithHistory } from "./implied.ts";
 import { maxHistory } from "./limit.ts";
 
-/** The status fields that hold the history. A WorkflowAction has neither, because its timestamp implies its only transition. */
+/**
+ * The status fields that hold the history. A WorkflowAction has neither, because its timestamp implies its only
+ * transition.
+ */
 export interface StoredHistory {
   readonly phase?: string;
   readonly history?: Transition[];

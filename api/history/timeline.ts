@@ -23,7 +23,9 @@ export interface Timeline {
   readonly dropped: number;
 }
 
-/** Returns what is known about the phases that an object has been in. Returns undefined for a kind that has no phases. */
+/**
+ * Returns what is known about the phases that an object has been in. Returns undefined for a kind that has no phases.
+ */
 export function timelineOf(kind: string, object: KubeObject): Timeline | undefined {
   if (!hasHistory(kind)) return undefined;
   const typed = object as ObjectsWithHistory[KindWithHistory];
@@ -31,7 +33,8 @@ export function timelineOf(kind: string, object: KubeObject): Timeline | undefin
   // A run that was restored from the archive is newer than its history.
   const time = typed.status && "restoredFrom" in typed.status ? undefined : object.metadata.creationTimestamp;
   const entries: TimelineEntry[] = [{ to: "Pending", ...(time !== undefined && { time }) }];
-  // A transition proves that the object was in its source phase, even if nothing recorded when the object entered that phase.
+  // A transition proves that the object was in its source phase, even if nothing recorded when the object entered that
+  // phase.
   const visit = (state: string | undefined) => {
     if (state !== undefined && state !== entries.at(-1)?.to) entries.push({ to: state });
   };

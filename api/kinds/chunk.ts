@@ -1,4 +1,7 @@
-/** The schemas that a Batch shares with its chunks. A chunk is a Run that executes some items of a Batch, one after another. */
+/**
+ * The schemas that a Batch shares with its chunks. A chunk is a Run that executes some items of a Batch, one after
+ * another.
+ */
 import { type Static, Type } from "@sinclair/typebox";
 import { UploadRef } from "../artifacts/upload-api.ts";
 import { maxInlineItemsBytes, maxInputPieces } from "../batches/limits.ts";

@@ -17,7 +17,10 @@ export const identifierPattern = "^[A-Za-z]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$";
 const foreign = () =>
   Type.Optional(AnyValue({ description: "Not supported. An object that sets this field is rejected." }));
 
-/** The API server would drop an empty key, and with it a restriction. This option keeps the key, so that the compiler can reject it. */
+/**
+ * The API server would drop an empty key, and with it a restriction. This option keeps the key, so that the compiler
+ * can reject it.
+ */
 const keptIfEmpty = { nullable: true };
 
 const Identities = (description: string) =>

@@ -29,8 +29,8 @@ export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflows/phases.
 export { jobPhases, stepPhases };
 
 /**
- * The API server evaluates the rules of the spec at every status write, and rules that visit each step almost double its cost. The
- * webhook validates the steps and rejects changes to them instead.
+ * The API server evaluates the rules of the spec at every status write, and rules that visit each step almost double
+ * its cost. The webhook validates the steps and rejects changes to them instead.
  */
 function withoutStepRules<T extends ReturnType<typeof Jobs>>(jobs: T): T {
   const copy = CloneType(jobs);
@@ -129,8 +129,8 @@ const message = () =>
   Type.Optional(Type.String({ description: "Human-readable details about the current state.", maxLength: 4096 }));
 
 /**
- * Marks a failure that `continue-on-error` tolerates. The phase corresponds to GitHub's outcome, and the phase together with this
- * flag corresponds to GitHub's conclusion.
+ * Marks a failure that `continue-on-error` tolerates. The phase corresponds to GitHub's outcome, and the phase together
+ * with this flag corresponds to GitHub's conclusion.
  */
 const continued = Type.Optional(
   Type.Boolean({
@@ -235,7 +235,9 @@ const JobAttempt = Type.Object({
   completionTime: Type.Optional(Time("Time at which the attempt ended.")),
 });
 
-/** The maximum number of instances that stay recorded after they leave a matrix. It equals the maximum size of a matrix. */
+/**
+ * The maximum number of instances that stay recorded after they leave a matrix. It equals the maximum size of a matrix.
+ */
 export const maxFormerInstances = 256;
 
 const FormerInstance = Type.Object({
@@ -470,7 +472,10 @@ const ActionHistoryEntry = Type.Object({
 });
 export type ActionHistoryEntry = Static<typeof ActionHistoryEntry>;
 
-/** The maximum number of entries in the stored `status.jobs`. A run with more jobs and instances has `status.jobDetails`. */
+/**
+ * The maximum number of entries in the stored `status.jobs`. A run with more jobs and instances has
+ * `status.jobDetails`.
+ */
 export const maxListedJobs = 320;
 
 /** The maximum number of pages. It is enough for a status of the maximum size in pages that are half full. */

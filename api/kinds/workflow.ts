@@ -129,7 +129,10 @@ const ObservedSchedule = Type.Object({
 });
 export type ObservedSchedule = Static<typeof ObservedSchedule>;
 
-/** The number of assignments that a Workflow remembers. It exceeds the number of runs that the controller starts at once. */
+/**
+ * The number of assignments that a Workflow remembers. It exceeds the number of runs that the controller starts at
+ * once.
+ */
 export const maxNumberedRuns = 16;
 
 const NumberedRun = Type.Object({

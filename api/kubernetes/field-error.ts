@@ -23,7 +23,9 @@ export type PathSegment = string | number;
 
 const plain = /^[A-Za-z_][A-Za-z0-9_-]*$/;
 
-/** Formats a field path, with `.name` for ordinary names, `[0]` for list items and `[other name]` for all other names. */
+/**
+ * Formats a field path, with `.name` for ordinary names, `[0]` for list items and `[other name]` for all other names.
+ */
 export function fieldPath(...segments: readonly PathSegment[]): string {
   return segments
     .map((segment, index) => {

@@ -1,6 +1,6 @@
 /**
- * Label selectors as written in URLs: `a=b,c!=d,e in (f,g),h notin (i),j,!k,l>1`. A requirement with `!=` or `notin` also
- * matches objects that lack the label.
+ * Label selectors as written in URLs: `a=b,c!=d,e in (f,g),h notin (i),j,!k,l>1`. A requirement with `!=` or `notin`
+ * also matches objects that lack the label.
  */
 
 /** Labels of an object, if it has any. */

@@ -26,8 +26,8 @@ export type Amounts = Readonly<Record<string, number>>;
 export type Quantities = Readonly<Record<string, number | string>>;
 
 /**
- * Parses a quantity that is a non-negative integer, such as `2`, `"2"`, `"2k"`, `"1Ki"` or `"2000m"`. Returns `undefined` for
- * anything else (`"500m"`, `-1`, `"two"`, values above 2^53), because logical capacity is a count.
+ * Parses a quantity that is a non-negative integer, such as `2`, `"2"`, `"2k"`, `"1Ki"` or `"2000m"`. Returns
+ * `undefined` for anything else (`"500m"`, `-1`, `"two"`, values above 2^53), because logical capacity is a count.
  */
 export function wholeNumber(quantity: number | string): number | undefined {
   if (typeof quantity === "number" && Number.isSafeInteger(quantity) && quantity > 0) return quantity;
@@ -51,10 +51,16 @@ function parse(quantity: number | string, scale = 1n): { value: number; isExact:
   return Number.isSafeInteger(value) ? { value, isExact: numerator % denominator === 0n } : undefined;
 }
 
-/** CPU amounts are multiples of this fraction of a core, so that their sums are exact and three times 100m fits into 300m. */
+/**
+ * CPU amounts are multiples of this fraction of a core, so that their sums are exact and three times 100m fits into
+ * 300m.
+ */
 const cpuStep = 2 ** -20;
 
-/** Parses an amount of a resource. As in Kubernetes, `memory` is rounded up to bytes and `cpu` to `1m`. Other resources are counts. */
+/**
+ * Parses an amount of a resource. As in Kubernetes, `memory` is rounded up to bytes and `cpu` to `1m`. Other resources
+ * are counts.
+ */
 export function amountOf(name: string, quantity: number | string): number | undefined {
   if (name === "memory") return parse(quantity)?.value;
   if (name !== "cpu") return wholeNumber(quantity);

@@ -4,8 +4,8 @@ import type { KubeObject } from "../meta.ts";
 import { batches, type OwnResource, persistentWorkspaces, runs, workflowActions, workflowRuns } from "../resources.ts";
 
 /**
- * A restore drops the status and the UID. Finished work would therefore run again, and a workspace would replace the files of the
- * original on a shared volume.
+ * A restore drops the status and the UID. Finished work would therefore run again, and a workspace would replace the
+ * files of the original on a shared volume.
  */
 export const unrestorableResources: readonly OwnResource<KubeObject>[] = [
   runs,
@@ -18,9 +18,9 @@ export const unrestorableResources: readonly OwnResource<KubeObject>[] = [
 export const isRestored = ({ metadata }: KubeObject): boolean => metadata.labels?.[labels.restoreName] !== undefined;
 
 /**
- * Whether the scheduler and the controllers must ignore an object of an unrestorable kind. Admission rejects such objects, but a
- * restore of a whole cluster creates them before the webhook. Velero can also label live objects, so only an object that still has
- * the default status is ignored.
+ * Whether the scheduler and the controllers must ignore an object of an unrestorable kind. Admission rejects such
+ * objects, but a restore of a whole cluster creates them before the webhook. Velero can also label live objects, so
+ * only an object that still has the default status is ignored.
  */
 export const isIgnoredAfterRestore = (object: KubeObject & { readonly status?: object }): boolean =>
   isRestored(object) &&

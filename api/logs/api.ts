@@ -15,8 +15,8 @@ export const logPath = (namespace: string, name: string) =>
 export const streamType = "application/x-ndjson";
 
 /**
- * A client that accepts this type receives a {@link LogGroup} for lines that were printed together. Servers that do not support
- * it send individual items.
+ * A client that accepts this type receives a {@link LogGroup} for lines that were printed together. Servers that do not
+ * support it send individual items.
  */
 export const groupedStreamType = `${streamType}; grouped=true`;
 
@@ -24,8 +24,8 @@ export const groupedStreamType = `${streamType}; grouped=true`;
 export const startCursor = "start";
 
 /**
- * Consecutive complete lines of one stream, sent instead of one item per line. For a 100-byte line, the header and the cursor
- * would make up two thirds of an item.
+ * Consecutive complete lines of one stream, sent instead of one item per line. For a 100-byte line, the header and the
+ * cursor would make up two thirds of an item.
  */
 export interface LogGroup extends Pick<LogItem, "attempt" | "time" | "stream"> {
   /** The sequence number of the first line. */
@@ -34,8 +34,8 @@ export interface LogGroup extends Pick<LogItem, "attempt" | "time" | "stream"> {
   /** The stream offset of the first line, in bytes. */
   readonly offset: number;
   /**
-   * The three fixed parts of the cursor of every line except the last. The line's `seq` and the stream offset at its newline are
-   * inserted between the parts.
+   * The three fixed parts of the cursor of every line except the last. The line's `seq` and the stream offset at its
+   * newline are inserted between the parts.
    */
   readonly within: readonly [string, string, string];
   /** The cursor of the last line. */
@@ -54,7 +54,9 @@ export function itemsIn({ attempt, seq: first, time, stream, messages, offset, w
   });
 }
 
-/** Expands a group, but gives only the last item a cursor. For short lines, cursors are half of what a client allocates. */
+/**
+ * Expands a group, but gives only the last item a cursor. For short lines, cursors are half of what a client allocates.
+ */
 export function bareItemsIn({ attempt, seq, time, stream, messages, cursor }: LogGroup): LogItem[] {
   const last = messages.length - 1;
   return messages.map((message, index) =>

@@ -155,8 +155,8 @@ export class ErrorFinder {
   }
 
   /**
-   * The last message of each stream. Either can be the final error, because a log does not have the exact order of two pipes.
-   * Standard error comes first, unless standard output ends with a later error.
+   * The last message of each stream. Either can be the final error, because a log does not have the exact order of two
+   * pipes. Standard error comes first, unless standard output ends with a later error.
    */
   get finalMessages(): FinalMessage[] {
     const stdout = this.#finalMessage("stdout");

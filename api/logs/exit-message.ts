@@ -1,4 +1,7 @@
-/** Shortens the message of a failed program, which quotes the end of its standard error, to the error that the program printed. */
+/**
+ * Shortens the message of a failed program, which quotes the end of its standard error, to the error that the program
+ * printed.
+ */
 import { clip } from "#util/text.ts";
 import { findErrors } from "./error-finder.ts";
 
@@ -14,7 +17,10 @@ export function finalErrorOf(stderr: string): string | undefined {
   return message && clip(message.text.replaceAll("\n", " "), maxErrorLength);
 }
 
-/** Returns a line such as `exit code 1: KeyError: 'price'`. Any message that is not about an exit code is returned unchanged. */
+/**
+ * Returns a line such as `exit code 1: KeyError: 'price'`. Any message that is not about an exit code is returned
+ * unchanged.
+ */
 export function summarizeExit(message: string): string {
   const [prefix] = exitPrefix.exec(message) ?? [];
   if (prefix === undefined || !message.includes("\n")) return message;

@@ -2,8 +2,8 @@ import { dataViewOf, JsonStrings } from "#util/json-bytes.ts";
 import { checkLineBytes, encodeRecord, type LogRecord, maxLineBytes, recordHead } from "./record.ts";
 
 /**
- * Consecutive complete UTF-8 lines of one stream. Creating one record per line would take most of an agent's time. `seq` belongs
- * to the first line and `end` to the last. Each line must fit in a record.
+ * Consecutive complete UTF-8 lines of one stream. Creating one record per line would take most of an agent's time.
+ * `seq` belongs to the first line and `end` to the last. Each line must fit in a record.
  */
 export interface RecordBlock extends Pick<LogRecord, "run" | "attempt" | "seq" | "time"> {
   readonly stream: "stdout" | "stderr";
@@ -30,10 +30,10 @@ export function recordsIn(printable: Printable): LogRecord[] {
 }
 
 /**
- * Encodes records as log lines, including the newlines. Complete lines of one stream that arrived together share a log line where
- * they fit. For 1 MB of 100-byte lines, this reduces the CPU time of the node, the container runtime and the API server from 250
- * ms to 95 ms. A shared line has `messages` instead of `message`. Its `seq` belongs to the first record and its `end` to the
- * last.
+ * Encodes records as log lines, including the newlines. Complete lines of one stream that arrived together share a log
+ * line where they fit. For 1 MB of 100-byte lines, this reduces the CPU time of the node, the container runtime and the
+ * API server from 250 ms to 95 ms. A shared line has `messages` instead of `message`. Its `seq` belongs to the first
+ * record and its `end` to the last.
  * @throws RangeError as {@link encodeRecord} does
  */
 export function encodeRecords(records: readonly Printable[]): Buffer[] {
@@ -57,8 +57,8 @@ function isShareable(record: LogRecord): record is LogRecord & Pick<RecordBlock,
 const frameBytes = `"messages":[],"end":${Number.MAX_SAFE_INTEGER}}\n`.length;
 
 /**
- * Leaves space for the timestamp prefix (31 bytes) and an HTTP/2 frame header (9 bytes), so that the kubelet sends a shared line
- * in one TLS record.
+ * Leaves space for the timestamp prefix (31 bytes) and an HTTP/2 frame header (9 bytes), so that the kubelet sends a
+ * shared line in one TLS record.
  */
 const sharedLineBytes = maxLineBytes - 40;
 
@@ -67,7 +67,9 @@ const messages = new JsonStrings(2 * maxLineBytes);
 
 class LineWriter {
   readonly #closed: Buffer[] = [];
-  /** The state of the open line: the fields that its records share, their number, and the bytes available for messages. */
+  /**
+   * The state of the open line: the fields that its records share, their number, and the bytes available for messages.
+   */
   #head: RecordBlock | undefined;
   #headText = "";
   #count = 0;

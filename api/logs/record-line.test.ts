@@ -68,7 +68,10 @@ test("a line parses to its original record and is rendered as that record would 
   );
 });
 
-/** The records that an agent creates from one stream of a program's output. Each record carries its end offset in the stream. */
+/**
+ * The records that an agent creates from one stream of a program's output. Each record carries its end offset in the
+ * stream.
+ */
 const output: fc.Arbitrary<readonly LogRecord[]> = fc
   .record({
     seq: fc.integer({ min: 1, max: 1e9 }),

@@ -3,8 +3,8 @@ import { encodeRecord, type LogRecord, type LogStream, recordOpening } from "./r
 const backslash = 0x5c;
 
 /**
- * A record within its log line. The commonly needed fields are read directly from the line. The message is not parsed, because it
- * is already JSON and can be passed on as it is.
+ * A record within its log line. The commonly needed fields are read directly from the line. The message is not parsed,
+ * because it is already JSON and can be passed on as it is.
  */
 export class RecordLine {
   readonly run: string;
@@ -19,12 +19,12 @@ export class RecordLine {
   /** The number of bytes that the Run wrote: the message, plus its newline if the line is complete. */
   readonly bytes: number;
   /**
-   * Greater than 1 only in the result of {@link RecordLine.readGroup}. In that case, `seq` and `end` belong to the last record,
-   * and `members` contains `messages`.
+   * Greater than 1 only in the result of {@link RecordLine.readGroup}. In that case, `seq` and `end` belong to the last
+   * record, and `members` contains `messages`.
    */
   count = 1;
 
-  // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
+  // biome-ignore lint/complexity/useMaxParams: an options object would add an allocation for every log line
   private constructor(head: Head, seq: number, members: string, bytes: number, end: number | undefined, last: boolean) {
     this.run = head.run;
     this.attempt = head.attempt;
@@ -38,8 +38,8 @@ export class RecordLine {
   }
 
   /**
-   * Reads the records in a line, with or without its newline. Returns no records for any other input. The fields must be in the
-   * order in which `encodeRecords`, the only writer, writes them.
+   * Reads the records in a line, with or without its newline. Returns no records for any other input. The fields must
+   * be in the order in which `encodeRecords`, the only writer, writes them.
    */
   static read(line: string): readonly RecordLine[] {
     const scanner = new Scanner(line);
@@ -50,7 +50,10 @@ export class RecordLine {
     return record === undefined ? [] : [record];
   }
 
-  /** Reads all records of a shared line as one value, without allocating per record. Returns undefined for any other line. */
+  /**
+   * Reads all records of a shared line as one value, without allocating per record. Returns undefined for any other
+   * line.
+   */
   static readGroup(line: string): RecordLine | undefined {
     const scanner = new Scanner(line);
     const head = headOf(scanner);

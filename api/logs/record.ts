@@ -1,21 +1,25 @@
 /**
- * One record of a Run's log. The agent prints records to its stdout, one or more per line (`log-lines.ts`). The kubelet stores
- * the lines, and the log API reads them back (`record-line.ts`). This module does no I/O.
+ * One record of a Run's log. The agent prints records to its stdout, one or more per line (`log-lines.ts`). The kubelet
+ * stores the lines, and the log API reads them back (`record-line.ts`). This module does no I/O.
  */
 
 export type LogStream = "stdout" | "stderr" | "system";
 
 export interface LogRecord {
-  /** The Run's UID. It comes first in the line, so that readers can skip the records of other Runs without parsing them. */
+  /**
+   * The Run's UID. It comes first in the line, so that readers can skip the records of other Runs without parsing them.
+   */
   readonly run: string;
   /** The Run's attempt number, starting at 1. */
   readonly attempt: number;
   /**
-   * The position in this attempt's log. It starts at 1 and is consecutive across all streams, so a gap means that records were
-   * lost.
+   * The position in this attempt's log. It starts at 1 and is consecutive across all streams, so a gap means that
+   * records were lost.
    */
   readonly seq: number;
-  /** The time at which the agent saw the end of the message, in RFC 3339 with microseconds (see `timestamp` in time.ts). */
+  /**
+   * The time at which the agent saw the end of the message, in RFC 3339 with microseconds (see `timestamp` in time.ts).
+   */
   readonly time: string;
   /** `system` records are messages from kruntimes, never output of the Run. */
   readonly stream: LogStream;
@@ -26,8 +30,9 @@ export interface LogRecord {
   /** Present when the bytes are not UTF-8. */
   readonly encoding?: "base64";
   /**
-   * The number of bytes that the program had written to the stream at the end of this record. A restarted agent reprints anything
-   * that it may not have printed, and readers use this offset to drop duplicates (`repeats.ts`). Absent in `system` records.
+   * The number of bytes that the program had written to the stream at the end of this record. A restarted agent
+   * reprints anything that it may not have printed, and readers use this offset to drop duplicates (`repeats.ts`).
+   * Absent in `system` records.
    */
   readonly end?: number;
   /** Marks the end of the attempt's output. Set on a `system` record that has no message. */
@@ -35,14 +40,14 @@ export interface LogRecord {
 }
 
 /**
- * The maximum line length in bytes, including the newline. Container runtimes split log lines at 16 KiB, and a split record
- * could not be parsed.
+ * The maximum line length in bytes, including the newline. Container runtimes split log lines at 16 KiB, and a split
+ * record could not be parsed.
  */
 export const maxLineBytes = 16 * 1024 - 1;
 
 /**
- * The maximum size of the message in a line, in bytes, after JSON escaping or base64 encoding and without its quotes. The other
- * fields need at most 235 bytes with a 63-character UID, and 512 bytes are reserved for them.
+ * The maximum size of the message in a line, in bytes, after JSON escaping or base64 encoding and without its quotes.
+ * The other fields need at most 235 bytes with a 63-character UID, and 512 bytes are reserved for them.
  */
 export const maxMessageBytes = maxLineBytes - 512;
 
@@ -90,7 +95,8 @@ export function recordBytes(record: LogRecord): Uint8Array {
 
 /** Returns the message and encoding for raw bytes. Valid UTF-8 becomes text, and anything else becomes base64. */
 export function encodeMessage(bytes: Uint8Array): { readonly message: string; readonly encoding?: "base64" } {
-  // The strict decoder is several times slower for a short line. If the result has no replacement character, the input was valid.
+  // The strict decoder is several times slower for a short line. If the result has no replacement character, the input
+  // was valid.
   const message = bytes instanceof Buffer ? bytes.toString() : undefined;
   if (message !== undefined && !message.includes("\uFFFD")) return { message };
   try {

@@ -9,8 +9,8 @@ export interface StreamEnds {
 export const nothingDelivered: StreamEnds = { stdout: 0, stderr: 0 };
 
 /**
- * Returns the part of a record that has not been delivered yet, or undefined if the record is a duplicate. A record with masked
- * secrets cannot be split, so it is returned whole.
+ * Returns the part of a record that has not been delivered yet, or undefined if the record is a duplicate. A record
+ * with masked secrets cannot be split, so it is returned whole.
  */
 export function afterEnds(record: LogRecord, ends: StreamEnds): LogRecord | undefined {
   if (record.end === undefined || record.stream === "system") return record;

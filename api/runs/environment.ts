@@ -12,7 +12,10 @@ export function isReservedVariable(name: string): boolean {
 /** Variable names that are valid in shells, Python and JavaScript. */
 export const variableName = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
-/** Set to `1` for a background process that kruntimes starts again on another Pod. Such a process does not prevent a save. */
+/**
+ * Set to `1` for a background process that kruntimes starts again on another Pod. Such a process does not prevent a
+ * save.
+ */
 export const helperVariable = "KRUNTIME_HELPER";
 
 /** Lists, one per line, the options that a Run with `shared` must not export in `NODE_OPTIONS`. */

@@ -1,4 +1,7 @@
-/** The time between SIGTERM and SIGKILL for a task. Every wait allows for the default, and adds a period that a Runtime sets. */
+/**
+ * The time between SIGTERM and SIGKILL for a task. Every wait allows for the default, and adds a period that a Runtime
+ * sets.
+ */
 import { parseDuration } from "#util/duration.ts";
 import type { RuntimeSpec } from "../kinds/runtime.ts";
 import { annotations } from "../labels.ts";

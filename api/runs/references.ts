@@ -65,7 +65,9 @@ function isListed(runtime: Pick<RuntimeSpec, "secrets" | "configMaps">, { kind, 
 /** Returns `Secret/NAME` or `ConfigMap/NAME`. */
 export const referenceKey = ({ kind, name }: Pick<Reference, "kind" | "name">): string => `${kind}/${name}`;
 
-/** Returns the {@link referenceKey} of every object that the Runtime's Runs may refer to, and the keys of its identity. */
+/**
+ * Returns the {@link referenceKey} of every object that the Runtime's Runs may refer to, and the keys of its identity.
+ */
 export function listedKeys(runtime: Pick<RuntimeSpec, "secrets" | "configMaps" | "identity">): string[] {
   const objects = (["Secret", "ConfigMap"] as const).flatMap((kind) =>
     (runtime[listedIn[kind]] ?? []).map((name) => referenceKey({ kind, name })),

@@ -23,8 +23,8 @@ export const unfinishedRuns = runPhases
   .join(",");
 
 /**
- * Returns the logical capacity that a Run uses: its requests, with `runs: 1` by default. Returns `undefined` if a request is
- * invalid. Such a Run can never be scheduled (InvalidResources).
+ * Returns the logical capacity that a Run uses: its requests, with `runs: 1` by default. Returns `undefined` if a
+ * request is invalid. Such a Run can never be scheduled (InvalidResources).
  */
 export function requestsOf(spec: Pick<RunSpec, "resources">): Amounts | undefined {
   return amountsOf({ runs: 1, ...spec.resources?.requests });
@@ -56,7 +56,10 @@ export interface Retry extends RetryRules {
   /** The total number of attempts, at least 1. */
   readonly maxAttempts: number;
   readonly reasons: readonly RunFailureReason[];
-  /** Set if a workflow step specifies a single attempt. The program then never starts again, whatever the cause of its failure. */
+  /**
+   * Set if a workflow step specifies a single attempt. The program then never starts again, whatever the cause of its
+   * failure.
+   */
   readonly atMostOnce?: true;
 }
 
@@ -69,9 +72,12 @@ export interface FailureCause {
 export const defaultBackoffMs = 1000;
 export const defaultMaxBackoffMs = 60_000;
 
-/** Returns the retry policy with defaults applied. The defaults are one attempt, a 1 s delay and all retryable reasons. */
+/**
+ * Returns the retry policy with defaults applied. The defaults are one attempt, a 1 s delay and all retryable reasons.
+ */
 export function retryOf(spec: Pick<RunSpec, "retryPolicy">, metadata?: Run["metadata"]): Retry {
-  // The CRD defaults `maxAttempts` to 1, so that value is known to be explicit only for a step, whose `attempts` is required.
+  // The CRD defaults `maxAttempts` to 1, so that value is known to be explicit only for a step, whose `attempts` is
+  // required.
   const isStep = metadata?.labels?.[labels.workflowRunUID] !== undefined;
   const policy = spec.retryPolicy;
   const maxBackoffMs = parseDuration(policy?.maxBackoff);
@@ -106,14 +112,14 @@ const kindOf: Readonly<Record<string, readonly RunFailureReason[]>> = {
 };
 
 /**
- * How often a Run can fail because other Runs used up the memory, without losing an attempt. There is a limit because the Run
- * may be the cause itself, and allocate too quickly to be detected.
+ * How often a Run can fail because other Runs used up the memory, without losing an attempt. There is a limit because
+ * the Run may be the cause itself, and allocate too quickly to be detected.
  */
 const maxUncountedAttempts = 3;
 
 /**
- * Returns the policy with one extra attempt for each attempt that failed because other Runs used up the memory, including the
- * current attempt.
+ * Returns the policy with one extra attempt for each attempt that failed because other Runs used up the memory,
+ * including the current attempt.
  */
 export function withUncountedAttempts(
   retry: Retry,
@@ -131,8 +137,8 @@ export function withUncountedAttempts(
 }
 
 /**
- * Returns the deadline of a Run's attempt, in milliseconds since the epoch. Returns undefined if the Run has no timeout or has
- * not been claimed. An installation has its own timeout, so the deadline is also undefined until it has ended.
+ * Returns the deadline of a Run's attempt, in milliseconds since the epoch. Returns undefined if the Run has no timeout
+ * or has not been claimed. An installation has its own timeout, so the deadline is also undefined until it has ended.
  */
 export function deadlineOf({ spec, status }: Pick<Run, "spec" | "status">): number | undefined {
   const timeout = timeoutOf(spec);

@@ -1,6 +1,6 @@
 /**
- * After an upgrade, the Pods of the previous release keep running until they are replaced. Their agents ignore the fields of a Run
- * that they do not know, so each new field needs a minimum version here.
+ * After an upgrade, the Pods of the previous release keep running until they are replaced. Their agents ignore the
+ * fields of a Run that they do not know, so each new field needs a minimum version here.
  */
 
 import { initialInputOf } from "../artifacts/initial-input.ts";
@@ -15,7 +15,10 @@ export const agentVersions = {
   services: 2,
   /** Adds Batches, archives, uploads, dependencies and snapshots. */
   batches: 3,
-  /** Rewrites the paths in a restored snapshot, so that a copy cannot modify its original. Leaves `/workspace` to a sandbox. */
+  /**
+   * Rewrites the paths in a restored snapshot, so that a copy cannot modify its original. Leaves `/workspace` to a
+   * sandbox.
+   */
   relocation: 4,
   /** Removes the condition `Reconciling` from a Run that has finished or become ready. */
   kstatus: 4,
@@ -85,9 +88,10 @@ export function agentVersionOf(pod: AgentPod): number {
 }
 
 /**
- * Returns the oldest version that executes the Run as specified. `mode.task.shared` does not count, because every step has it, and
- * a job that is in progress during an upgrade must finish on its Pod. For the same reason, the `cache` and the `retentionDays` of
- * a step do not count. On an older Pod, the step warns that caching is off, and its artifacts are kept as long as the run.
+ * Returns the oldest version that executes the Run as specified. `mode.task.shared` does not count, because every step
+ * has it, and a job that is in progress during an upgrade must finish on its Pod. For the same reason, the `cache` and
+ * the `retentionDays` of a step do not count. On an older Pod, the step warns that caching is off, and its artifacts
+ * are kept as long as the run.
  */
 export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "status">): number {
   const { source, mode, paused, isolation, resources, identity, retryPolicy } = spec;
@@ -99,7 +103,8 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   if (task?.shared?.maskedKeys !== undefined) return agentVersions.maskedKeys;
   if (identity !== undefined) return agentVersions.identity;
   if (isAnySet(retryPolicy?.maxBackoff, retryPolicy?.retryableExitCodes)) return agentVersions.retrySelection;
-  // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every call.
+  // Only the worker can recognize an application, so this relies on the usual names. An older agent would fail every
+  // call.
   if (/\.(?:app|application|default)$/.test(handler?.handler ?? "")) return agentVersions.webApps;
   if (task?.cache !== undefined && task.shared === undefined) return agentVersions.caches;
   if (isAnySet(task?.chunk?.usesFiles)) return agentVersions.batchFiles;

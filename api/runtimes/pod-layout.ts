@@ -53,9 +53,9 @@ export const dedicatedPaths = {
 export type ReferenceKind = "Secret" | "ConfigMap";
 
 /**
- * The paths at which the Runtime's `secrets` and `configMaps` are mounted, in the agent only. There is one directory per kind,
- * one subdirectory per name and one file per key. A listed name always has a directory, which is empty if the object does not
- * exist.
+ * The paths at which the Runtime's `secrets` and `configMaps` are mounted, in the agent only. There is one directory
+ * per kind, one subdirectory per name and one file per key. A listed name always has a directory, which is empty if the
+ * object does not exist.
  */
 export const referencePaths = {
   root: "/references",
@@ -83,7 +83,9 @@ export function isReservedVolume(name: string): boolean {
   return volumeNames.has(name) || name.startsWith("kruntimes-");
 }
 
-/** Returns the reserved mount path that equals, contains or is inside the given path, or `undefined` if there is none. */
+/**
+ * Returns the reserved mount path that equals, contains or is inside the given path, or `undefined` if there is none.
+ */
 export function reservedMount(path: string): string | undefined {
   const clean = `/${path.split("/").filter(Boolean).join("/")}`;
   return Object.values(podPaths).find(

@@ -20,7 +20,9 @@ export function identityErrors(
   return [forbidden("spec.identity.audience", message, "Add it to spec.identity.audiences of the Runtime.")];
 }
 
-/** Like a Secret, an identity is available only on Pods that were created with it, so it is scheduled like a reference. */
+/**
+ * Like a Secret, an identity is available only on Pods that were created with it, so it is scheduled like a reference.
+ */
 export const identityKey = ({ audience }: IdentityRequest): string =>
   audience === undefined ? "an identity" : `audience/${audience}`;
 

@@ -12,8 +12,8 @@ export const defaultRuns = 2;
 export const defaultDrainMs = 300_000;
 
 /**
- * Returns the logical capacity of each Pod. By default, it has `runs: 2`, and the memory limit of the runtime container as
- * `memory`. Returns `undefined` if an amount is invalid, which admission rejects.
+ * Returns the logical capacity of each Pod. By default, it has `runs: 2`, and the memory limit of the runtime container
+ * as `memory`. Returns `undefined` if an amount is invalid, which admission rejects.
  */
 export function capacityOf(spec: Partial<Pick<RuntimeSpec, "capacity" | "template">>): Amounts | undefined {
   const container = spec.template?.spec.containers[0] as { resources?: { limits?: Quantities } } | undefined;
@@ -86,13 +86,16 @@ export function waitTimeoutOf(spec: Pick<RuntimeSpec, "drain" | "rollout">): num
 }
 
 /**
- * Returns the space for stored logs in a Runtime's artifact store, in bytes, or 0 if logs are not stored. The default leaves most
- * of a small claim for artifacts.
+ * Returns the space for stored logs in a Runtime's artifact store, in bytes, or 0 if logs are not stored. The default
+ * leaves most of a small claim for artifacts.
  */
 export const logBudgetOf = ({ artifactStore }: RuntimeSpec): number =>
   artifactStore === undefined ? 0 : (artifactStore.logBudgetBytes ?? 256 * 1024 * 1024);
 
-/** Returns the number of warm isolated Pods and the maximum number. The default maximum allows a replacement for each warm Pod. */
+/**
+ * Returns the number of warm isolated Pods and the maximum number. The default maximum allows a replacement for each
+ * warm Pod.
+ */
 export function isolatedPodsOf(spec: Pick<RuntimeSpec, "isolatedPods" | "replicas" | "autoscaling">): {
   warm: number;
   max: number;

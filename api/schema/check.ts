@@ -1,8 +1,8 @@
 /**
  * Validates a value against a schema of the contract, and describes the first problem in a sentence.
  *
- * The agent validates every session message and must stay small, so it cannot load a schema compiler. TypeBox's own validator
- * does not support the enums and maps of schema.ts.
+ * The agent validates every session message and must stay small, so it cannot load a schema compiler. TypeBox's own
+ * validator does not support the enums and maps of schema.ts.
  */
 
 import type { TSchema } from "@sinclair/typebox";
@@ -78,7 +78,9 @@ function checkFields(schema: TSchema, value: Fields, formats: Formats): SchemaPr
 
 const isWithin = (size: number, min = -Infinity, max = Infinity): boolean => size >= min && size <= max;
 
-/** JSON Schema counts code points, and each takes one or two units of a string. Most strings do not need to be counted. */
+/**
+ * JSON Schema counts code points, and each takes one or two units of a string. Most strings do not need to be counted.
+ */
 function hasLength(text: string, min = 0, max = Infinity): boolean {
   if (text.length >= 2 * min && text.length <= max) return true;
   return text.length <= 2 * max && isWithin([...text].length, min, max);
@@ -126,7 +128,10 @@ function compiled(source: string): RegExp {
   return pattern;
 }
 
-/** Describes the valid values. A schema can replace this description with `x-expected`, for example to explain its pattern. */
+/**
+ * Describes the valid values. A schema can replace this description with `x-expected`, for example to explain its
+ * pattern.
+ */
 function expectation(schema: TSchema): string {
   if (schema["x-expected"]) return schema["x-expected"];
   if (schema.anyOf) return schema.anyOf.map(expectation).join(", or ");

@@ -1,6 +1,6 @@
 /**
- * The building blocks of the contract: the schemas of HTTP routes and session messages. The TypeScript types, the validation, the
- * OpenAPI document and the Python models are derived from these schemas.
+ * The building blocks of the contract: the schemas of HTTP routes and session messages. The TypeScript types, the
+ * validation, the OpenAPI document and the Python models are derived from these schemas.
  */
 import { type ObjectOptions, type Static, type TObject, type TProperties, type TSchema, Type } from "@sinclair/typebox";
 
@@ -19,8 +19,8 @@ export const Closed = <T extends TProperties>(properties: T, options: ObjectOpti
   Type.Object(properties, { ...options, additionalProperties: false });
 
 /**
- * A named object that a route or an SDK returns. It becomes a component of the OpenAPI document, and a class in the Python SDK. See
- * scripts/generate-python-models.ts for the keywords that affect only Python.
+ * A named object that a route or an SDK returns. It becomes a component of the OpenAPI document, and a class in the
+ * Python SDK. See scripts/generate-python-models.ts for the keywords that affect only Python.
  */
 export const Model = <T extends TProperties>(title: string, description: string, properties: T) =>
   Type.Object(properties, { title, description });
@@ -35,7 +35,8 @@ export const exactlyOneOf = (...fields: readonly string[]) => ({
 });
 
 /**
- * An object whose fields are passed on to the API server. Only the API server validates them, so that all clients get the same errors.
+ * An object whose fields are passed on to the API server. Only the API server validates them, so that all clients get
+ * the same errors.
  * @param own fields that the route reads itself. They are validated as usual.
  */
 export function PassThrough<T extends TObject, Own extends TProperties = Record<never, never>>(

@@ -1,6 +1,6 @@
 /**
- * The building blocks of the kinds' schemas. Each is both a TypeBox type, from which the TypeScript types are derived, and a node
- * of a Kubernetes structural schema, from which the CRD is generated.
+ * The building blocks of the kinds' schemas. Each is both a TypeBox type, from which the TypeScript types are derived,
+ * and a node of a Kubernetes structural schema, from which the CRD is generated.
  */
 import { type SchemaOptions, type Static, type TSchema, type TUnsafe, Type } from "@sinclair/typebox";
 import { maxConditionMessageLength } from "#util/text.ts";
@@ -11,7 +11,9 @@ export type { Static, TSchema } from "@sinclair/typebox";
 export interface CelRule {
   readonly rule: string;
   readonly message: string;
-  /** Replaces `message`. Insert numbers with `format`, because the API server cannot estimate the cost of `+ string(n)`. */
+  /**
+   * Replaces `message`. Insert numbers with `format`, because the API server cannot estimate the cost of `+ string(n)`.
+   */
   readonly messageExpression?: string;
   readonly fieldPath?: string;
   readonly reason?: "FieldValueInvalid" | "FieldValueForbidden" | "FieldValueRequired" | "FieldValueDuplicate";
@@ -32,8 +34,8 @@ export function MapOf<T extends TSchema>(value: T, options: SchemaOptions = {}):
 }
 
 /**
- * An object with arbitrary members, which is stored unchanged and has no further schema. CEL rules can see the object but not
- * its members.
+ * An object with arbitrary members, which is stored unchanged and has no further schema. CEL rules can see the object
+ * but not its members.
  */
 export function Opaque(options: SchemaOptions = {}): TUnsafe<Record<string, unknown>> {
   return Type.Unsafe<Record<string, unknown>>({
@@ -100,8 +102,8 @@ export const LabelName = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 63, pattern: patterns.label });
 
 /**
- * A relative path without a leading `/` and without empty, `.` or `..` segments. RE2 has no lookahead, so admission rejects the
- * reserved directory `.kruntimes` instead of this pattern.
+ * A relative path without a leading `/` and without empty, `.` or `..` segments. RE2 has no lookahead, so admission
+ * rejects the reserved directory `.kruntimes` instead of this pattern.
  */
 export const RelativePath = (description: string) =>
   Type.String({ description, minLength: 1, maxLength: 4096, pattern: patterns.relativePath });
@@ -155,8 +157,8 @@ export const ObservedGeneration = () =>
   );
 
 /**
- * Returns rules that prevent the given spec fields from being changed, added or removed. The API server copies the schema of the
- * whole spec for each field access, also in status writes, so the rules use as few accesses as possible.
+ * Returns rules that prevent the given spec fields from being changed, added or removed. The API server copies the
+ * schema of the whole spec for each field access, also in status writes, so the rules use as few accesses as possible.
  */
 export function immutable(...fields: readonly string[]): CelRule[] {
   return fields.map((field) => ({
@@ -167,7 +169,10 @@ export function immutable(...fields: readonly string[]): CelRule[] {
   }));
 }
 
-/** Evaluates rules only for a new object. Use it for rules that read only immutable fields, so that status writes skip them. */
+/**
+ * Evaluates rules only for a new object. Use it for rules that read only immutable fields, so that status writes skip
+ * them.
+ */
 export const onCreation = (rules: readonly CelRule[]): CelRule[] =>
   rules.map((check) => ({ ...check, rule: `oldSelf.hasValue() || (${check.rule})`, optionalOldSelf: true }));
 

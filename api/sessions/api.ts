@@ -1,11 +1,12 @@
 /**
- * The Session API, which is a WebSocket at `sessions.kruntimes.io/v1alpha1`, and its messages. Shared by the server and its
- * clients.
+ * The Session API, which is a WebSocket at `sessions.kruntimes.io/v1alpha1`, and its messages. Shared by the server and
+ * its clients.
  *
- * Every message is one line of JSON. If the message has a payload, a line feed and the payload bytes follow. Text and binary
- * frames are treated the same.
+ * Every message is one line of JSON. If the message has a payload, a line feed and the payload bytes follow. Text and
+ * binary frames are treated the same.
  *
- * The schemas of the messages are in sessions/. This file exports only their types, so that clients do not load the schemas.
+ * The schemas of the messages are in sessions/. This file exports only their types, so that clients do not load the
+ * schemas.
  */
 import { parseJson } from "#util/json.ts";
 import type { ClientMessage, ServerMessage } from "./messages.ts";

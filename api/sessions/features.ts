@@ -4,5 +4,7 @@ import { files } from "./files.ts";
 import { processes } from "./processes.ts";
 import { snapshots } from "./snapshots.ts";
 
-/** The features of the session protocol. Their operations, result fields, events and messages must have distinct names. */
+/**
+ * The features of the session protocol. Their operations, result fields, events and messages must have distinct names.
+ */
 export const sessionFeatures = [commands, processes, files, code, snapshots] as const;

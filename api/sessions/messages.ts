@@ -8,7 +8,9 @@ import { sessionFeatures } from "./features.ts";
 
 type Part = keyof SessionFeature;
 type Consumers<F, P extends Part> = F extends Record<P, infer Schemas> ? (schemas: Schemas) => void : never;
-/** One part of all features as one object. Inferring a parameter turns the union of the parts into their intersection. */
+/**
+ * One part of all features as one object. Inferring a parameter turns the union of the parts into their intersection.
+ */
 type Merged<P extends Part> =
   Consumers<(typeof sessionFeatures)[number], P> extends (schemas: infer All) => void ? All : never;
 

@@ -11,7 +11,9 @@ export function hasPauseRequestFailed({ metadata, spec, status }: Pick<Run, "met
 /** Whether the agent must pause the session now. */
 export const shouldPause = (run: Run): boolean => run.spec.paused === true && !hasPauseRequestFailed(run);
 
-/** How long a session with `pauseOnTimeout` can outlive its timeout while its files are being saved, in milliseconds. */
+/**
+ * How long a session with `pauseOnTimeout` can outlive its timeout while its files are being saved, in milliseconds.
+ */
 const pauseGraceMs = 15 * 60_000;
 
 /** Returns when the agent must end an attempt, in milliseconds since the epoch. */

@@ -1,9 +1,9 @@
 /**
  * The protocol for reaching a server inside a session. Shared by the agent, the gateway and the clients.
  *
- * Each TCP connection is one WebSocket on the session's route, so it needs the same permission as any other use of the session.
- * The client sends a `PortRequest`, and the agent sends a `PortResponse`. After that, each message contains bytes of
- * the stream, and an empty message ends one direction.
+ * Each TCP connection is one WebSocket on the session's route, so it needs the same permission as any other use of the
+ * session. The client sends a `PortRequest`, and the agent sends a `PortResponse`. After that, each message contains
+ * bytes of the stream, and an empty message ends one direction.
  */
 
 /** WebSocket subprotocol. */

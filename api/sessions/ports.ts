@@ -1,4 +1,6 @@
-/** The first message in each direction on a connection to a port. api/sessions/port-protocol.ts describes the protocol. */
+/**
+ * The first message in each direction on a connection to a port. api/sessions/port-protocol.ts describes the protocol.
+ */
 import { Type } from "@sinclair/typebox";
 import { Closed, Count, Flag, type Infer, Text } from "../schema/contract.ts";
 import { maxPort } from "./port-protocol.ts";

@@ -1,6 +1,8 @@
 /** The limits on a source that is a folder. Clients apply them when they pack it, and the agent when it unpacks it. */
 
-/** The maximum size of a compressed archive in `source.archive`. In base64, it is as long as the longest inline script. */
+/**
+ * The maximum size of a compressed archive in `source.archive`. In base64, it is as long as the longest inline script.
+ */
 export const maxInlineArchiveBytes = 192 * 1024;
 
 /** The limits on the unpacked folder. */

@@ -1,4 +1,6 @@
-/** Finds the stored sources in copies of Workflow specs. No schema validates these copies, so they can have any shape. */
+/**
+ * Finds the stored sources in copies of Workflow specs. No schema validates these copies, so they can have any shape.
+ */
 import { isObject } from "#util/json.ts";
 import type { ArtifactRef } from "../kinds/artifact-ref.ts";
 import type { WorkflowRun } from "../kinds/workflow-run.ts";

@@ -1,8 +1,8 @@
 import type { ApiStatus } from "../meta.ts";
 
 /**
- * Machine-readable causes of a rejected request. The `message` of each cause holds a name, in the same way that Kubernetes'
- * ExitCode cause holds a number.
+ * Machine-readable causes of a rejected request. The `message` of each cause holds a name, in the same way that
+ * Kubernetes' ExitCode cause holds a number.
  */
 export type CauseReason =
   /** The log was lost when this Pod was deleted. */
@@ -16,7 +16,9 @@ export type CauseReason =
   | "WorkspaceForbidden"
   /** This Function has no replicas, and a call does not start one. */
   | "ScaledToZero"
-  /** This JOB/STEP rejects the values that a Resume supplies. `GateOutput` names the output that is missing or invalid. */
+  /**
+   * This JOB/STEP rejects the values that a Resume supplies. `GateOutput` names the output that is missing or invalid.
+   */
   | "Gate"
   | "GateOutput";
 

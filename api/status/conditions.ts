@@ -23,8 +23,8 @@ export function isTrue(conditions: readonly Condition[] | undefined, type: strin
 }
 
 /**
- * Returns the conditions with `desired` added or updated. `lastTransitionTime` becomes `now` (milliseconds since the epoch) only
- * when the status changes. If nothing changes, returns the original list, which avoids a status write.
+ * Returns the conditions with `desired` added or updated. `lastTransitionTime` becomes `now` (milliseconds since the
+ * epoch) only when the status changes. If nothing changes, returns the original list, which avoids a status write.
  */
 export function setCondition(
   conditions: readonly Condition[] | undefined,

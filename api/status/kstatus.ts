@@ -1,6 +1,6 @@
 /**
- * Derives the conditions that Helm, Flux and other users of the kstatus library read. They are added to status writes that happen
- * anyway, and no statechart depends on them.
+ * Derives the conditions that Helm, Flux and other users of the kstatus library read. They are added to status writes
+ * that happen anyway, and no statechart depends on them.
  */
 
 import type { Condition } from "../meta.ts";

@@ -1,6 +1,6 @@
 /**
- * Every `reason` that a kruntimes object can report, with its meaning and advice. This is the source for status messages, `krt
- * explain REASON` and the reference in docs/.
+ * Every `reason` that a kruntimes object can report, with its meaning and advice. This is the source for status
+ * messages, `krt explain REASON` and the reference in docs/.
  */
 export interface ReasonInfo {
   /** An explanation of what happened. */
@@ -594,7 +594,9 @@ export const finalRunFailures: ReadonlySet<RunFailureReason> = new Set([
 /** Failures that may not recur on another attempt. These are the valid values of `retryPolicy.retryableReasons`. */
 export const retryableRunFailures = runFailureReasons.filter((reason) => !finalRunFailures.has(reason));
 
-/** Which of these reasons a job reports for a lost Pod depends on timing, so `retry` selects all of them as `PodLost`. */
+/**
+ * Which of these reasons a job reports for a lost Pod depends on timing, so `retry` selects all of them as `PodLost`.
+ */
 export const podLossReasons: readonly RunFailureReason[] = ["PodDeleted", "PodEvicted", "NodeLost", "WorkspaceLost"];
 
 /** The valid values of `retry.reasons` in a job or step. */

@@ -1,4 +1,7 @@
-/** What GitHub's workflow syntax has, key by key: a key that no schema declares would be pruned without a word by an API server. */
+/**
+ * What GitHub's workflow syntax has, key by key: a key that no schema declares would be pruned without a word by an API
+ * server.
+ */
 import { expect, test } from "vitest";
 import { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";

@@ -49,7 +49,10 @@ export const goEntries: readonly Unsupported[] = [
   entry("Action", "steps.*.args", stepArgs),
 ];
 
-/** Only krt gives advice for these. Declaring them would not help: the CRD's rule for `valueFrom` rejects them before the webhook does. */
+/**
+ * Only krt gives advice for these. Declaring them would not help: the CRD's rule for `valueFrom` rejects them before
+ * the webhook does.
+ */
 const undeclaredEntries = ["fieldRef", "resourceFieldRef", "fileKeyRef"].map((source) =>
   entry("Run", `env.*.valueFrom.${source}`, "Use value, secretKeyRef or configMapKeyRef instead."),
 );
@@ -66,7 +69,10 @@ export function findGoField(kind: string, segments: readonly string[]): Unsuppor
   });
 }
 
-/** Adds the fields to the spec in a CRD. They are not in the kinds' own schemas, which keeps them out of the SDKs' types. */
+/**
+ * Adds the fields to the spec in a CRD. They are not in the kinds' own schemas, which keeps them out of the SDKs'
+ * types.
+ */
 export function withGoFields(kind: string, spec: Structural): Structural {
   return goEntries
     .filter((candidate) => candidate.kind === kind)

@@ -1,6 +1,6 @@
 /**
- * Fields that the API declares but does not implement yet, and fields that users bring from other systems. They are rejected at
- * creation, so that nothing is accepted and then ignored. Remove an entry when you implement its field.
+ * Fields that the API declares but does not implement yet, and fields that users bring from other systems. They are
+ * rejected at creation, so that nothing is accepted and then ignored. Remove an entry when you implement its field.
  */
 
 import { jsonEqual } from "#util/json.ts";

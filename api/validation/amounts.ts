@@ -34,7 +34,10 @@ function checkAmount(field: string, name: string, amount: number | string): Fiel
   return [invalid(field, `${text} is not a non-negative integer`, "Use a whole number, such as 1, 2 or 3.")];
 }
 
-/** Also rejects memory that lacks its unit, or has `m` instead of `Mi`. Runs have always been able to count `memory` in any unit. */
+/**
+ * Also rejects memory that lacks its unit, or has `m` instead of `Mi`. Runs have always been able to count `memory` in
+ * any unit.
+ */
 export function checkJobAmount(field: string, name: string, amount: number | string): FieldError[] {
   const bytes = name === "memory" ? (amountOf(name, amount) ?? 0) : 0;
   if (bytes > 0 && bytes < 2 ** 20) return [invalid(field, `${amount} is less than 1Mi`, memoryAdvice)];

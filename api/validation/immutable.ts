@@ -5,8 +5,8 @@ import { objectOf } from "./pod-template.ts";
 import { forbidden } from "./rule.ts";
 
 /**
- * Immutable spec fields that the CRD rules do not compare completely. Those rules ignore the order of lists that are keyed by
- * name, and compare only the shared keys of free-form maps. No rule compares the jobs of a WorkflowRun.
+ * Immutable spec fields that the CRD rules do not compare completely. Those rules ignore the order of lists that are
+ * keyed by name, and compare only the shared keys of free-form maps. No rule compares the jobs of a WorkflowRun.
  */
 const fields: Partial<Record<Kind, readonly string[]>> = {
   WorkflowRun: ["jobs", "inputs", "trial", "github", "caller", "scheduledTime"],

@@ -1,6 +1,7 @@
 /**
- * Admission rules that need no other object: constraints that a schema cannot express, and unsupported fields. The rules for a
- * workflow's graph and expressions are elsewhere. Their errors have the same shape, and the caller appends them.
+ * Admission rules that need no other object: constraints that a schema cannot express, and unsupported fields. The
+ * rules for a workflow's graph and expressions are elsewhere. Their errors have the same shape, and the caller appends
+ * them.
  */
 
 import { jsonEqual } from "#util/json.ts";
@@ -111,8 +112,8 @@ export function validateCreate(kind: Kind, object: KubeObject): FieldError[] {
 }
 
 /**
- * Returns the errors that an update introduces. Existing errors are ignored, so that an object that predates a rule can still
- * have its finalizer removed or be fixed step by step.
+ * Returns the errors that an update introduces. Existing errors are ignored, so that an object that predates a rule can
+ * still have its finalizer removed or be fixed step by step.
  */
 export function validateUpdate(kind: Kind, old: KubeObject, object: KubeObject): FieldError[] {
   if (!hasSpec(old) || !hasSpec(object) || jsonEqual(old.spec, object.spec)) return [];

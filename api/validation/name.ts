@@ -4,7 +4,8 @@ import type { KubeObject } from "../meta.ts";
 import { invalid, tooLong } from "./rule.ts";
 
 /**
- * Checks a name, which is reused in other names, labels and directories. The schema checks names that have yet to be generated.
+ * Checks a name, which is reused in other names, labels and directories. The schema checks names that have yet to be
+ * generated.
  */
 export function checkName({ resource, name: bounds }: KindEntry, object: KubeObject): FieldError[] {
   const { name } = object.metadata;

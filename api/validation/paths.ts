@@ -1,4 +1,6 @@
-/** Rules for user-supplied paths that must stay inside a managed directory. Admission and the Pod apply the same rules. */
+/**
+ * Rules for user-supplied paths that must stay inside a managed directory. Admission and the Pod apply the same rules.
+ */
 
 /** Longest relative path in bytes (Linux PATH_MAX). */
 export const maxPathBytes = 4096;
@@ -13,7 +15,9 @@ export interface PathViolation {
   readonly advice: string;
 }
 
-/** Removes a leading `./`, which the paths in a Run or a workflow may have. Call it before you check or use such a path. */
+/**
+ * Removes a leading `./`, which the paths in a Run or a workflow may have. Call it before you check or use such a path.
+ */
 export function withoutDotPrefix(path: string): string {
   return path.replace(/^(\.\/)+(?=[^/])/, "");
 }
@@ -112,7 +116,10 @@ export function pathsOverlap(first: string, second: string): boolean {
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }
 
-/** Returns pairs of indexes of paths that overlap, without comparing all pairs. A path sorts directly before the paths below it. */
+/**
+ * Returns pairs of indexes of paths that overlap, without comparing all pairs. A path sorts directly before the paths
+ * below it.
+ */
 export function overlappingPaths(paths: readonly string[]): [earlier: number, later: number][] {
   const sorted = paths
     .map((path, index) => ({ prefix: `${withoutDotPrefix(path)}/`, index }))

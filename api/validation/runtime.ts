@@ -37,7 +37,10 @@ export const runtimeDurations: Rule<Runtime> = ({ spec }) => [
   ...checkDuration("spec.autoscaling.idleTimeout", spec.autoscaling?.idleTimeout, idleBounds),
 ];
 
-/** The syntax of an annotation key in Kubernetes: an optional DNS subdomain and a slash, then a name of at most 63 characters. */
+/**
+ * The syntax of an annotation key in Kubernetes: an optional DNS subdomain and a slash, then a name of at most 63
+ * characters.
+ */
 const annotationKey =
   /^((?=[^/]{1,253}\/)[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*\/)?[a-z\d]([-\w.]{0,61}[a-z\d])?$/i;
 
@@ -61,7 +64,10 @@ export const runtimeServiceAccount: Rule<Runtime> = ({ spec }) =>
 
 const rename = "Give the volume another name.";
 
-/** Templates must not use the built-in volumes and mounts, which hold the executor, its socket and the files of other Runs. */
+/**
+ * Templates must not use the built-in volumes and mounts, which hold the executor, its socket and the files of other
+ * Runs.
+ */
 export const runtimeVolumes: Rule<Runtime> = ({ spec }) => [
   ...listOf(objectOf(spec.template.spec).volumes).flatMap((volume, index) => {
     const { name } = objectOf(volume);

@@ -6,8 +6,8 @@ import { tooLong } from "./rule.ts";
 export const maxSpecBytes = 512 * 1024;
 
 /**
- * The maximum nesting depth of a spec. No real spec needs more. The API server allows 10,000 levels, which would overflow the
- * stack of any code that walks the spec.
+ * The maximum nesting depth of a spec. No real spec needs more. The API server allows 10,000 levels, which would
+ * overflow the stack of any code that walks the spec.
  */
 export const maxSpecDepth = 100;
 

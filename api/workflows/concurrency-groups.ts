@@ -1,4 +1,7 @@
-/** Records on the children of a WorkflowRun which concurrency groups they execute in, because a child can outlive its owner. */
+/**
+ * Records on the children of a WorkflowRun which concurrency groups they execute in, because a child can outlive its
+ * owner.
+ */
 import { parseJson } from "#util/json.ts";
 import { annotations } from "../labels.ts";
 import type { NewMeta } from "../meta.ts";

@@ -1,4 +1,7 @@
-/** A command of `krt workflow exec` can change approved files, so its WorkflowRun keeps a record that outlasts the command's Run. */
+/**
+ * A command of `krt workflow exec` can change approved files, so its WorkflowRun keeps a record that outlasts the
+ * command's Run.
+ */
 import { isObject } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import type { Run } from "../kinds/run.ts";

@@ -1,6 +1,7 @@
 /**
- * The stored format of the jobs of a large WorkflowRun: a list of changes, which readers apply in order. Older changes are in
- * immutable ControllerRevisions, called pages, and the latest changes are in `status.jobDetails`. The Python SDK also reads it.
+ * The stored format of the jobs of a large WorkflowRun: a list of changes, which readers apply in order. Older changes
+ * are in immutable ControllerRevisions, called pages, and the latest changes are in `status.jobDetails`. The Python SDK
+ * also reads it.
  */
 import { sha256 } from "#util/hash.ts";
 import { jsonEqual } from "#util/json.ts";

@@ -1,4 +1,7 @@
-/** Divides the time of a job into waiting behind other work and running. Only the running time counts toward its timeout. */
+/**
+ * Divides the time of a job into waiting behind other work and running. Only the running time counts toward its
+ * timeout.
+ */
 import { parseTime } from "#util/time.ts";
 import type { JobPhase, JobStatus, StepPhase, StepStatus } from "../kinds/workflow-run.ts";
 
@@ -11,7 +14,10 @@ export function queuedMsOf({ queuedMs = 0, queuedSince, completionTime }: JobTim
   return queuedMs + Math.max(0, end - (parseTime(queuedSince) ?? end));
 }
 
-/** Returns the time from the start to the end, or to now, without the time in the queue. Returns undefined before the start. */
+/**
+ * Returns the time from the start to the end, or to now, without the time in the queue. Returns undefined before the
+ * start.
+ */
 export function runningMsOf(times: JobTimes, now: number): number | undefined {
   const start = parseTime(times.startTime);
   if (start === undefined) return undefined;
@@ -19,7 +25,10 @@ export function runningMsOf(times: JobTimes, now: number): number | undefined {
   return Math.max(0, end - start - queuedMsOf(times, now));
 }
 
-/** Returns when a run, a job or a step times out, or undefined if it has no timeout, has not started, or is in the queue. */
+/**
+ * Returns when a run, a job or a step times out, or undefined if it has no timeout, has not started, or is in the
+ * queue.
+ */
 export function deadlineOf(times: JobTimes, timeoutMs: number | undefined): number | undefined {
   const start = parseTime(times.startTime);
   if (timeoutMs === undefined || start === undefined || times.queuedSince !== undefined) return undefined;
@@ -30,7 +39,10 @@ export function deadlineOf(times: JobTimes, timeoutMs: number | undefined): numb
 export const isInQueue = ({ queuedSince, completionTime }: JobTimes): boolean =>
   queuedSince !== undefined && completionTime === undefined;
 
-/** Returns the phase to display for a job, or for one of its steps. Both are stored as `Running` while the job waits for a Pod. */
+/**
+ * Returns the phase to display for a job, or for one of its steps. Both are stored as `Running` while the job waits for
+ * a Pod.
+ */
 export function displayPhase(job: JobStatus, step?: Pick<StepStatus, "phase">): JobPhase | StepPhase {
   const { phase } = step ?? job;
   return phase === "Running" && job.queuedSince !== undefined ? "Queued" : phase;

@@ -6,8 +6,8 @@ import type { KubeObject } from "../meta.ts";
 const maxKeepMs = 30 * 86_400_000;
 
 /**
- * Returns the time before which a WorkflowRun must not be deleted automatically, in milliseconds since the epoch. The run of a
- * webhook is the only record of its delivery, so a duplicate is recognized only while the run exists.
+ * Returns the time before which a WorkflowRun must not be deleted automatically, in milliseconds since the epoch. The
+ * run of a webhook is the only record of its delivery, so a duplicate is recognized only while the run exists.
  */
 export function keepUntil({ metadata }: KubeObject): number {
   const requested = parseTime(metadata.annotations?.[annotations.keepUntil]) ?? 0;

@@ -39,8 +39,8 @@ export function hasEnded(phase: WorkflowRunPhase | JobPhase | StepPhase | undefi
 }
 
 /**
- * Whether a step's Run may still need to be created. The Run's name is stored first, and `startTime` is set after the Run has
- * been observed.
+ * Whether a step's Run may still need to be created. The Run's name is stored first, and `startTime` is set after the
+ * Run has been observed.
  */
 export const isUnconfirmed = (step: { readonly startTime?: string; readonly completionTime?: string }): boolean =>
   step.startTime === undefined && step.completionTime === undefined;

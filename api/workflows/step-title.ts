@@ -4,7 +4,10 @@ import type { StepStatus } from "../kinds/workflow-run.ts";
 /** A title is the prefix of every line of output, and the title of a GitHub step can have 256 characters. */
 const maxDisplayLength = 70;
 
-/** Returns the text that identifies a step for users. It can contain any character. Selectors and references need the name instead. */
+/**
+ * Returns the text that identifies a step for users. It can contain any character. Selectors and references need the
+ * name instead.
+ */
 export const displayStepName = ({ name, title }: Pick<StepStatus, "name" | "title">): string =>
   title === undefined ? name : clip(title, maxDisplayLength);
 

@@ -1,4 +1,7 @@
-/** The short summaries of a WorkflowRun that lists show. The controller stores them, because a printer column cannot compute them. */
+/**
+ * The short summaries of a WorkflowRun that lists show. The controller stores them, because a printer column cannot
+ * compute them.
+ */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "../kinds/workflow-run.ts";
 import { hasEnded } from "./phases.ts";
 
@@ -25,13 +28,18 @@ export function jobResultsOf(jobs: Readonly<Record<string, JobStatus>>): string 
   return counts.filter(Boolean).join(", ");
 }
 
-/** Returns the counts to show, such as `4/4 jobs` or `1/4 jobs, 3 failed`. Runs of earlier releases have no `jobResults`. */
+/**
+ * Returns the counts to show, such as `4/4 jobs` or `1/4 jobs, 3 failed`. Runs of earlier releases have no
+ * `jobResults`.
+ */
 export function jobCountsOf({ jobResults, jobs = {}, jobDetails, progress }: Fields = {}): string | undefined {
   const counts = jobResults ?? (jobDetails === undefined ? jobResultsOf(jobs) : undefined) ?? progress;
   return counts?.replace(/^\d+\/\d+/, "$& jobs");
 }
 
-/** Also counts the skipped jobs, as in `5/7 jobs, 2 skipped`. A job that the run has left out does not count as skipped. */
+/**
+ * Also counts the skipped jobs, as in `5/7 jobs, 2 skipped`. A job that the run has left out does not count as skipped.
+ */
 export function jobCountsWithSkipsOf(status: Fields = {}): string | undefined {
   const counts = jobCountsOf(status);
   // A summarized status does not list all jobs.
@@ -47,14 +55,18 @@ export function jobCountsWithSkipsOf(status: Fields = {}): string | undefined {
 const wasSkipped = (job: JobStatus): boolean =>
   job.phase === "Skipped" && job.instances === undefined && job.reason !== "LeftOut" && !wasCancelled(job);
 
-/** Returns the message of a step. For a rejected gate, the message starts with the user: `rejected by ann: not today`. */
+/**
+ * Returns the message of a step. For a rejected gate, the message starts with the user: `rejected by ann: not today`.
+ */
 export const stepMessage = ({
   gate,
   message,
 }: Pick<StepStatus, "gate"> & { message?: string | undefined }): string | undefined =>
   gate?.rejectedBy === undefined ? message : `rejected by ${gate.rejectedBy}: ${message}`;
 
-/** Returns what a run is waiting for: a Runtime, a concurrency group or a job's workspace. The phases do not show this. */
+/**
+ * Returns what a run is waiting for: a Runtime, a concurrency group or a job's workspace. The phases do not show this.
+ */
 export function waitOf({ jobs = {}, concurrency, conditions }: Fields): Fields["waiting"] {
   const [id, stuck] =
     Object.entries(jobs).find(([, job]) => job.reason === "RuntimeNotFound" && !hasEnded(job.phase)) ?? [];

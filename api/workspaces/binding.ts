@@ -1,7 +1,7 @@
 /**
- * The protocol for `bindingMode: WaitForFirstRun`. The scheduler nominates a Pod in the status of the workspace's first Run, the
- * controller binds the workspace to that Pod, and the scheduler then assigns the Run. Only the scheduler counts capacity, so two
- * processes cannot book the same slot.
+ * The protocol for `bindingMode: WaitForFirstRun`. The scheduler nominates a Pod in the status of the workspace's first
+ * Run, the controller binds the workspace to that Pod, and the scheduler then assigns the Run. Only the scheduler
+ * counts capacity, so two processes cannot book the same slot.
  */
 import type { PersistentWorkspace } from "../kinds/persistent-workspace.ts";
 

@@ -1,6 +1,6 @@
 /**
- * How restores and downloads find a Pod with space. The agent publishes a {@link PodSpace} in its disk report, and the pool
- * controller copies it to the Pod. The report lags, so the agent also reserves the space before it writes.
+ * How restores and downloads find a Pod with space. The agent publishes a {@link PodSpace} in its disk report, and the
+ * pool controller copies it to the Pod. The report lags, so the agent also reserves the space before it writes.
  */
 import type { PersistentWorkspace } from "../kinds/persistent-workspace.ts";
 import type { Run } from "../kinds/run.ts";
@@ -35,7 +35,8 @@ export function parseSpace(text: string | undefined): PodSpace | undefined {
 }
 
 /**
- * An empty Pod accepts any size, because waiting for a better Pod would never end. Its agent reports files that cannot fit.
+ * An empty Pod accepts any size, because waiting for a better Pod would never end. Its agent reports files that cannot
+ * fit.
  *
  * @param space undefined if the Pod has no known limit
  * @param promisedBytes the bytes that other work is about to download to the Pod

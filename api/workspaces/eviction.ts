@@ -3,7 +3,8 @@
  *
  * 1. When a job ends, the workflow controller gives its workspace a TTL and an {@link EvictionThreshold}.
  * 2. The agent compares the disk usage with these thresholds, and publishes a {@link DiskReport} in its Pod's Lease.
- * 3. The workspace controller releases the listed workspaces. That write conflicts with a Retry that takes a workspace back.
+ * 3. The workspace controller releases the listed workspaces. That write conflicts with a Retry that takes a workspace
+ *    back.
  * 4. The agent removes the files. If a Run fills the disk before then, the executor pauses the Run.
  */
 import type { PersistentWorkspace } from "../kinds/persistent-workspace.ts";

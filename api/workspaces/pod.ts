@@ -8,7 +8,9 @@ import { capacityOf } from "../runtimes/spec.ts";
 
 export const isDedicated = ({ spec }: Pick<PersistentWorkspace, "spec">): boolean => spec.mode === "DedicatedPod";
 
-/** Adds the registry and the namespace that container runtimes assume, so that a prefix cannot match another registry. */
+/**
+ * Adds the registry and the namespace that container runtimes assume, so that a prefix cannot match another registry.
+ */
 function qualified(image: string): string {
   const [first = "", ...rest] = image.split("/");
   const hasRegistry = rest.length > 0 && (/[.:A-Z]/.test(first) || first === "localhost");

@@ -1,6 +1,7 @@
 /**
- * The protocol for saving and restoring a workspace. The controller requests a transfer in the status, which holds new Runs. The agent
- * performs the transfer and reports the result in an annotation. The controller then records that result in the status.
+ * The protocol for saving and restoring a workspace. The controller requests a transfer in the status, which holds new
+ * Runs. The agent performs the transfer and reports the result in an annotation. The controller then records that
+ * result in the status.
  */
 import { tryOrUndefined } from "#util/fallback.ts";
 import type { PersistentWorkspace, PersistentWorkspaceStatus } from "../kinds/persistent-workspace.ts";
@@ -26,7 +27,9 @@ export interface RetryReport {
 export const pendingSave = ({ save }: Pick<PersistentWorkspaceStatus, "save"> = {}): string | undefined =>
   save?.archive === undefined ? save?.request : undefined;
 
-/** Whether the workspace has yet to leave a cordoned node. It then needs another Pod, and the store must not shut down. */
+/**
+ * Whether the workspace has yet to leave a cordoned node. It then needs another Pod, and the store must not shut down.
+ */
 export const expectsSave = ({ metadata, status }: PersistentWorkspace): boolean =>
   metadata.annotations?.[annotations.saveExpected] !== undefined &&
   status?.phase === "Bound" &&
@@ -40,7 +43,10 @@ export const pendingRestore = ({ metadata, spec, status }: PersistentWorkspace):
 export const holdsRuns = (workspace: PersistentWorkspace): boolean =>
   workspace.status?.save?.request !== undefined || pendingRestore(workspace) !== undefined;
 
-/** Returns the archive that has the workspace's latest files. A workspace that was lost during its restore never changed them. */
+/**
+ * Returns the archive that has the workspace's latest files. A workspace that was lost during its restore never changed
+ * them.
+ */
 export function savedArchive(workspace: PersistentWorkspace): string | undefined {
   const { spec, status } = workspace;
   const isUnchanged = status?.phase === "Lost" && pendingRestore(workspace) !== undefined;
@@ -55,7 +61,10 @@ export const dependsOnStore = (workspace: PersistentWorkspace): boolean =>
 export const savesWithoutRuntime = (pod: KubeObject): boolean =>
   pod.metadata.annotations?.[annotations.savesWorkspaces] === "true";
 
-/** Returns the agent's report on a request. Users can write annotations too, so an archive of another workspace is ignored. */
+/**
+ * Returns the agent's report on a request. Users can write annotations too, so an archive of another workspace is
+ * ignored.
+ */
 export function reportOn(workspace: PersistentWorkspace, request: string | undefined): TransferReport | undefined {
   if (request === undefined) return undefined;
   const report = parseReport(workspace);

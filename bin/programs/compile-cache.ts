@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 /**
- * Returns a temporary directory that only this user can write to. Node runs any bytecode that it finds in its cache, and another
- * user can create Node's default directory first.
+ * Returns a temporary directory that only this user can write to. Node runs any bytecode that it finds in its cache,
+ * and another user can create Node's default directory first.
  */
 function privateDirectory(): string | undefined {
   const user = process.geteuid?.();
@@ -21,8 +21,9 @@ function privateDirectory(): string | undefined {
   }
 }
 
-// The cache speeds up the second start. With TypeScript sources it also saves 30 MB, because the compiler is not loaded.
-// A step of a GitHub workflow starts with an empty temporary directory, so it can only reuse the cache of a local cluster.
+// The cache speeds up the second start. With TypeScript sources it also saves 30 MB, because the compiler is not
+// loaded. A step of a GitHub workflow starts with an empty temporary directory, so it can only reuse the cache of a
+// local cluster.
 const stepCache = process.env.KRUNTIMES_COMPILE_CACHE;
 if (process.argv[2] !== "github-step") {
   const directory = privateDirectory();

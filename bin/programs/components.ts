@@ -28,7 +28,10 @@ export const components: Readonly<Record<string, (args: readonly string[]) => Pr
   inject: async (args) => (await import("../../runtime/injector/main.ts")).main(args),
 };
 
-/** A process in a local cluster has an open channel to the cluster, so it exits whenever the cluster exits, for any reason. */
+/**
+ * A process in a local cluster has an open channel to the cluster, so it exits whenever the cluster exits, for any
+ * reason.
+ */
 function whenParentEnds(end: () => void): void {
   process.once("disconnect", end);
   process.channel?.unref();

@@ -1,6 +1,7 @@
 /**
- * Replaces `cli/main.ts` in the compiled programs. It loads the chunks of krt with the V8 bytecode from the first successful run of
- * the same command. Node's own compile cache is created before a file runs, so it lacks the functions that the command calls.
+ * Replaces `cli/main.ts` in the compiled programs. It loads the chunks of krt with the V8 bytecode from the first
+ * successful run of the same command. Node's own compile cache is created before a file runs, so it lacks the functions
+ * that the command calls.
  */
 import { closeSync, fstatSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire, getCompileCacheDir } from "node:module";
@@ -9,7 +10,9 @@ import { Script } from "node:vm";
 import { crc32 } from "node:zlib";
 import { tryOrUndefined } from "#util/fallback.ts";
 
-/** V8 compares only the length of the source. This small file has no content hash in its name, so it must not be cached. */
+/**
+ * V8 compares only the length of the source. This small file has no content hash in its name, so it must not be cached.
+ */
 const entry = "./krt-main.cjs";
 
 export function main(argv: readonly string[]): Promise<never> {

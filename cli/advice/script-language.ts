@@ -51,7 +51,10 @@ export function scriptLanguage(
   return found && { ...found, runtime: builtInRuntimes[found.program] };
 }
 
-/** Prints a warning if the Runtime's interpreter does not fit the script. The script still runs, because its name can mislead. */
+/**
+ * Prints a warning if the Runtime's interpreter does not fit the script. The script still runs, because its name can
+ * mislead.
+ */
 export async function warnAboutLanguage(
   file: string | undefined,
   script: string | undefined,

@@ -3,7 +3,10 @@ import { clusterWords } from "../cluster/options.ts";
 import { shellWord } from "../output/shell-word.ts";
 import type { BackfillFlags } from "./prepare.ts";
 
-/** Returns the command line of a backfill. `--rerun` is omitted, because it would repeat the runs that have already been repeated. */
+/**
+ * Returns the command line of a backfill. `--rerun` is omitted, because it would repeat the runs that have already been
+ * repeated.
+ */
 export function continuationCommand(name: string, flags: BackfillFlags, { env, namespace }: ClusterContext): string {
   const options = {
     "--from": flags.from,

@@ -29,7 +29,9 @@ export function errorLines({ groups, others }: BatchErrors): string[] {
   return rest > 0 && lines.length > 0 ? [...lines, `  and ${count(rest)} more`] : lines;
 }
 
-/** Returns indented lines, which explain why if the results cannot be read. A Batch without failed items has no lines. */
+/**
+ * Returns indented lines, which explain why if the results cannot be read. A Batch without failed items has no lines.
+ */
 export async function readErrorLines(batch: Batch | string, context: ClientContext): Promise<string[]> {
   const { client, namespace, clock } = context;
   const timeout = new AbortController();

@@ -41,8 +41,8 @@ const expansions: Readonly<Record<string, Expansion>> = {
 };
 
 /**
- * The placeholders of GNU parallel other than `{}`, including the common ones of its `--plus` option. Shell variables such as
- * `${1}` and regular expressions such as `[0-9]{3}` do not match.
+ * The placeholders of GNU parallel other than `{}`, including the common ones of its `--plus` option. Shell variables
+ * such as `${1}` and regular expressions such as `[0-9]{3}` do not match.
  */
 const gnuPlaceholder =
   /(?<!\$)(?:\{(?:(?:-?\d+)?\+?(?:\/\/?|\/?\.{1,3})|##?|%|\d*=.*?=)\}|(?<![\])]|\\\w)\{-?[1-9]\d*\})/g;
@@ -102,8 +102,8 @@ export function placeholderWarnings(args: readonly string[], flags: PlaceholderF
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''").replaceAll(itemPlaceholder, "{''}")}'`;
 
 /**
- * Returns the `args` of the Batch. If `{}` cannot express the command, a shell computes the arguments and then executes the
- * command. This works with agents of every release, and the item is only ever a value in that shell.
+ * Returns the `args` of the Batch. If `{}` cannot express the command, a shell computes the arguments and then executes
+ * the command. This works with agents of every release, and the item is only ever a value in that shell.
  *
  * @throws CliError if a placeholder is not supported
  */

@@ -22,7 +22,10 @@ export function progressLine(batch: BatchInfo, rate: number | undefined): string
   return parts.filter(Boolean).join("  ");
 }
 
-/** Shows the progress of a Batch in the last line of a terminal. Without a terminal, it reports only why the Batch is waiting. */
+/**
+ * Shows the progress of a Batch in the last line of a terminal. Without a terminal, it reports only why the Batch is
+ * waiting.
+ */
 export class Progress {
   readonly #env: Pick<Environment, "err" | "clock">;
   #first: { readonly time: number; readonly finished: number } | undefined;

@@ -93,7 +93,10 @@ async function missingAdvice(name: string, cluster: ClusterContext): Promise<str
     : nameAdvice(workflowRuns, name, cluster);
 }
 
-/** Returns a selector for the current request of the error's gate, so that the advised command cannot approve a later request. */
+/**
+ * Returns a selector for the current request of the error's gate, so that the advised command cannot approve a later
+ * request.
+ */
 async function gateToAdvise(name: string, error: ActionError, { client, namespace }: ClusterContext): Promise<string> {
   const gate = causeIn(error, "Gate");
   if (gate === undefined) return "name=JOB/STEP";

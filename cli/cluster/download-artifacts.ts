@@ -34,7 +34,9 @@ export async function downloadArtifact(
   return save(entry, path, flags, cluster);
 }
 
-/** Writes each artifact to a directory, under the name that `krt artifact list` shows. Reports a failure and continues. */
+/**
+ * Writes each artifact to a directory, under the name that `krt artifact list` shows. Reports a failure and continues.
+ */
 export async function downloadAll(name: string, flags: DownloadFlags, cluster: ClusterContext): Promise<ExitCode> {
   const { env } = cluster;
   const { runName, entries, requireAvailable } = await readArtifacts(name, cluster);

@@ -1,4 +1,6 @@
-/** `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission. */
+/**
+ * `krt workflow exec` creates an ordinary Run in a job's workspace, so admission checks the user's `use` permission.
+ */
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { RunSpec } from "#api/kinds/run.ts";
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -64,7 +66,9 @@ export async function execInJob(
   return followRun(await createRun({ metadata, spec }, cluster), cluster);
 }
 
-/** The command gets the masks of the job's steps, and the packages of its scripts. Built-in actions have no packages. */
+/**
+ * The command gets the masks of the job's steps, and the packages of its scripts. Built-in actions have no packages.
+ */
 async function specOfSteps(steps: readonly StepStatus[], { client, namespace }: ClusterContext) {
   let spec: RunSpec | undefined;
   for (const { runName: name } of steps.flatMap((step) => step.steps ?? [step])) {

@@ -1,4 +1,7 @@
-/** The artifacts of a failed or cancelled step are listed only by the step's Run, so that other jobs cannot download them. */
+/**
+ * The artifacts of a failed or cancelled step are listed only by the step's Run, so that other jobs cannot download
+ * them.
+ */
 import type { StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";

@@ -21,7 +21,8 @@ type Holder =
   | { readonly kind: "WorkflowRun"; readonly object: WorkflowRun };
 
 /**
- * Returns the Run with this name or, if there is no such Run, the WorkflowRun. `workflowrun/NAME` and `WORKFLOW@latest` are never Runs.
+ * Returns the Run with this name or, if there is no such Run, the WorkflowRun. `workflowrun/NAME` and `WORKFLOW@latest`
+ * are never Runs.
  *
  * @throws StatusError 404 about the Run when there is neither
  */

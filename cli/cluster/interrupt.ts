@@ -15,8 +15,8 @@ export interface InterruptAction {
 }
 
 /**
- * Handles Ctrl-C. The first one prompts the user. The second one stops the run, as does the first if there is no terminal. One more
- * Ctrl-C exits without waiting.
+ * Handles Ctrl-C. The first one prompts the user. The second one stops the run, as does the first if there is no
+ * terminal. One more Ctrl-C exits without waiting.
  *
  * @param abortController aborted when the command should stop watching immediately
  * @returns a function that removes the handlers

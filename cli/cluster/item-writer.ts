@@ -7,8 +7,8 @@ import type { Environment, Output } from "../environment.ts";
 const flushThreshold = 64 * 1024;
 
 /**
- * Writes a Run's output unchanged to the stream that it came from. System messages go to standard error. Lines that arrive together
- * are batched, in order across both streams, because one write per line would dominate the run time.
+ * Writes a Run's output unchanged to the stream that it came from. System messages go to standard error. Lines that
+ * arrive together are batched, in order across both streams, because one write per line would dominate the run time.
  */
 export class ItemWriter implements Disposable {
   readonly #env: Pick<Environment, "out" | "err" | "clock">;

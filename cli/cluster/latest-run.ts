@@ -1,4 +1,7 @@
-/** Resolves `WORKFLOW@latest` and `@latest`. The name of an object cannot contain `@`, so these forms are never ambiguous. */
+/**
+ * Resolves `WORKFLOW@latest` and `@latest`. The name of an object cannot contain `@`, so these forms are never
+ * ambiguous.
+ */
 import { archivedWorkflowRuns, archiveSelector } from "#api/archive/api.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
@@ -21,7 +24,10 @@ export async function resolveRunName(text: string, cluster: ClusterContext): Pro
   return isInCluster ? run.metadata.name : run.metadata.uid;
 }
 
-/** Finds the top-level run that was created last, and reports its name on standard error. @throws CliError if there is none */
+/**
+ * Finds the top-level run that was created last, and reports its name on standard error. @throws CliError if there is
+ * none
+ */
 export async function findLatestRun(
   alias: string,
   cluster: ClusterContext,
@@ -54,7 +60,10 @@ const isTopLevel = ({ metadata }: WorkflowRun): boolean =>
 /** The archive sorts by whole seconds, so any run of the newest second can be the latest. */
 const archivedCandidates = 100;
 
-/** A TTL can remove a run from the cluster before older runs. Without an archive or permission to list it, only the cluster counts. */
+/**
+ * A TTL can remove a run from the cluster before older runs. Without an archive or permission to list it, only the
+ * cluster counts.
+ */
 async function newestArchived(
   workflow: string | undefined,
   { client, namespace }: ClusterContext,
@@ -68,7 +77,10 @@ async function newestArchived(
   }
 }
 
-/** `creationTimestamp` has only whole seconds. Within a second, the start time decides, and a run that has not started is last. */
+/**
+ * `creationTimestamp` has only whole seconds. Within a second, the start time decides, and a run that has not started
+ * is last.
+ */
 function byCreation(a: WorkflowRun, b: WorkflowRun): number {
   const created = ({ metadata }: WorkflowRun) => parseTime(metadata.creationTimestamp) ?? 0;
   const started = ({ status }: WorkflowRun) =>

@@ -23,7 +23,9 @@ export interface TableOptions extends Pick<ListOptions, "namespace" | "labelSele
   readonly wide: boolean;
 }
 
-/** Sorts the newest row last, next to the prompt. Creation timestamps have a fixed format, so they compare as strings. */
+/**
+ * Sorts the newest row last, next to the prompt. Creation timestamps have a fixed format, so they compare as strings.
+ */
 export const byAge = (a = "", b = ""): number => Number(a > b) - Number(a < b);
 
 const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
@@ -32,8 +34,8 @@ const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
 const pageSize = 2500;
 
 /**
- * Lists objects as the table that kubectl shows. Adds a namespace column when listing all namespaces. Restarts if the list's snapshot
- * expires between pages, and throws on the third expiry.
+ * Lists objects as the table that kubectl shows. Adds a namespace column when listing all namespaces. Restarts if the
+ * list's snapshot expires between pages, and throws on the third expiry.
  */
 export async function listTable(
   transport: Transport,

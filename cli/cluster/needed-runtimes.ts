@@ -19,7 +19,8 @@ export interface RuntimeRequirement {
 }
 
 /**
- * Returns the Runtimes of the jobs that are certain to run. Skips conditional jobs and Runtimes that an expression selects.
+ * Returns the Runtimes of the jobs that are certain to run. Skips conditional jobs and Runtimes that an expression
+ * selects.
  *
  * @param jobs the jobs from a file, which may not have been validated
  * @param jobsOf returns the jobs of a Workflow, or undefined if it cannot be read

@@ -34,7 +34,10 @@ const beforeProgram: readonly (string | undefined)[] = [
   "StartFailed",
 ] satisfies readonly Reason[];
 
-/** Explains why a Run has no output, e.g. `has not started: NoReadyPods: ...`. Returns undefined if its program has started. */
+/**
+ * Explains why a Run has no output, e.g. `has not started: NoReadyPods: ...`. Returns undefined if its program has
+ * started.
+ */
 export function whyNotStarted(run: Run): string | undefined {
   const { phase = "Pending", reason, message, startTime, attempt = 0 } = run.status ?? {};
   if (hasEnded(run) && beforeProgram.includes(reason)) return `failed before its program started: it ${endOf(run)}`;

@@ -8,7 +8,10 @@ import { errorMessage } from "#util/error-message.ts";
 import { table } from "../output/describe.ts";
 import type { ClusterContext } from "./context.ts";
 
-/** Lists the commands that `krt workflow exec` ran in a run and in the Workflows that it calls. They can change approved files. */
+/**
+ * Lists the commands that `krt workflow exec` ran in a run and in the Workflows that it calls. They can change approved
+ * files.
+ */
 export async function readExecLines(run: WorkflowRun, cluster: ClusterContext): Promise<string[]> {
   // The controller may not have recorded the latest command yet.
   const found = await cluster.client

@@ -12,7 +12,10 @@ import { readFailedStepArtifacts } from "./failed-step-artifacts.ts";
 import { readFailureLogs } from "./failure-logs.ts";
 import { longName } from "./find-artifacts.ts";
 
-/** The maximum number of failed steps whose logs and files are read. The other failures show the message in their status. */
+/**
+ * The maximum number of failed steps whose logs and files are read. The other failures show the message in their
+ * status.
+ */
 const maxStepsRead = 20;
 
 /** Explains each failure of a run. If a log cannot be read, this function warns and uses the message in the status. */

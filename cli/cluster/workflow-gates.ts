@@ -106,7 +106,9 @@ export async function readGateLines({ run, used }: RunTree, cluster: ClusterCont
   return (await Promise.all(waitingGates(run, used).map((gate) => describeGate(gate, cluster)))).flat();
 }
 
-/** Returns a function that takes each new version of a run, and describes each gate once when the gate starts waiting. */
+/**
+ * Returns a function that takes each new version of a run, and describes each gate once when the gate starts waiting.
+ */
 export function gateAnnouncer(note: (text: string) => void, cluster: ClusterContext): (runTree: RunTree) => void {
   const announced = new Set<string>();
   return ({ run, used }) => {

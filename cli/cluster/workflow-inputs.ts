@@ -9,7 +9,10 @@ import type { ClusterContext } from "./context.ts";
 /** An input can have 32,768 characters. */
 const maxValueLength = 200;
 
-/** Lists the inputs of a run's current attempt. The defaults come only from the snapshot, because the Workflow may have changed. */
+/**
+ * Lists the inputs of a run's current attempt. The defaults come only from the snapshot, because the Workflow may have
+ * changed.
+ */
 export async function readInputLines({ run }: RunTree, { client }: ClusterContext): Promise<string[]> {
   const workflow = (await readRunSnapshot(client, run))?.workflow?.spec;
   const providedInputs = givenInputs(run);

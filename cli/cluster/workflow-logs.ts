@@ -26,8 +26,8 @@ import { wholeLines } from "./whole-lines.ts";
 const colors: readonly Paint[] = ["cyan", "yellow", "green", "magenta", "blue"];
 
 /**
- * Shows the output of a WorkflowRun's steps, and prefixes each line with its job and step. Steps appear in job and attempt order.
- * When following, lines appear as they are printed, after the output of the job's earlier attempts.
+ * Shows the output of a WorkflowRun's steps, and prefixes each line with its job and step. Steps appear in job and
+ * attempt order. When following, lines appear as they are printed, after the output of the job's earlier attempts.
  *
  * @param options log options, in which `attempt` selects the job attempt
  * @returns 1 when the output of a step cannot be shown
@@ -112,8 +112,8 @@ const hiddenDescriptions: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. The status of an
- * earlier attempt also does not show whether it had any Runs.
+ * Reports missing output. Without permission to list a kind, krt cannot know whether its objects were deleted. The
+ * status of an earlier attempt also does not show whether it had any Runs.
  */
 function reportMissing(
   { status }: WorkflowRun,

@@ -10,7 +10,8 @@ import type { ExitCode } from "../exit-codes.ts";
 export type AddCommand = (parent: Command, env: Environment, end: (code: ExitCode) => void) => void;
 
 /**
- * Adds examples to a command's help, using the name that `krt` was invoked as. Also points to that help after a usage error.
+ * Adds examples to a command's help, using the name that `krt` was invoked as. Also points to that help after a usage
+ * error.
  *
  * @param path words of the command, e.g. `local up`
  * @param examples pairs of a description and the command line without the program name
@@ -83,7 +84,10 @@ export function pairs(text: string, before: Readonly<Record<string, string>> = {
   return { ...before, [key]: text.slice(at + 1) };
 }
 
-/** Reads a label as `KEY=VALUE`. The labels are checked here, because a command may upload files before it creates its object. */
+/**
+ * Reads a label as `KEY=VALUE`. The labels are checked here, because a command may upload files before it creates its
+ * object.
+ */
 export function labelPair(text: string, before?: Readonly<Record<string, string>>): Record<string, string> {
   const labels = pairs(text, before);
   if (Object.entries(labels).every(([key, value]) => qualifiedName.test(key) && labelForm.test(value))) return labels;

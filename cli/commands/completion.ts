@@ -5,7 +5,9 @@ import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 import { type AddCommand, withExamples } from "./command.ts";
 
-/** Formats completions for kubectl. Offers flags only after a dash, and allows file completion only if nothing matches. */
+/**
+ * Formats completions for kubectl. Offers flags only after a dash, and allows file completion only if nothing matches.
+ */
 function forKubectl(found: readonly string[], prefix: string): readonly string[] {
   const matches = found.filter((word) => word.startsWith(prefix) && (prefix !== "" || !word.startsWith("-")));
   return [...matches, matches.length > 0 ? ":4" : ":0"];

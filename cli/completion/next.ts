@@ -94,7 +94,9 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "local pod kill": ["pod"],
 };
 
-/** Commands that run a program, and the number of their arguments up to its name. Later words belong to that program. */
+/**
+ * Commands that run a program, and the number of their arguments up to its name. Later words belong to that program.
+ */
 const argumentsUpToProgram: Readonly<Record<string, number>> = { run: 1, map: 1, "session exec": 2 };
 
 /** The kinds of flag values. Flags that are not listed have no completions. */

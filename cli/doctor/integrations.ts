@@ -83,7 +83,10 @@ export const autoscalers: Check = async (context) => {
   return findings;
 };
 
-/** Helm annotates the objects that it installs. A tool that only renders the chart does not, and cannot read the existing key. */
+/**
+ * Helm annotates the objects that it installs. A tool that only renders the chart does not, and cannot read the
+ * existing key.
+ */
 export const signingKey: Check = async (context) => {
   for (const { metadata, spec } of await deployments(context)) {
     const { namespace } = metadata;

@@ -12,7 +12,9 @@ import { sessionRoles } from "./session-roles.ts";
 import { spread } from "./spread.ts";
 import { kinds, pools, runtimeClasses, storage, webhook } from "./work.ts";
 
-/** Yields all findings, with causes before their effects. If the cluster rejects one check, the other checks still run. */
+/**
+ * Yields all findings, with causes before their effects. If the cluster rejects one check, the other checks still run.
+ */
 export async function* runChecks(context: CheckContext): AsyncGenerator<Finding & { readonly check: string }> {
   const { groups } = await read<{ groups: { name: string }[] }>(context, "/apis");
   // A local cluster is a single process, with no aggregation layer and none of the Helm chart's components.

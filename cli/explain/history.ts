@@ -5,7 +5,9 @@ import { tableLines } from "../output/table.ts";
 
 const unknown = "?";
 
-/** Returns the phases in order on one line, with the current phase in brackets. `...` marks where phases may be missing. */
+/**
+ * Returns the phases in order on one line, with the current phase in brackets. `...` marks where phases may be missing.
+ */
 export function pathLine({ entries, dropped }: Timeline): string {
   return entries
     .flatMap(({ from, to }, index) => {
@@ -15,7 +17,10 @@ export function pathLine({ entries, dropped }: Timeline): string {
     .join(" -> ");
 }
 
-/** Returns a table of the phases. Each row shows when and why the object entered the phase, and how long the object stayed. */
+/**
+ * Returns a table of the phases. Each row shows when and why the object entered the phase, and how long the object
+ * stayed.
+ */
 export function historyLines({ entries, dropped }: Timeline): string[] {
   const rows = entries.map((entry, index) => {
     const { to, event = unknown, writer = unknown } = entry;

@@ -13,7 +13,10 @@ import { readFailureLines } from "../cluster/workflow-failures.ts";
 import { readGateLines } from "../cluster/workflow-gates.ts";
 import { type ExplainableObject, statechartLines, statusLines } from "./state.ts";
 
-/** The maximum number of pending Runs to explain for a workflow, a Function or a Batch. More would repeat the same information. */
+/**
+ * The maximum number of pending Runs to explain for a workflow, a Function or a Batch. More would repeat the same
+ * information.
+ */
 const maxRuns = 3;
 
 /** Describes an object, then the objects that it is waiting for down to the Runtime, and then its statechart. */
@@ -23,7 +26,8 @@ export async function objectLines(
   context: ClusterContext,
 ): Promise<string[]> {
   const { clock, env } = context;
-  // Output for a file or a pipe is not wrapped, so that it can be searched. Commands are not wrapped, so that they can be copied.
+  // Output for a file or a pipe is not wrapped, so that it can be searched. Commands are not wrapped, so that they can
+  // be copied.
   const width = env.out.isTerminal ? env.out.columns() : Number.POSITIVE_INFINITY;
   const wrapped = (text: string) =>
     text
@@ -53,7 +57,9 @@ async function workflowParagraphs(run: WorkflowRun, cluster: ClusterContext): Pr
   return [jobs, await readGateLines({ run, used }, cluster), await readFailureLines({ run, used }, cluster)];
 }
 
-/** Returns a paragraph for each object that this one is waiting for. Skips objects that are missing or cannot be read. */
+/**
+ * Returns a paragraph for each object that this one is waiting for. Skips objects that are missing or cannot be read.
+ */
 async function causes(kind: string, object: ExplainableObject, context: ClientContext): Promise<string[]> {
   const { client, namespace, clock } = context;
   const explainAll = async (kindName: string, found: Promise<readonly ExplainableObject[]>) => {

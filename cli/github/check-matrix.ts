@@ -8,8 +8,8 @@ import { type Prediction, predict } from "./predict.ts";
 const withCalled = (job: Prediction): Prediction[] => [job, ...(job.called ?? []).flatMap(withCalled)];
 
 /**
- * Rejects a `--matrix` that selects nothing. A misspelled key would run every instance, and a misspelled value would run none and
- * succeed.
+ * Rejects a `--matrix` that selects nothing. A misspelled key would run every instance, and a misspelled value would
+ * run none and succeed.
  *
  * @throws CliError
  */

@@ -49,7 +49,8 @@ export async function discoverWorkflows(
     const text = (await readPath(path, files))[0]?.[1];
     const workflow = text === undefined ? undefined : parseWorkflow(text).workflow;
     if (workflow === undefined) {
-      // If the run might include an invalid file, the reader reports its errors. A file that cannot be decoded might contain anything.
+      // If the run might include an invalid file, the reader reports its errors. A file that cannot be decoded might
+      // contain anything.
       const mentions = (word: string) => text?.includes(word) ?? true;
       const isWanted = jobs?.some(mentions) ?? (!includeAll && mentions(event));
       if (isWanted && (text === undefined || isGithubFile(name, text))) triggered.push(path);

@@ -38,8 +38,8 @@ function matchesList(patterns: readonly string[], name: string): boolean {
 }
 
 /**
- * Matches GitHub's filter patterns, in which `?` and `+` repeat the preceding character, unlike in a glob. This tracks the
- * reachable positions instead of building a regular expression, which could take exponential time.
+ * Matches GitHub's filter patterns, in which `?` and `+` repeat the preceding character, unlike in a glob. This tracks
+ * the reachable positions instead of building a regular expression, which could take exponential time.
  */
 export function matchesFilter(pattern: string, name: string): boolean {
   let reached = Array.from({ length: name.length + 1 }, (_, index) => index === 0);

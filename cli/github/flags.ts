@@ -1,4 +1,6 @@
-/** The flags for GitHub workflows. Their names follow act, the tool that most people use to run such workflows locally. */
+/**
+ * The flags for GitHub workflows. Their names follow act, the tool that most people use to run such workflows locally.
+ */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { collectValues, pairs, wholeNumber } from "../commands/command.ts";
 

@@ -14,7 +14,10 @@ export interface Hosting {
   readonly owner: string;
 }
 
-/** Matches a remote such as `git://HOST/PATH` or `USER@HOST:PATH`, but not a directory. Its host may not be a web server. */
+/**
+ * Matches a remote such as `git://HOST/PATH` or `USER@HOST:PATH`, but not a directory. Its host may not be a web
+ * server.
+ */
 const otherRemote = /^(?:(?!file:)[a-z+]+:\/\/[^/]+\/|[^/:]{2,}:(?!\/\/)\/?)(.+?)(?:\.git)?\/?$/;
 
 export function hostingOf({ origin = "", directory }: Repository): Hosting {

@@ -7,7 +7,10 @@ import type { GithubOptions } from "./options.ts";
 
 const manifestKeys = ["apiVersion", "kind"];
 
-/** Returns whether a file is meant to be a GitHub workflow rather than a manifest. The file can be YAML or JSON, and can have errors. */
+/**
+ * Returns whether a file is meant to be a GitHub workflow rather than a manifest. The file can be YAML or JSON, and can
+ * have errors.
+ */
 export function isGithubFile(file: string, text: string): boolean {
   // Most manifests are recognized without being parsed twice.
   if (/^["']?(apiVersion|kind)["']?\s*:/m.test(text)) return false;

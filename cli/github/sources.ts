@@ -5,7 +5,9 @@ import { parseAction } from "#workflows/github/file/parse.ts";
 import { type Origin, originOf, parseReference, usedActions } from "#workflows/github/file/references.ts";
 import type { Download, InputFiles } from "../environment.ts";
 
-/** The maximum number of actions that are read for one repository. Any further actions are read when their steps run. */
+/**
+ * The maximum number of actions that are read for one repository. Any further actions are read when their steps run.
+ */
 const maxActions = 500;
 
 export type Source = { readonly text: string } | { readonly error: string };

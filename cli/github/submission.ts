@@ -1,4 +1,6 @@
-/** Moves the event and the commit from the Workflows to their runs, because a cluster keeps a Workflow for later runs. */
+/**
+ * Moves the event and the commit from the Workflows to their runs, because a cluster keeps a Workflow for later runs.
+ */
 
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
@@ -49,7 +51,8 @@ export function withWorkflowsInRuns(
     if (spec.github === undefined || used.length === 0) return execution;
     const specs = Object.fromEntries(used.map(({ object }) => [object.metadata.name, object.spec]));
     const mergedSpec = { ...spec, github: { ...spec.github, workflows: { ...spec.github.workflows, ...specs } } };
-    // Workflows can be larger than a run. The run can then only use the stored Workflows, if this submission updates them.
+    // Workflows can be larger than a run. The run can then only use the stored Workflows, if this submission updates
+    // them.
     if (jsonBytes(mergedSpec) > maxSpecBytes && used.every(replacesStored)) return execution;
     return { ...execution, object: { ...execution.object, spec: mergedSpec } };
   });
@@ -89,7 +92,9 @@ function storedSpec({ object, defaultContext }: Manifest): WorkflowSpec {
   return { ...rest, inputs: Object.fromEntries(declared), github: { ...github, settings: { ...settings, context } } };
 }
 
-/** The run also gets the inputs that differ from the stored defaults, so that searches and a Retry see its real values. */
+/**
+ * The run also gets the inputs that differ from the stored defaults, so that searches and a Retry see its real values.
+ */
 function runSpec(spec: WorkflowRunSpec, workflow: Manifest): WorkflowRunSpec {
   const { inputs = {} } = workflow.object.spec as WorkflowSpec;
   const stored = storedSpec(workflow).inputs;

@@ -2,8 +2,8 @@ import type { Repository } from "../environment.ts";
 import type { GithubOptions } from "./options.ts";
 
 /**
- * As on GitHub, only the default branch defines what a schedule runs. Returns why a submission is only a trial, or undefined if it
- * replaces the stored Workflow.
+ * As on GitHub, only the default branch defines what a schedule runs. Returns why a submission is only a trial, or
+ * undefined if it replaces the stored Workflow.
  *
  * @param storedRef identifies the default branch if Git does not know it, as in a clone of a single branch
  */

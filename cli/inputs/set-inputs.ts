@@ -84,7 +84,10 @@ export function withInputs(plan: Plan, rawInputs: RawInputs, uploads?: Uploads):
   );
 }
 
-/** Rethrows an error. If the API server rejected a WorkflowRun because an input is missing, adds the flag that sets the input. */
+/**
+ * Rethrows an error. If the API server rejected a WorkflowRun because an input is missing, adds the flag that sets the
+ * input.
+ */
 export function rethrowWithInputAdvice(error: unknown): never {
   if (!(error instanceof ManifestError)) throw error;
   const [, artifact, name] =

@@ -65,7 +65,10 @@ interface Scope {
   readonly namespace: string;
 }
 
-/** Returns an existing Runtime on which a job reads an input, in a Workflow or in the Workflows to which it passes the input. */
+/**
+ * Returns an existing Runtime on which a job reads an input, in a Workflow or in the Workflows to which it passes the
+ * input.
+ */
 async function readerOf(
   input: string,
   name: string | undefined,

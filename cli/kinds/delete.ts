@@ -50,7 +50,10 @@ async function deleteObject(target: Target, cluster: ClusterContext): Promise<vo
   }
 }
 
-/** `krt workflow delete` means WorkflowRuns, and `krt delete workflow` means Workflows. Users cannot be expected to know that. */
+/**
+ * `krt workflow delete` means WorkflowRuns, and `krt delete workflow` means Workflows. Users cannot be expected to know
+ * that.
+ */
 async function rejectAmbiguous({ kind, name, hasPrefix, uid }: Target, cluster: ClusterContext): Promise<void> {
   if (kind.twin === undefined || hasPrefix || uid !== undefined) return;
   const client = createSummaryClient(cluster.client.transport);

@@ -1,6 +1,6 @@
 /**
- * The kinds as `krt` presents them. The verbs derive their behavior from each kind's record, so this table lists only the
- * exceptions. Every command loads it, so it must import the code of a kind lazily.
+ * The kinds as `krt` presents them. The verbs derive their behavior from each kind's record, so this table lists only
+ * the exceptions. Every command loads it, so it must import the code of a kind lazily.
  */
 import { isBatchDone } from "#api/batches/children.ts";
 import { type KindRecord, kindRecords } from "#api/kind-records.ts";

@@ -1,4 +1,6 @@
-/** The verbs that differ for Runs. Programs from before the Function kind follow a Function as the Run of the same name. */
+/**
+ * The verbs that differ for Runs. Programs from before the Function kind follow a Function as the Run of the same name.
+ */
 
 import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";

@@ -132,7 +132,10 @@ async function withLatestRun(target: Target, cluster: ClusterContext): Promise<T
   };
 }
 
-/** Runs `work` for each target, or for its fallback if only that exists. Reports a failure and continues with the next target. */
+/**
+ * Runs `work` for each target, or for its fallback if only that exists. Reports a failure and continues with the next
+ * target.
+ */
 export const forEachTarget = (
   targets: readonly Target[],
   cluster: ClusterContext,

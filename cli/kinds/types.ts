@@ -10,7 +10,10 @@ import type { Environment } from "../environment.ts";
 import type { ExitCode } from "../exit-codes.ts";
 import type { TableColumn } from "../output/format.ts";
 
-/** The functions that a kind's module can export. They are declared as methods, so that each module can take its own object type. */
+/**
+ * The functions that a kind's module can export. They are declared as methods, so that each module can take its own
+ * object type.
+ */
 interface Hooks {
   columns(flags: VerbFlags): readonly TableColumn[];
   /** Returns the description, without the Events. */
@@ -25,7 +28,9 @@ export interface CliKind extends KindName {
   readonly record: KindRecord;
   /** The command that has the verbs as its subcommands. */
   readonly command: string;
-  /** What `wait` waits for: the end of the work, or a condition. An object without conditions is ready when it exists. */
+  /**
+   * What `wait` waits for: the end of the work, or a condition. An object without conditions is ready when it exists.
+   */
   readonly goal: { isFinished(object: KubeObject): boolean } | { readonly condition: string | undefined };
   /** Prints the logs. For a kind without logs, a string is the advice on what to use instead. */
   readonly logs?: Lazy<"logs"> | string;
@@ -35,7 +40,9 @@ export interface CliKind extends KindName {
   readonly columns?: Lazy<"columns">;
   /** The values of `--phase`. By default, they are read from the schema, which is slow to load. */
   readonly phases?: readonly string[];
-  /** Recognizes the objects of a kind that is a subset of the Runs. Lists of such a kind omit the Runs that have ended. */
+  /**
+   * Recognizes the objects of a kind that is a subset of the Runs. Lists of such a kind omit the Runs that have ended.
+   */
   includes?(run: KubeObject): boolean;
   /** The kind to use for a name that this kind does not have. Lists show both kinds. */
   readonly fallback?: CliKind;
@@ -43,7 +50,10 @@ export interface CliKind extends KindName {
   readonly twin?: ResourceType<KubeObject>;
   /** Replaces the table of `get`. */
   show?(object: KubeObject, flags: VerbFlags, cluster: ClusterContext): Promise<void>;
-  /** Replaces the plain request of `delete`. If a filter selected the object, `uid` is set, and nothing else may be deleted. */
+  /**
+   * Replaces the plain request of `delete`. If a filter selected the object, `uid` is set, and nothing else may be
+   * deleted.
+   */
   remove?(name: string, cluster: ClusterContext, uid?: string): Promise<void>;
 }
 

@@ -52,7 +52,10 @@ export async function watch(
   return exitCodes.interrupted;
 }
 
-/** Prints one document for each object, or table rows. Columns only grow, and the header is repeated when the kind changes. */
+/**
+ * Prints one document for each object, or table rows. Columns only grow, and the header is repeated when the kind
+ * changes.
+ */
 function printer(format: Format, flags: VerbFlags, { env, clock }: ClusterContext) {
   let last: { readonly kind: CliKind; readonly widest: readonly string[] } | undefined;
   return async (kind: CliKind, objects: readonly KubeObject[]): Promise<void> => {

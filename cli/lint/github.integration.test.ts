@@ -3,7 +3,9 @@ import { runCommand } from "../main.ts";
 import { fakeEnvironment, fakeFiles } from "../testing/fake-environment.ts";
 import { joined, runtime } from "../testing/manifests.ts";
 
-/** Lints a Workflow with the given lines in its spec, job and step. Returns each problem, starting at its field path. */
+/**
+ * Lints a Workflow with the given lines in its spec, job and step. Returns each problem, starting at its field path.
+ */
 async function lintWith({ spec = "", job = "", step = "" }: { spec?: string; job?: string; step?: string }) {
   const indented = (text: string, by: number) =>
     text

@@ -29,7 +29,8 @@ export interface Finding extends Problem {
 }
 
 /**
- * Validates manifests as an otherwise empty cluster would, and checks each workflow against the other objects in the files.
+ * Validates manifests as an otherwise empty cluster would, and checks each workflow against the other objects in the
+ * files.
  *
  * @param server an empty cluster, in which the valid objects are created
  */

@@ -2,7 +2,9 @@ import { type RunningCluster, runningCluster } from "#local/state/endpoint.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 
-/** SQLITE_READONLY and SQLITE_CANTOPEN (https://www.sqlite.org/rescode.html), which occur for another user's lock file. */
+/**
+ * SQLITE_READONLY and SQLITE_CANTOPEN (https://www.sqlite.org/rescode.html), which occur for another user's lock file.
+ */
 const closedDatabase: ReadonlySet<unknown> = new Set([8, 14]);
 
 /** Whether an error was caused by a full disk or an exceeded quota. Code 13 is SQLITE_FULL. */

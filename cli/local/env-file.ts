@@ -1,4 +1,7 @@
-/** Parses files with lines of `NAME=value`. Quoting follows Node's `--env-file`, but a value is never cut short silently. */
+/**
+ * Parses files with lines of `NAME=value`. Quoting follows Node's `--env-file`, but a value is never cut short
+ * silently.
+ */
 import { CliError } from "../errors.ts";
 
 const blankOrComment = /^[ \t]*(?:#[^\n]*)?(?:\n|$)/;

@@ -6,7 +6,9 @@ import { jobOrder } from "#workflows/plain/jobs.ts";
 import type { Plan } from "../manifests/plan.ts";
 import type { OrderOf } from "../progress/frame.ts";
 
-/** Orders each WorkflowRun's jobs by their dependencies, so that they do not move around in the display as they start. */
+/**
+ * Orders each WorkflowRun's jobs by their dependencies, so that they do not move around in the display as they start.
+ */
 export function jobOrders({ definitions }: Pick<Plan, "definitions">, workflowRuns: readonly WorkflowRun[]): OrderOf {
   const orders = new Map<string, readonly string[]>();
   for (const { metadata, spec } of workflowRuns) {

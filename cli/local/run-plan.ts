@@ -47,8 +47,8 @@ export interface Result {
 type End = "done" | "timeout" | "interrupted";
 
 /**
- * Starts a cluster in a directory, executes a plan, shows its progress, and ends with a summary. No process is left when it
- * resolves or rejects.
+ * Starts a cluster in a directory, executes a plan, shows its progress, and ends with a summary. No process is left
+ * when it resolves or rejects.
  *
  * @throws ManifestError if the API server rejects an object
  */

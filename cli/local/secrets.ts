@@ -16,7 +16,10 @@ export interface SecretFlags {
   readonly secretFile?: string | undefined;
 }
 
-/** Returns the secret values by key. A variable overrides the file. @throws CliError, which never quotes a possible value */
+/**
+ * Returns the secret values by key. A variable overrides the file. @throws CliError, which never quotes a possible
+ * value
+ */
 export async function readSecrets(
   { secret = [], secretFile }: SecretFlags,
   env: Environment,

@@ -10,7 +10,8 @@ const shutdownTimeoutMs = 30_000;
 const pollIntervalMs = 50;
 
 /**
- * Stops the cluster in a state directory, and resolves when its process has exited. Returns false if no cluster is running.
+ * Stops the cluster in a state directory, and resolves when its process has exited. Returns false if no cluster is
+ * running.
  *
  * @throws CliError if the cluster's process ID is unknown
  */

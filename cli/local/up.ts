@@ -116,7 +116,10 @@ async function detached(directory: string, runtimes: Runtimes, flags: Flags, env
   return env.interrupted.aborted ? exitCodes.interrupted : exitCodes.succeeded;
 }
 
-/** Returns the running cluster, if any. Waits for a killed cluster, which holds its lock until its last thread has exited. */
+/**
+ * Returns the running cluster, if any. Waits for a killed cluster, which holds its lock until its last thread has
+ * exited.
+ */
 async function findRunningCluster(path: string, { clock, machine }: Environment): Promise<RunningCluster | undefined> {
   const deadline = clock.monotonic() + startTimeoutMs;
   for (;;) {

@@ -15,8 +15,8 @@ const namesOf = (manifests: readonly Manifest[], kind: string): string[] =>
   manifests.filter(({ resource }) => resource.kind === kind).map(({ object }) => object.metadata.name);
 
 /**
- * Lists the Secrets and ConfigMaps that the files use in the Runtimes that krt has added. A Runtime from a file keeps its
- * lists, so that it behaves as on a cluster.
+ * Lists the Secrets and ConfigMaps that the files use in the Runtimes that krt has added. A Runtime from a file keeps
+ * its lists, so that it behaves as on a cluster.
  *
  * @param userManifests the manifests that the files contain
  */

@@ -87,7 +87,10 @@ function createDefinition(manifest: Manifest, client: Client): Promise<Result<Ku
   });
 }
 
-/** Creates the namespaces that objects use but no file defines, because nothing else creates them on a temporary cluster. */
+/**
+ * Creates the namespaces that objects use but no file defines, because nothing else creates them on a temporary
+ * cluster.
+ */
 async function createNamespaces(plan: Plan, client: Client): Promise<void> {
   const manifests = [...plan.definitions, ...plan.executions.map(({ manifest }) => manifest)];
   const defined = new Set(

@@ -27,7 +27,9 @@ import { localRunner, machine, machineObjects, thisMachine } from "./this-machin
 export type Target =
   /** A run on this machine, which has the secrets with these names. */
   | { readonly kind: "local"; readonly secrets: readonly string[] }
-  /** `lint` and `list` treat the files as a local run does. An imported workflow runs on a cluster, at a later commit. */
+  /**
+   * `lint` and `list` treat the files as a local run does. An imported workflow runs on a cluster, at a later commit.
+   */
   | { readonly kind: "lint" | "list" | "cluster" | "import" };
 
 interface ReadContext {

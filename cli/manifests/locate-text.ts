@@ -2,8 +2,8 @@ import { isAlias, type Node, Scalar } from "yaml";
 import { valueAt } from "./locate.ts";
 
 /**
- * Returns the file offset of a position inside a string field, such as an expression in a script. Returns undefined if the string's
- * YAML style does not map its lines directly to lines of the file.
+ * Returns the file offset of a position inside a string field, such as an expression in a script. Returns undefined if
+ * the string's YAML style does not map its lines directly to lines of the file.
  *
  * @param source the whole file
  * @param line and column in the text, from 1

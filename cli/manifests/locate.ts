@@ -1,8 +1,8 @@
 import { isAlias, isMap, isPair, isScalar, isSeq, type Node, type Pair } from "yaml";
 
 /**
- * Returns the offset of the field at an API server path (`spec.jobs[build].steps[0].name`, `spec.jobs.build.needs`). For a missing
- * field, returns the offset of its nearest ancestor.
+ * Returns the offset of the field at an API server path (`spec.jobs[build].steps[0].name`, `spec.jobs.build.needs`).
+ * For a missing field, returns the offset of its nearest ancestor.
  */
 export function locate(root: Node | null, path: string): number {
   return walk(root, path).offset;

@@ -16,7 +16,10 @@ export interface Manifest {
   readonly object: New<KubeObject> & { readonly [field: string]: unknown };
   /** For a GitHub workflow that is submitted to a cluster, the `github` context of runs that bring no event. */
   readonly defaultContext?: Readonly<Record<string, unknown>>;
-  /** For such a workflow, why it must not replace the stored Workflow. `storedRef` is the ref that the stored Workflow runs. */
+  /**
+   * For such a workflow, why it must not replace the stored Workflow. `storedRef` is the ref that the stored Workflow
+   * runs.
+   */
   whyTrial?(storedRef?: unknown): string | undefined;
   /** Returns the object as kubectl reads it from the file. Absent if krt has converted the file. */
   kubectlValue?(): unknown;

@@ -15,8 +15,8 @@ export const isNonEmptyString = (value: unknown): value is string => typeof valu
 export const isUnset = (value: unknown): boolean => value === undefined || value === null || value === "";
 
 /**
- * Returns the first type error in an object's metadata. Names, label values and annotation values must be strings. The API server
- * checks this too, but does not report which field is wrong.
+ * Returns the first type error in an object's metadata. Names, label values and annotation values must be strings. The
+ * API server checks this too, but does not report which field is wrong.
  *
  * @param sourceTextAt how the file spells the value of a path
  */

@@ -23,7 +23,8 @@ export interface ParsedDocument {
   /**
    * Returns the position of the field at a path, or of its nearest ancestor.
    *
-   * @param inText a position inside the field's string; if it cannot be mapped to the file, the field's position is returned
+   * @param inText a position inside the field's string; if it cannot be mapped to the file, the field's position is
+   * returned
    */
   at(path: string, inText?: Position): Position;
   /** Returns the number, boolean or string at a path, or undefined if there is none. */

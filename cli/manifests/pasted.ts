@@ -1,4 +1,7 @@
-/** Finds damage from copying YAML out of a web page, a chat or a word processor, which a parser misreads or reports obscurely. */
+/**
+ * Finds damage from copying YAML out of a web page, a chat or a word processor, which a parser misreads or reports
+ * obscurely.
+ */
 import { CST, Lexer } from "yaml";
 import type { Problem } from "./problem.ts";
 

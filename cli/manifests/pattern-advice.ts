@@ -67,7 +67,8 @@ const isQuotable = (value: unknown): boolean => typeof value === "number" || typ
 const quoted = "Use a string. Put numbers, true and false in quotes.";
 
 /**
- * Rewrites the API server's message about a wrong type or a pattern mismatch in plain language, if a description is available.
+ * Rewrites the API server's message about a wrong type or a pattern mismatch in plain language, if a description is
+ * available.
  *
  * @param scalar what the file has in the field
  */

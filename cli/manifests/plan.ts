@@ -55,8 +55,8 @@ export async function withUploads(
 }
 
 /**
- * Decides what to execute. Runs and WorkflowRuns are executed as written. If there are none, each Workflow that no other Workflow
- * calls is executed once. A called Workflow is skipped, because it gets its inputs from its caller.
+ * Decides what to execute. Runs and WorkflowRuns are executed as written. If there are none, each Workflow that no
+ * other Workflow calls is executed once. A called Workflow is skipped, because it gets its inputs from its caller.
  *
  * @param requested if not empty, exactly these Workflows are executed
  * @throws ManifestError for unresolved references; CliError if there is nothing to execute
@@ -68,8 +68,8 @@ export function planOf(manifests: readonly Manifest[], requested: readonly strin
 }
 
 /**
- * Like {@link planOf}, for a cluster that may contain other objects. @throws CliError if there is nothing to execute, ManifestError
- * for WorkflowActions
+ * Like {@link planOf}, for a cluster that may contain other objects. @throws CliError if there is nothing to execute,
+ * ManifestError for WorkflowActions
  */
 export function orderedPlan(manifests: readonly Manifest[], requested: readonly string[] = []): Plan {
   const actionManifests = manifests.filter(({ resource }) => resource.kind === workflowActions.kind);
@@ -121,7 +121,10 @@ export function templatesOfPlan({ definitions }: Plan, namespace: string | undef
   return { workflow: (name) => find(workflows.kind, name), action: (name) => find(actions.kind, name) };
 }
 
-/** Returns the Workflows that no other Workflow calls. For a cycle, returns all of them, so that the API server reports it. */
+/**
+ * Returns the Workflows that no other Workflow calls. For a cycle, returns all of them, so that the API server reports
+ * it.
+ */
 function unusedWorkflows(workflowManifests: readonly Manifest[]): readonly Manifest[] {
   const key = (namespace: unknown, name: unknown) => JSON.stringify([namespace, name]);
   const used = new Set(

@@ -26,7 +26,10 @@ export async function readText(path: string, files: InputFiles): Promise<string>
   }
 }
 
-/** Reads a file, the manifests in a directory, or standard input (`-`). The text is undefined if its encoding is not supported. */
+/**
+ * Reads a file, the manifests in a directory, or standard input (`-`). The text is undefined if its encoding is not
+ * supported.
+ */
 export async function readPath(path: string, files: InputFiles): Promise<[file: string, text: string | undefined][]> {
   if (path === "-") return [["stdin", decodeText(await files.readInput())]];
   try {

@@ -18,8 +18,8 @@ interface Reference {
 }
 
 /**
- * Finds references to objects that are not in the files. A temporary cluster contains nothing else, so a Run would wait forever. The
- * API server accepts such references, because on a persistent cluster the objects may be created later.
+ * Finds references to objects that are not in the files. A temporary cluster contains nothing else, so a Run would wait
+ * forever. The API server accepts such references, because on a persistent cluster the objects may be created later.
  */
 export function missingReferences(manifests: readonly Manifest[]): Problem[] {
   return manifests.flatMap((manifest) =>

@@ -16,7 +16,9 @@ const redundantPrefix = /^(Forbidden|Invalid value: "(object|string)"): (?!\S+ i
 /** The API server adds this note when other problems made it skip validation rules. It is not useful to show. */
 const unchecked = "some validation rules were not checked";
 
-/** Matches a message with a position inside the field, and a source line with a caret. See `located` in the compiler. */
+/**
+ * Matches a message with a position inside the field, and a source line with a caret. See `located` in the compiler.
+ */
 const inText = /^(\d+):(\d+): ([\s\S]*?)(?:\. Correct the text here:)?(?:\n {4}[\s\S]*\n {4} *\^)?$/;
 
 /** Converts a field error into a problem in the file. Maps a position inside the field to a position in the file. */
@@ -100,7 +102,9 @@ function fieldAdvice({ resource, object }: Manifest, path: string): string | und
   return suggestion(last, unsetFields) ?? `Valid fields: ${names.join(", ")}.`;
 }
 
-/** Splits a path into member names and indexes. Keys with dots can be ignored, because the schema has no such fields. */
+/**
+ * Splits a path into member names and indexes. Keys with dots can be ignored, because the schema has no such fields.
+ */
 const segmentsOf = (path: string): string[] => path.split(/[.[\]]+/).filter((segment) => segment !== "");
 
 function child(schema: unknown, segment: string): unknown {

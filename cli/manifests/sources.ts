@@ -1,4 +1,6 @@
-/** Uploads the folders that Workflows declare in `source.path`, and reports problems with their position in the file. */
+/**
+ * Uploads the folders that Workflows declare in `source.path`, and reports problems with their position in the file.
+ */
 import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { Environment } from "../environment.ts";

@@ -41,8 +41,8 @@ export function localRunner(directory: string): Record<string, string> {
 }
 
 /**
- * Adapts manifests for a local run. Built-in actions get the working tree, and runners and images that no file defines map to this
- * machine.
+ * Adapts manifests for a local run. Built-in actions get the working tree, and runners and images that no file defines
+ * map to this machine.
  */
 export async function onThisMachine(manifests: readonly Manifest[], files: InputFiles): Promise<Manifest[]> {
   const result = [...manifests];

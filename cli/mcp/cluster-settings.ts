@@ -18,8 +18,8 @@ export interface ClusterSettings {
 const proxyVariables = ["HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"];
 
 /**
- * The arguments and variables with which another `krt` process selects the same cluster as this one, even if it starts in another
- * directory, with an empty environment, or after the current context has changed.
+ * The arguments and variables with which another `krt` process selects the same cluster as this one, even if it starts
+ * in another directory, with an empty environment, or after the current context has changed.
  */
 export async function clusterSettings(flags: ClusterFlags, variables: Variables): Promise<ClusterSettings> {
   const files = kubeconfigFiles(flags.kubeconfig, { ...currentSearchContext(), env: variables }).map((file) =>
@@ -55,7 +55,8 @@ export async function clusterSettings(flags: ClusterFlags, variables: Variables)
     env: {
       // The flag takes only one file.
       ...(others.length > 0 && { KUBECONFIG: files.join(delimiter) }),
-      // Desktop applications have a minimal PATH. A relative entry would run programs from whichever project the client has open.
+      // Desktop applications have a minimal PATH. A relative entry would run programs from whichever project the client
+      // has open.
       ...(hasPlugin && { PATH: variables.PATH?.split(delimiter).filter(isAbsolute).join(delimiter) }),
     },
     notes,

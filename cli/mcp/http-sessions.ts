@@ -17,7 +17,9 @@ interface HttpClient extends ClientServer {
   requests: number;
 }
 
-/** The HTTP clients of protocol revisions up to 2025-11-25, which identify themselves with the header `Mcp-Session-Id`. */
+/**
+ * The HTTP clients of protocol revisions up to 2025-11-25, which identify themselves with the header `Mcp-Session-Id`.
+ */
 export class HttpSessions {
   /** Ordered from the least to the most recently used. */
   readonly #clients = new Map<string, HttpClient>();

@@ -46,10 +46,12 @@ function denial({ headers }: IncomingMessage, token: string): Response | undefin
 }
 
 /**
- * Serves `/mcp`, where each protocol session has a separate sandbox, and `/mcp/NAME`, where the name selects the sandbox.
+ * Serves `/mcp`, where each protocol session has a separate sandbox, and `/mcp/NAME`, where the name selects the
+ * sandbox.
  *
- * Revision 2026-07-28 has no sessions, so its requests need the name. At `/mcp` they get an error, and a client that also supports an
- * earlier revision falls back to it. Serving them there would make unrelated clients share one sandbox.
+ * Revision 2026-07-28 has no sessions, so its requests need the name. At `/mcp` they get an error, and a client that
+ * also supports an earlier revision falls back to it. Serving them there would make unrelated clients share one
+ * sandbox.
  */
 export async function serveMcpHttp(options: McpHttpOptions): Promise<McpHttpServer> {
   const sessions = new HttpSessions(options.random);

@@ -11,8 +11,8 @@ interface Entry {
 }
 
 /**
- * The sandboxes that HTTP clients address by name. Nothing shows when such a client has left, so a sandbox lasts from its first
- * tool call until it is closed or has been idle for too long.
+ * The sandboxes that HTTP clients address by name. Nothing shows when such a client has left, so a sandbox lasts from
+ * its first tool call until it is closed or has been idle for too long.
  */
 export class NamedSandboxes {
   readonly #entries = new Map<string, Entry>();

@@ -4,8 +4,8 @@ import type { Cancel, Clock } from "#system/ports.ts";
 const progressIntervalMs = 2000;
 
 /**
- * Sends progress notifications while a tool call runs, if the client asked for them. Many clients abandon a request after
- * 60 seconds without one.
+ * Sends progress notifications while a tool call runs, if the client asked for them. Many clients abandon a request
+ * after 60 seconds without one.
  *
  * @param status describes what the call is doing at the moment
  * @returns a function that stops the notifications

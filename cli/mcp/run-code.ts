@@ -52,7 +52,9 @@ export function describeExecution(execution: CodeExecution): ToolResult {
   };
 }
 
-/** Adds the result's image to `images`. A model API rejects the whole request if an image is too large or mislabelled. */
+/**
+ * Adds the result's image to `images`. A model API rejects the whole request if an image is too large or mislabelled.
+ */
 function describeResult({ text, markdown, html, png, jpeg }: CodeResult, images: ContentBlock[]): string {
   const image = png ?? jpeg;
   const type = image && binaryType(image);

@@ -20,7 +20,9 @@ interface Output {
   readonly stderr: string;
 }
 
-/** The maximum number of characters that a model gets from one output stream. The middle of longer output is omitted. */
+/**
+ * The maximum number of characters that a model gets from one output stream. The middle of longer output is omitted.
+ */
 const maxOutputLength = 50_000;
 
 const hasBash = new WeakMap<Sandbox, boolean>();

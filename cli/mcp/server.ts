@@ -18,7 +18,9 @@ export interface McpServerDeps {
 
 const textResult = (text: string, isError = false) => ({ content: [{ type: "text" as const, text }], isError });
 
-/** Creates an MCP server with the sandbox tools. A tool error is returned as a result, so that the model can read it. */
+/**
+ * Creates an MCP server with the sandbox tools. A tool error is returned as a result, so that the model can read it.
+ */
 export function createMcpServer(sandbox: SandboxAccess, { version, clock }: McpServerDeps): McpServer {
   const server = new McpServer(
     { name: "kruntimes", version },

@@ -5,7 +5,10 @@ import type { Environment } from "../environment.ts";
 import type { Sandbox } from "./sandbox.ts";
 import { createMcpServer } from "./server.ts";
 
-/** Reports its own end, because `serveStdio` takes over `onclose`. It closes at the end of input and on an oversized message. */
+/**
+ * Reports its own end, because `serveStdio` takes over `onclose`. It closes at the end of input and on an oversized
+ * message.
+ */
 class ClosingTransport extends StdioServerTransport {
   readonly closed = Promise.withResolvers<void>();
 

@@ -15,8 +15,8 @@ import { fakeEnvironment } from "../testing/fake-environment.ts";
 import { humanReadable } from "./human-readable.ts";
 
 /**
- * Clears the screen, forges a line from kruntimes, hides the following text, and repeats the attempt with a single-byte control
- * code.
+ * Clears the screen, forges a line from kruntimes, hides the following text, and repeats the attempt with a single-byte
+ * control code.
  */
 const controlSequences = "\u001b[2J\u001b[H\rRun x succeeded\u001b[8m \u009b31m \u202egnp.exe";
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the test looks for control characters

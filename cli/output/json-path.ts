@@ -5,8 +5,8 @@ import { CliError } from "../errors.ts";
 type Part = (root: unknown) => string;
 
 /**
- * Compiles a kubectl `-o jsonpath=` template, which is text with `{...}` around paths (`{.items[*].metadata.name}`), quoted
- * strings (such as a newline escape) and `{range PATH}...{end}`. A template without braces is a single path.\n
+ * Compiles a kubectl `-o jsonpath=` template, which is text with `{...}` around paths (`{.items[*].metadata.name}`),
+ * quoted strings (such as a newline escape) and `{range PATH}...{end}`. A template without braces is a single path.\n
  * @throws CliError that identifies the part that cannot be parsed
  */
 export function compileTemplate(template: string): Part {
@@ -53,8 +53,8 @@ function partsUntilEnd(queue: Token[], template: string, inRange: boolean): Part
 }
 
 /**
- * Compiles a path into a function that finds all matching values. @throws CliError that identifies the part that cannot be
- * parsed
+ * Compiles a path into a function that finds all matching values. @throws CliError that identifies the part that cannot
+ * be parsed
  */
 export const compilePath = (path: string) => compileJsonPath(path, unreadable);
 

@@ -26,8 +26,8 @@ const essential = ["NAMESPACE", "NAME", "PHASE"];
 const leastUseful = ["WORKFLOW", "POD", "JOBS", "PROGRESS"];
 
 /**
- * Like {@link tableLines}, but no line is longer than `width`. Until the table fits, this function omits empty columns, omits the
- * least useful columns, shortens long cells, and omits columns from the right.
+ * Like {@link tableLines}, but no line is longer than `width`. Until the table fits, this function omits empty columns,
+ * omits the least useful columns, shortens long cells, and omits columns from the right.
  */
 export function fittedTableLines(headers: Cells, rows: readonly Cells[], width = Number.POSITIVE_INFINITY): string[] {
   const fullTable = tableLines(headers, rows);

@@ -28,8 +28,8 @@ export interface Change {
 }
 
 /**
- * Returns one line for each change between two views: `build/checkout Running`, `build/checkout Succeeded 0.2s`. It compares states,
- * so a missed view can omit lines but never produces a wrong one.
+ * Returns one line for each change between two views: `build/checkout Running`, `build/checkout Succeeded 0.2s`. It
+ * compares states, so a missed view can omit lines but never produces a wrong one.
  *
  * @param accept is called for each new phase, and returns whether to include its line
  */

@@ -47,8 +47,8 @@ export function frame(view: View, { now, color, columns, rows, orderOf }: FrameO
 }
 
 /**
- * Removes the reasons of unfinished jobs and steps, because every job waits briefly when it starts. Long waits appear in the view's
- * `waits` instead.
+ * Removes the reasons of unfinished jobs and steps, because every job waits briefly when it starts. Long waits appear
+ * in the view's `waits` instead.
  */
 function withoutWaits(run: WorkflowRun): WorkflowRun {
   const jobs = Object.entries(run.status?.jobs ?? {}).map(([id, job]) => {

@@ -21,8 +21,8 @@ export function recordText(record: LogRecord): string {
 const colors = /\u001b\[[\d;:]*m/;
 
 /**
- * Sanitizes output for a terminal. Keeps colors if they are enabled, and removes other control sequences, which would corrupt the
- * display. For an overwritten line, such as a progress bar, keeps only the final text.
+ * Sanitizes output for a terminal. Keeps colors if they are enabled, and removes other control sequences, which would
+ * corrupt the display. For an overwritten line, such as a progress bar, keeps only the final text.
  */
 export function terminalText(text: string, color: boolean): string {
   const visibleText = text.trimEnd().split("\r").at(-1) ?? "";

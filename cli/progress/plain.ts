@@ -8,8 +8,8 @@ import type { View } from "./view.ts";
 import { longWaitMs } from "./waits.ts";
 
 /**
- * A phase change and a program's last output arrive separately, and the phase can arrive first. The phase is delayed by this long, so
- * that it appears after the output.
+ * A phase change and a program's last output arrive separately, and the phase can arrive first. The phase is delayed by
+ * this long, so that it appears after the output.
  */
 const holdMs = 20;
 

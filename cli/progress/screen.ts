@@ -3,8 +3,8 @@ import { printableLines } from "#sdk/text.ts";
 import type { Output } from "../environment.ts";
 
 /**
- * The redrawn area at the bottom of a terminal. Text printed above it stays. The cursor is always left on the line below, so that the
- * terminal remains usable if the process is killed.
+ * The redrawn area at the bottom of a terminal. Text printed above it stays. The cursor is always left on the line
+ * below, so that the terminal remains usable if the process is killed.
  */
 export class Screen {
   readonly #out: Output;
@@ -27,7 +27,10 @@ export class Screen {
     this.#drawn = lines.map((line) => [...stripVTControlCharacters(line)].length);
   }
 
-  /** Moves to the first drawn line and clears from there. Accounts for lines that wrapped when the terminal became narrower. */
+  /**
+   * Moves to the first drawn line and clears from there. Accounts for lines that wrapped when the terminal became
+   * narrower.
+   */
   #erase(): string {
     const columns = Math.max(1, this.#out.columns());
     const rows = this.#drawn.reduce((sum, length) => sum + Math.max(1, Math.ceil(length / columns)), 0);

@@ -36,7 +36,10 @@ export function parseCopy(from: string, to: string) {
   return { name, source: source.path, target: target.path, upload: source.session === undefined };
 }
 
-/** Copies in the direction that {@link parseCopy} determined. @param warn called with a line for each entry that is not copied */
+/**
+ * Copies in the direction that {@link parseCopy} determined. @param warn called with a line for each entry that is not
+ * copied
+ */
 export async function copy(
   files: CopyFiles,
   session: Sandbox,
@@ -62,7 +65,10 @@ interface CopyContext {
   readonly report: (problem: CopyProblem) => void;
 }
 
-/** A pipe that the shell has already opened, as in `krt session cp <(command) lab:file`. A named pipe could block forever. */
+/**
+ * A pipe that the shell has already opened, as in `krt session cp <(command) lab:file`. A named pipe could block
+ * forever.
+ */
 const isOpenPipe = (path: string): boolean => /^\/(dev\/stdin|(dev|proc\/self)\/fd\/\d+)$/.test(path);
 
 async function upload(context: CopyContext, from: string, to: string): Promise<void> {

@@ -2,8 +2,8 @@ import type { Command } from "commander";
 import { CliError } from "../errors.ts";
 
 /**
- * Extracts the command from the words after the session name. As in `kubectl exec`, flags before `--` belong to krt, and are added to
- * the options of `exec`. Everything from the command's first word onward belongs to the command.
+ * Extracts the command from the words after the session name. As in `kubectl exec`, flags before `--` belong to krt,
+ * and are added to the options of `exec`. Everything from the command's first word onward belongs to the command.
  *
  * @returns a string for the shell if the command is a single word
  * @throws CliError for a flag that is not known, or without a command
@@ -12,7 +12,8 @@ export function commandIn(commandArgs: readonly string[], exec: Command): string
   const advice = "Usage: krt session exec NAME [FLAGS] -- COMMAND";
   const dashes = commandArgs[0]?.startsWith("-") ? [...commandArgs, "--"].indexOf("--") : -1;
   const { unknown, operands } = exec.parseOptions(commandArgs.slice(0, Math.max(0, dashes)));
-  // Without `--`, only a single command string is unambiguous: the flags of a longer command could be mistaken for krt's.
+  // Without `--`, only a single command string is unambiguous: the flags of a longer command could be mistaken for
+  // krt's.
   if (dashes === commandArgs.length && unknown.length === 0 && operands.length === 1) return operands[0] ?? "";
   const [unexpected] = [...unknown, ...operands];
   if (unexpected !== undefined) throw new CliError(`"${unexpected}" is not a flag of session exec`, { advice });

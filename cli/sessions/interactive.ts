@@ -15,14 +15,18 @@ export function requireTerminal({ input, out, invokedAs }: Environment): void {
   });
 }
 
-/** Calls `listener` when `krt` is interrupted, or now if it already was. Returns a function that removes the listener. */
+/**
+ * Calls `listener` when `krt` is interrupted, or now if it already was. Returns a function that removes the listener.
+ */
 function whenInterrupted({ interrupted }: Environment, listener: () => void): () => void {
   if (interrupted.aborted) listener();
   interrupted.addEventListener("abort", listener, { once: true });
   return () => interrupted.removeEventListener("abort", listener);
 }
 
-/** Connects the user's terminal to the command's terminal until the command exits. Forwards every key, including Ctrl-C. */
+/**
+ * Connects the user's terminal to the command's terminal until the command exits. Forwards every key, including Ctrl-C.
+ */
 export async function attachTerminal(command: SessionCommand, env: Environment): Promise<ExitCode> {
   const keyboard = env.input.open(true);
   const unsubscribe = env.out.onResize(() => command.resize(terminalSize(env)));

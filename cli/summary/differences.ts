@@ -39,7 +39,9 @@ export function differenceLines(runs: readonly WorkflowRun[], used: UsedRuns = n
   ].map((line) => (color ? paint(printable(line), "yellow") : printable(line)));
 }
 
-/** Returns the jobs and matrix instances that have steps or would have had them, including the jobs of called workflows. */
+/**
+ * Returns the jobs and matrix instances that have steps or would have had them, including the jobs of called workflows.
+ */
 function jobsOf(run: WorkflowRun, used: UsedRuns, callers: readonly string[]): { path: string[]; status: JobStatus }[] {
   return Object.entries(run.status?.jobs ?? {}).flatMap(([id, status]) => {
     // A called Workflow that shares a Git source skips the fetch, which omits no work.

@@ -14,8 +14,8 @@ const sudoError = /"no new privileges" flag is set/;
 const sudoAdvice = "  sudo works only in an isolated job, on a Runtime that sets isolatedPods.allowSudo.";
 
 /**
- * Explains each failed Run with the errors in its log. If the log has none, shows the advice for the Run's reason, and any last
- * lines of output that its message does not quote.
+ * Explains each failed Run with the errors in its log. If the log has none, shows the advice for the Run's reason, and
+ * any last lines of output that its message does not quote.
  *
  * @param continued the names of the Runs whose failures `continue-on-error` tolerates, which are left out
  */
@@ -57,7 +57,10 @@ export function workflowFailureLines(failure: Failure, tails: Output): string[] 
   return lines.some((line) => sudoError.test(line)) ? [...lines, sudoAdvice] : lines;
 }
 
-/** Shows the output once and in order. The final message of a stream is listed separately only if the last lines lack it. */
+/**
+ * Shows the output once and in order. The final message of a stream is listed separately only if the last lines lack
+ * it.
+ */
 function linesWithTail(heading: string, message: string, causes: readonly Cause[], tail: readonly string[]): string[] {
   const unexplained = unquoted(tail, causes.map(({ text }) => text).join("\n"));
   if (unexplained.length === 0 || causes[0]?.label === undefined)
@@ -76,7 +79,10 @@ const exitOf = (message: string): Cause => ({ text: message.replace(/:\s.*/s, ""
 
 const hasErrors = (report: LogReport | undefined) => report !== undefined && errorsIn(report).length > 0;
 
-/** The heading states a fact: the first cause or, if that was picked from ordinary output, the exit code in the status message. */
+/**
+ * The heading states a fact: the first cause or, if that was picked from ordinary output, the exit code in the status
+ * message.
+ */
 function causeLines(heading: string, message: string, causes: readonly Cause[]): string[] {
   const exit: Cause[] = causes[0]?.label === undefined ? [] : [exitOf(message)];
   return [...exit, ...causes].flatMap(({ text, label }, index) => {

@@ -18,7 +18,10 @@ export interface SummaryOptions {
   readonly height?: number;
 }
 
-/** Formats the final summary: trees of jobs and steps with their outputs and artifacts, and then the failures. Lines are not truncated. */
+/**
+ * Formats the final summary: trees of jobs and steps with their outputs and artifacts, and then the failures. Lines are
+ * not truncated.
+ */
 export function summaryLines(
   view: View,
   runs: readonly Run[],
@@ -38,7 +41,10 @@ export function summaryLines(
   ];
 }
 
-/** Returns the names of the Runs whose failures are tolerated by `continue-on-error` on their step, their job or a calling job. */
+/**
+ * Returns the names of the Runs whose failures are tolerated by `continue-on-error` on their step, their job or a
+ * calling job.
+ */
 function continuedRuns({ workflowRuns, used = noneUsed }: View): Set<string> {
   const inRun = (run: WorkflowRun, level: number, isInherited: boolean): string[] =>
     Object.values(run.status?.jobs ?? {}).flatMap((job) => {

@@ -15,7 +15,10 @@ import { CliError } from "../errors.ts";
 /** The search context of this process. Errors refer to options by their flag names. */
 const searchContext = () => ({ ...currentSearchContext(), option: (name: string) => `--${name}`, userAgent: "krt" });
 
-/** A kubeconfig can be a pipe, as in `--kubeconfig <(vault read ...)`, and a synchronous read of it would block signal handlers. */
+/**
+ * A kubeconfig can be a pipe, as in `--kubeconfig <(vault read ...)`, and a synchronous read of it would block signal
+ * handlers.
+ */
 export async function readKubeconfigFiles(files: readonly string[]): Promise<KubeconfigContents> {
   const contents = new Map<string, Buffer>();
   for (const file of files) {

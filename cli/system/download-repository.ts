@@ -1,4 +1,7 @@
-/** Keeps copies of the repositories that contain actions and called workflows. The step runner reads the same directories. */
+/**
+ * Keeps copies of the repositories that contain actions and called workflows. The step runner reads the same
+ * directories.
+ */
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";

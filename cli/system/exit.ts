@@ -9,8 +9,8 @@ const hasFileRequests = () => process.getActiveResourcesInfo().some((name) => na
 /**
  * Ends the process after an interrupt.
  *
- * `process.exit` waits for Node's thread pool, and never returns while a thread is blocked, for example in opening a FIFO.
- * In that case the process ends by SIGINT, which a shell also reports as 130.
+ * `process.exit` waits for Node's thread pool, and never returns while a thread is blocked, for example in opening a
+ * FIFO. In that case the process ends by SIGINT, which a shell also reports as 130.
  */
 export async function exitAfterInterrupt(code: ExitCode): Promise<never> {
   for (let polls = 0; polls < maxPolls && hasFileRequests(); polls++) await delay(pollMs);

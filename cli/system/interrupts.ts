@@ -5,8 +5,8 @@ import { exitAfterInterrupt } from "./exit.ts";
 import { canAsk } from "./prompt.ts";
 
 /**
- * One key press can arrive twice: from the terminal, and from a parent that forwards it, as npm does. The same signal within this
- * time counts once.
+ * One key press can arrive twice: from the terminal, and from a parent that forwards it, as npm does. The same signal
+ * within this time counts once.
  */
 export const duplicateSignalMs = 300;
 
@@ -14,17 +14,27 @@ export const duplicateSignalMs = 300;
 const closedPipeCodes: ReadonlySet<string | undefined> = new Set(["EPIPE", "EIO", "EOF"]);
 
 export interface Interrupts {
-  /** Aborted by the first signal, or when the output has lost its reader. The message of the reason is the name of the signal. */
+  /**
+   * Aborted by the first signal, or when the output has lost its reader. The message of the reason is the name of the
+   * signal.
+   */
   readonly signal: AbortSignal;
-  /** Calls the listener at the second signal, which otherwise ends the process at once. The third signal always does. */
+  /**
+   * Calls the listener at the second signal, which otherwise ends the process at once. The third signal always does.
+   */
   onSecond(listener: () => void): Cancel;
   /** Sets how long the command may continue after a signal. */
   setGracePeriod(ms: number): void;
-  /** Marks the reading of input. A command has nothing to clean up at that point, so a signal ends the process at once. */
+  /**
+   * Marks the reading of input. A command has nothing to clean up at that point, so a signal ends the process at once.
+   */
   whileReading<T>(reading: Promise<T>): Promise<T>;
 }
 
-/** Takes over the signals of this process, and guarantees that the process ends after one, whatever the command is waiting for. */
+/**
+ * Takes over the signals of this process, and guarantees that the process ends after one, whatever the command is
+ * waiting for.
+ */
 export function watchInterrupts(): Interrupts {
   const interrupted = new AbortController();
   let onSecond: (() => void) | undefined;

@@ -11,7 +11,8 @@ import { directoryError } from "../local/directory-error.ts";
  */
 export async function makeDirectory(path: string): Promise<string> {
   try {
-    // Avoids `recursive`: under /proc, mkdir returns ENOENT although the parent exists, and Node.js would retry forever.
+    // Avoids `recursive`: under /proc, mkdir returns ENOENT although the parent exists, and Node.js would retry
+    // forever.
     for (const missing of await missingOf(path)) await mkdir(missing, { mode: 0o700 }).catch(ignoreAlreadyExists);
     await access(`${path}/.`, constants.R_OK | constants.W_OK | constants.X_OK);
     return await realpath(path);

@@ -8,8 +8,8 @@ const defaultRows = 24;
 /**
  * Wraps an output stream of this process.
  *
- * @param env the environment, which is checked for NO_COLOR and FORCE_COLOR (https://no-color.org, https://force-color.org), and
- * for TERM
+ * @param env the environment, which is checked for NO_COLOR and FORCE_COLOR (https://no-color.org,
+ * https://force-color.org), and for TERM
  */
 export function systemOutput(stream: WriteStream, env: Readonly<Record<string, string | undefined>>): Output {
   const isTerminal = stream.isTTY === true && env.TERM !== "dumb";

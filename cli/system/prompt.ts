@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
 
-/** Whether a user is at the terminal. A background job must not ask, because reading from the terminal would stop it. */
+/**
+ * Whether a user is at the terminal. A background job must not ask, because reading from the terminal would stop it.
+ */
 export function canAsk(): boolean {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
   try {

@@ -26,7 +26,8 @@ export async function repositoryOf(path: string): Promise<Repository> {
     git(start, "symbolic-ref", "-q", "HEAD"),
     git(start, "tag", "--points-at", "HEAD"),
     git(start, "log", "-1", "--no-show-signature", "--format=%P%x00%an%x00%ae%x00%cI%x00%B"),
-    // Unlike `git remote get-url`, this does not apply url.<base>.insteadOf, which would hide the name of the repository.
+    // Unlike `git remote get-url`, this does not apply url.<base>.insteadOf, which would hide the name of the
+    // repository.
     git(start, "config", "--get", "remote.origin.url"),
     defaultBranchOf(start),
   ]);

@@ -78,7 +78,8 @@ async function* partsOf(name: string, archive: Readable): AsyncGenerator<Part, v
   let unpackedBytes = 0;
   // The loop receives the errors of both streams.
   for await (const chunk of pipeline(archive, createGunzip({ chunkSize: 256 * 1024 }), () => {})) {
-    // The parser would unpack a second layer in memory, past the size limit. It has an option against zstd, but not against gzip.
+    // The parser would unpack a second layer in memory, past the size limit. It has an option against zstd, but not
+    // against gzip.
     if (unpackedBytes === 0 && chunk[0] === firstGzipByte) throw damaged("it is compressed twice");
     unpackedBytes += chunk.length;
     if (unpackedBytes > maxUnpackedBytes) throw tooLarge(`the unpacked directory ${name}`, maxUnpackedBytes);

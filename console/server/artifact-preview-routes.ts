@@ -18,8 +18,8 @@ import {
 import type { CallerOf } from "./authentication.ts";
 
 /**
- * In an `img` element, an SVG file cannot run scripts or load other files. As an attachment, it never becomes a page. This
- * policy is for a browser that displays the file anyway.
+ * In an `img` element, an SVG file cannot run scripts or load other files. As an attachment, it never becomes a page.
+ * This policy is for a browser that displays the file anyway.
  */
 const imagePolicy = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; frame-ancestors 'none'; sandbox";
 

@@ -59,8 +59,8 @@ export async function streamArtifact(
 export const attachment = (fileName: string): string => `attachment; filename*=UTF-8''${encodeURIComponent(fileName)}`;
 
 /**
- * The verb that port forwarding needs depends on the Kubernetes version, so the download keeps requiring the verbs that the user
- * has now.
+ * The verb that port forwarding needs depends on the Kubernetes version, so the download keeps requiring the verbs that
+ * the user has now.
  */
 async function permissionsInUse(
   client: Client,
@@ -105,8 +105,8 @@ export async function entryOf(
 export const notFound = (message: string): StatusError => new StatusError(failure(404, "NotFound", message));
 
 /**
- * A "file" that streams to the client. The last chunk is held back until the digest is verified, so browsers report a corrupt
- * artifact as a failed download.
+ * A "file" that streams to the client. The last chunk is held back until the digest is verified, so browsers report a
+ * corrupt artifact as a failed download.
  */
 function oneStream(body: PassThrough, onStart: () => void): DownloadFiles {
   let pendingChunk: Uint8Array | undefined;

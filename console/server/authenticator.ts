@@ -35,8 +35,8 @@ export interface Authenticator {
 }
 
 /**
- * The authenticator of a single-user console. Anyone who has the key, which is part of the link that `krt console` prints, acts as
- * the user who started the console.
+ * The authenticator of a single-user console. Anyone who has the key, which is part of the link that `krt console`
+ * prints, acts as the user who started the console.
  */
 export function singleUserAuthenticator(
   client: Client,
@@ -70,8 +70,8 @@ export interface TokenAuthenticatorOptions {
 }
 
 /**
- * The authenticator of a shared console. Users log in with a Kubernetes token and act with that token's identity. The token is also
- * the login's secret, so the console stores nothing about a user except open connections.
+ * The authenticator of a shared console. Users log in with a Kubernetes token and act with that token's identity. The
+ * token is also the login's secret, so the console stores nothing about a user except open connections.
  */
 export function tokenAuthenticator({ connect, clock }: TokenAuthenticatorOptions): Authenticator {
   const clients = new ClientCache(connect, clock);

@@ -13,8 +13,8 @@ interface Subscriber {
 }
 
 /**
- * Checks whether the API server responds, for as long as a page is open. A watch cannot detect this, because a watch of a cluster
- * that has lost power or its network stays open for minutes. All pages share one probe.
+ * Checks whether the API server responds, for as long as a page is open. A watch cannot detect this, because a watch of
+ * a cluster that has lost power or its network stays open for minutes. All pages share one probe.
  */
 export class ClusterProbe {
   readonly #clock: Clock;

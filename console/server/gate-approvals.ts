@@ -7,8 +7,8 @@ import type { GateApproval } from "../protocol.ts";
 import { definitionOf } from "./planned-jobs.ts";
 
 /**
- * Predicts whether the controller would accept the caller's approval, for each waiting gate that has approvers. A gate is
- * left out if the caller cannot read its definition.
+ * Predicts whether the controller would accept the caller's approval, for each waiting gate that has approvers. A gate
+ * is left out if the caller cannot read its definition.
  */
 export async function gateApprovals(client: Client, run: WorkflowRun): Promise<GateApproval[]> {
   const [{ jobs }, user, root] = await Promise.all([

@@ -46,7 +46,9 @@ export interface LiveDeps extends BasePorts {
   functionLog(name: string, context: ClientContext, signal: AbortSignal): AsyncIterable<LogItem>;
 }
 
-/** Serves all of one page's subscriptions over a single connection, because browsers open only six connections per host. */
+/**
+ * Serves all of one page's subscriptions over a single connection, because browsers open only six connections per host.
+ */
 export class Live {
   readonly #page: Page;
   readonly #deps: LiveDeps;

@@ -1,9 +1,10 @@
 /**
  * Stores a login in the browser, so that every replica can serve it, also after a restart.
  *
- * A small login fits into one HttpOnly cookie. A token with many groups does not: browsers limit a cookie to 4 KiB, and nginx by
- * default limits all headers of a response to 4 KiB. The console then returns the encrypted tokens in the response body, and the
- * page stores them as overflow cookies. They are useless without the HttpOnly cookie, which holds the ID that they are bound to.
+ * A small login fits into one HttpOnly cookie. A token with many groups does not: browsers limit a cookie to 4 KiB, and
+ * nginx by default limits all headers of a response to 4 KiB. The console then returns the encrypted tokens in the
+ * response body, and the page stores them as overflow cookies. They are useless without the HttpOnly cookie, which
+ * holds the ID that they are bound to.
  */
 
 import { failure, StatusError } from "#kube/transport.ts";
@@ -111,7 +112,10 @@ export class LoginCookies {
     return [`${this.#name()}=; Path=/; HttpOnly; ${this.#attributes(0)}`, ...overflow];
   }
 
-  /** The Set-Cookie header for a login in progress. It is `Lax`, because the identity provider redirects from another site. */
+  /**
+   * The Set-Cookie header for a login in progress. It is `Lax`, because the identity provider redirects from another
+   * site.
+   */
   async storePending(pending: PendingLogin): Promise<string> {
     const { key, clock } = this.#options;
     const expiresAt = clock.now() + pendingMs;

@@ -24,8 +24,8 @@ export interface Login extends LoginIdentity {
 export const notLoggedIn = (): StatusError => new StatusError(failure(401, "Unauthorized", "you are not logged in"));
 
 /**
- * When a token expires, in milliseconds since the epoch, or infinity if it is not a JWT with an expiry. The signature is not
- * verified, so use the result only to end access early.
+ * When a token expires, in milliseconds since the epoch, or infinity if it is not a JWT with an expiry. The signature
+ * is not verified, so use the result only to end access early.
  */
 export function tokenExpiry(token: string): number {
   try {
@@ -36,7 +36,9 @@ export function tokenExpiry(token: string): number {
   }
 }
 
-/** A token is refreshed one minute before it expires. A short-lived token is refreshed after half of its remaining time. */
+/**
+ * A token is refreshed one minute before it expires. A short-lived token is refreshed after half of its remaining time.
+ */
 export function refreshTime(token: string, now: number): number {
   const remainingMs = Math.min(tokenExpiry(token) - now, sessionMs + 60_000);
   return now + remainingMs - Math.min(60_000, remainingMs / 2);

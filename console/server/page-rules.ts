@@ -37,8 +37,8 @@ export const securityHeaders: Readonly<Record<string, string>> = {
 const local = /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/i;
 
 /**
- * A console without TLS serves only this machine. If another site points its DNS name at this machine, the Host header reveals
- * it.
+ * A console without TLS serves only this machine. If another site points its DNS name at this machine, the Host header
+ * reveals it.
  *
  * @throws StatusError 421 for another host
  */

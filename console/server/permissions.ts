@@ -41,12 +41,15 @@ export async function requirePermissions(client: Client, permissions: readonly R
     throw new StatusError(failure(403, "Forbidden", `you do not have permission to ${describe(denied)}`));
 }
 
-/** How often the permissions for a stream are checked again, in milliseconds: about as often as the API server ends a watch. */
+/**
+ * How often the permissions for a stream are checked again, in milliseconds: about as often as the API server ends a
+ * watch.
+ */
 export const reviewMs = 300_000;
 
 /**
- * Checks permissions periodically, because Kubernetes authorizes a stream only when it starts. A check that cannot be completed
- * also ends the stream (with 503), so that an overloaded API server does not extend anyone's access.
+ * Checks permissions periodically, because Kubernetes authorizes a stream only when it starts. A check that cannot be
+ * completed also ends the stream (with 503), so that an overloaded API server does not extend anyone's access.
  *
  * @param end called at most once, with the reason
  */

@@ -77,7 +77,9 @@ function plannedStep({ name, title, suspend, uses, run, task }: PlainStep): Plan
   };
 }
 
-/** Returns the inputs of the current attempt of a WorkflowRun, including the defaults if the user can read the Workflow. */
+/**
+ * Returns the inputs of the current attempt of a WorkflowRun, including the defaults if the user can read the Workflow.
+ */
 export async function runInputs(client: Client, namespace: string, name: string): Promise<Record<string, unknown>> {
   const run = await client.of(workflowRuns).get({ namespace, name });
   const workflow = await workflowOf(client, run, await readRunSnapshot(client, run));

@@ -55,7 +55,8 @@ export function trimForList(resource: Watchable, object: KubeObject): KubeObject
 }
 
 /**
- * Returns only the waiting gates, as `{ jobs }`, so that users can find them in a list. Returns undefined if no gate is waiting.
+ * Returns only the waiting gates, as `{ jobs }`, so that users can find them in a list. Returns undefined if no gate is
+ * waiting.
  */
 function openGates(jobs: NonNullable<WorkflowRunStatus["jobs"]>): Pick<WorkflowRunStatus, "jobs"> | undefined {
   const isOpen = ({ phase }: { readonly phase: string }) => phase === "Suspended";

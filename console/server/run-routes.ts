@@ -12,8 +12,8 @@ import { listFiles, sessionPermission } from "./session-access.ts";
 import { testCall } from "./test-call.ts";
 
 /**
- * Adds the routes that cancel a Run, list the files of a session, and call a function. Listing files is a POST, because it
- * connects to the session and resets its idle timeout.
+ * Adds the routes that cancel a Run, list the files of a session, and call a function. Listing files is a POST, because
+ * it connects to the session and resets its idle timeout.
  */
 export function addRunRoutes(
   app: FastifyInstance,

@@ -13,7 +13,9 @@ export interface SealedClaims {
 /** Brotli, because a list of UUIDs ends up a tenth smaller than with the DEFLATE that JWE defines. */
 const compressedType = "brotli";
 
-/** Encrypts and authenticates claims as a JWE. Do not compress a secret together with a value that someone else chooses. */
+/**
+ * Encrypts and authenticates claims as a JWE. Do not compress a secret together with a value that someone else chooses.
+ */
 export async function seal<T extends SealedClaims>(
   key: Uint8Array,
   claims: T,

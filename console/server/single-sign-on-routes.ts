@@ -124,8 +124,8 @@ export function addSingleSignOnRoutes(app: FastifyInstance, deps: Deps): void {
     anonymous,
   );
 
-  // Only this route refreshes, and the page calls it under a lock that its tabs share. If every request could refresh, two replicas
-  // would redeem the same refresh token, which a provider that rotates them treats as theft.
+  // Only this route refreshes, and the page calls it under a lock that its tabs share. If every request could refresh,
+  // two replicas would redeem the same refresh token, which a provider that rotates them treats as theft.
   addRoute(
     app,
     {

@@ -56,8 +56,8 @@ const timeoutSeconds = 30;
 type Candidates = [Configuration, ...Configuration[]];
 
 /**
- * Logs users in through OpenID Connect, using the authorization code flow with PKCE. The resulting token is valid for the API
- * server.
+ * Logs users in through OpenID Connect, using the authorization code flow with PKCE. The resulting token is valid for
+ * the API server.
  */
 export class SingleSignOn {
   readonly #options: SingleSignOnOptions;
@@ -160,7 +160,8 @@ function clientAuthMethods(server: ServerMetadata, secret: string | undefined): 
   const supported = server.token_endpoint_auth_methods_supported;
   // OpenID Connect Discovery makes client_secret_basic the default.
   if (supported === undefined) return [basic, post];
-  // Providers disagree on how special characters are encoded in the Basic header, so the request body is the safer choice.
+  // Providers disagree on how special characters are encoded in the Basic header, so the request body is the safer
+  // choice.
   return [
     ...(supported.includes("client_secret_post") ? [post] : []),
     ...(supported.includes("client_secret_basic") ? [basic] : []),

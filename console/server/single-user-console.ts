@@ -12,7 +12,10 @@ import type { ConsoleInfo } from "./session-routes.ts";
 export interface SingleUserConsoleOptions extends ConsoleInfo {
   /** A client with the permissions of the user who starts the console. */
   readonly client: Client;
-  /** Returns the cluster's gateway, with the same user's credentials. It is used if the API server does not serve function calls. */
+  /**
+   * Returns the cluster's gateway, with the same user's credentials. It is used if the API server does not serve
+   * function calls.
+   */
   readonly gateway?: () => Promise<Gateway>;
   /** The IP address to listen on. Default: 127.0.0.1. The console still accepts only requests for localhost. */
   readonly address?: string | undefined;

@@ -12,8 +12,8 @@ const maxMessageBytes = 64 * 1024;
 const highWaterBytes = 4 * 1024 * 1024;
 
 /**
- * Above this size the page is disconnected, and starts over when it reconnects. Unlike logs, changes cannot wait for a slow
- * page.
+ * Above this size the page is disconnected, and starts over when it reconnects. Unlike logs, changes cannot wait for a
+ * slow page.
  */
 const maxWaitingBytes = 128 * 1024 * 1024;
 /** How often a page is pinged, in milliseconds. Proxies close connections that are idle for a minute. */

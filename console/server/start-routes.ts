@@ -58,7 +58,10 @@ export function addStartRoutes(app: FastifyInstance, callerOf: CallerOf): void {
   );
 }
 
-/** Returns what a new run copies, such as the scheduled time and the commit. Without them, the run would process other data. */
+/**
+ * Returns what a new run copies, such as the scheduled time and the commit. Without them, the run would process other
+ * data.
+ */
 function settingsOf({ metadata, spec }: WorkflowRun, workflow: string): WorkflowRunSpec {
   if (spec.workflowRef?.name !== workflow) {
     throw new StatusError(failure(422, "Invalid", `from: ${metadata.name} is not a run of Workflow ${workflow}`));

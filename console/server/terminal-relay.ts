@@ -32,8 +32,8 @@ interface Deps {
 }
 
 /**
- * Passes the messages of the Session API between a page and a session. The relay keeps no state, so the page can resume its
- * terminal on any replica, for example after its token was refreshed.
+ * Passes the messages of the Session API between a page and a session. The relay keeps no state, so the page can resume
+ * its terminal on any replica, for example after its token was refreshed.
  */
 export class TerminalRelay implements SocketHandler {
   readonly #page: Page;

@@ -9,7 +9,10 @@ import { errorMessage } from "#util/error-message.ts";
 import type { TestCall, TestCallResult } from "../protocol.ts";
 import type { ClusterAccess } from "./authenticator.ts";
 
-/** The same as the limit on request bodies, so that the limit on concurrent requests also bounds the memory for responses. */
+/**
+ * The same as the limit on request bodies, so that the limit on concurrent requests also bounds the memory for
+ * responses.
+ */
 const maxResponseBytes = 256 * 1024;
 
 /** Proxies close a connection that is idle for a minute. */
@@ -26,8 +29,8 @@ interface Deps {
 }
 
 /**
- * Calls a function through the API server, or else through the gateway. The function's status, headers and body are only returned as data, so a function cannot
- * make the console respond with its own content, cookies or status.
+ * Calls a function through the API server, or else through the gateway. The function's status, headers and body are
+ * only returned as data, so a function cannot make the console respond with its own content, cookies or status.
  */
 export async function testCall(
   target: { readonly namespace: string; readonly name: string },

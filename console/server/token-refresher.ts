@@ -2,10 +2,16 @@ import type { Clock } from "#system/ports.ts";
 import { tokenExpiry } from "./login.ts";
 import type { Tokens } from "./single-sign-on.ts";
 
-/** How long the result of a refresh is reused, in milliseconds. This covers a request that is repeated because its response was lost. */
+/**
+ * How long the result of a refresh is reused, in milliseconds. This covers a request that is repeated because its
+ * response was lost.
+ */
 const reuseMs = 30_000;
 
-/** Redeems each refresh token once, because a provider that rotates refresh tokens ends the login when it sees one twice. */
+/**
+ * Redeems each refresh token once, because a provider that rotates refresh tokens ends the login when it sees one
+ * twice.
+ */
 export class TokenRefresher {
   readonly #redeem: (refreshToken: string) => Promise<Tokens>;
   readonly #clock: Clock;

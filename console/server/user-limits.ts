@@ -2,7 +2,10 @@ import type { Writable } from "node:stream";
 import { ConnectionLimiter } from "#process/connection-limiter.ts";
 import type { Caller } from "./authentication.ts";
 
-/** Limits the concurrent requests of logged-in users, in total and per user. A request without a login never takes a slot. */
+/**
+ * Limits the concurrent requests of logged-in users, in total and per user. A request without a login never takes a
+ * slot.
+ */
 export class UserLimits {
   readonly #slots = {
     /** With at most 256 KiB each, all bodies take at most 64 MiB. */

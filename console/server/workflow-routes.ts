@@ -14,7 +14,10 @@ import { isCallerAllowed } from "./permissions.ts";
 
 const upcomingCount = 5;
 
-/** Adds the routes for a Workflow's graph and schedule. The server computes both, so that the page does not need the compiler. */
+/**
+ * Adds the routes for a Workflow's graph and schedule. The server computes both, so that the page does not need the
+ * compiler.
+ */
 export function addWorkflowRoutes(app: FastifyInstance, callerOf: CallerOf, clock: Clock): void {
   addRoute(
     app,

@@ -31,7 +31,9 @@ import { createMaintenance, type MaintenanceOptions } from "./maintenance.ts";
 import { awaitsArchive, isUnarchived, patchMetadata, protect } from "./protection.ts";
 
 export interface ArchiveSettings {
-  /** How long an archived run stays in the cluster after it has finished. By default, the archive causes no deletion. */
+  /**
+   * How long an archived run stays in the cluster after it has finished. By default, the archive causes no deletion.
+   */
   readonly clusterRetentionSeconds?: number;
   /** How long a run stays in the archive after it has finished. By default, it stays forever. */
   readonly retentionSeconds?: number;
@@ -49,8 +51,8 @@ export const deletionTimeoutMs = 120_000;
 const settleTimeoutMs = 60_000;
 
 /**
- * Stores each finished or deleted run, and then marks it as archived. A crash between the two writes only repeats the first. If the archive
- * is disabled, this controller removes the remaining finalizers.
+ * Stores each finished or deleted run, and then marks it as archived. A crash between the two writes only repeats the
+ * first. If the archive is disabled, this controller removes the remaining finalizers.
  */
 export function createArchiver(
   deps: ControllerDeps,
@@ -64,7 +66,8 @@ export function createArchiver(
   const maintenance = createMaintenance(deps, identity, {
     onTurnedOff: settings.onTurnedOff,
     retentionSeconds: settings.retentionSeconds,
-    // Only the original record refers to the logs of the jobs that a restored run has kept, until that run is archived too.
+    // Only the original record refers to the logs of the jobs that a restored run has kept, until that run is archived
+    // too.
     keptUids: () =>
       [...informers.workflowRuns.values()].flatMap((run) =>
         ownerOf(run) === undefined ? (run.status?.restoredFrom?.uid ?? []) : [],
@@ -73,7 +76,10 @@ export function createArchiver(
       for (const run of waiting()) controller.enqueue(keyOf(run));
     },
   });
-  /** The records that are not stored yet, by UID. Deleting a namespace removes a run's children while the run still waits. */
+  /**
+   * The records that are not stored yet, by UID. Deleting a namespace removes a run's children while the run still
+   * waits.
+   */
   const unstored = new Map<string, ArchiveRecord>();
   let lostRuns = 0;
   const lateChanges =
@@ -172,7 +178,8 @@ export function createArchiver(
       if ((await ignoreNotFound(client.of(workflowRuns).get(run.metadata)))?.metadata.uid !== uid) return done;
     }
     try {
-      // A Retry from the archive does not recreate the Runs of the jobs that it keeps, but their logs must stay available.
+      // A Retry from the archive does not recreate the Runs of the jobs that it keeps, but their logs must stay
+      // available.
       const originUid = run.status?.restoredFrom?.uid;
       const origin = originUid ? await to.find(scope.uid, { kind: "WorkflowRun", uid: originUid }) : undefined;
       const merged = mergeRecords(origin && { ...origin, calledRuns: [] }, withFinalStatus(record, clock.now()));

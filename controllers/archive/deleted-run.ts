@@ -1,4 +1,6 @@
-/** Gives a run that was deleted unfinished a final status. Otherwise, its name would find the result of an earlier run. */
+/**
+ * Gives a run that was deleted unfinished a final status. Otherwise, its name would find the result of an earlier run.
+ */
 
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { withKstatus } from "#api/status/kstatus.ts";

@@ -14,8 +14,9 @@ export interface LateChanges {
 }
 
 /**
- * Stores the changes that no finalizer protects: new labels and annotations of an archived run, and the deletion of a run that has
- * no finalizer yet. The key is the UID, because the run may have left the cluster. A restart compares all archived runs again.
+ * Stores the changes that no finalizer protects: new labels and annotations of an archived run, and the deletion of a
+ * run that has no finalizer yet. The key is the UID, because the run may have left the cluster. A restart compares all
+ * archived runs again.
  */
 export function watchLateChanges(
   deps: ControllerDeps,

@@ -28,8 +28,9 @@ const batchSize = 100;
 const reindexPauseMs = 100;
 
 /**
- * Verifies the identity of the database, and deletes expired records. The deletion also checks that the database accepts writes, so
- * it runs even if nothing expires. After each start, also adds the search terms that the records of earlier releases lack.
+ * Verifies the identity of the database, and deletes expired records. The deletion also checks that the database
+ * accepts writes, so it runs even if nothing expires. After each start, also adds the search terms that the records of
+ * earlier releases lack.
  */
 export function createMaintenance(
   deps: ControllerDeps,

@@ -22,8 +22,8 @@ export const awaitsArchive = (run: WorkflowRun): boolean =>
   isUnarchived(run) && (hasEnded(run.status?.phase) || run.metadata.deletionTimestamp !== undefined);
 
 /**
- * Adds the finalizer if the run needs archiving with the given status. Call this before storing a status, because a client may
- * delete the run as soon as it sees that status.
+ * Adds the finalizer if the run needs archiving with the given status. Call this before storing a status, because a
+ * client may delete the run as soon as it sees that status.
  *
  * @returns the current object
  */

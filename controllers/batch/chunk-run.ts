@@ -30,8 +30,8 @@ const pick = <T extends object, K extends keyof T>(object: T, ...keys: readonly 
   Object.fromEntries(keys.flatMap((key) => (object[key] === undefined ? [] : [[key, object[key]]]))) as Pick<T, K>;
 
 /**
- * Returns a function that builds the Run of a chunk. The Runs of a Batch take turns with the other work of its submitter, as the
- * Runs of a WorkflowRun do.
+ * Returns a function that builds the Run of a chunk. The Runs of a Batch take turns with the other work of its
+ * submitter, as the Runs of a WorkflowRun do.
  */
 export function buildChunk(
   { metadata, spec }: Batch,
@@ -86,5 +86,7 @@ export function buildChunk(
   };
 }
 
-/** Removes the last newline unless it ends an empty item, so that a chunk's list is never longer than the Batch's list. */
+/**
+ * Removes the last newline unless it ends an empty item, so that a chunk's list is never longer than the Batch's list.
+ */
 const trimmed = (list: string): string => list.replace(/(?<=[^\n])\n$/, "");

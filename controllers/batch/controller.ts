@@ -25,8 +25,9 @@ import { type Effect, step } from "./step.ts";
 /**
  * Creates the controller that runs the items of each Batch in chunks.
  *
- * Only the pass that adds a chunk to the ledger tries to create its Run, and only once. If the Run is missing later, its items get
- * a new chunk. Two Runs therefore never share a number, so a Run that was given up cannot overwrite recorded results.
+ * Only the pass that adds a chunk to the ledger tries to create its Run, and only once. If the Run is missing later,
+ * its items get a new chunk. Two Runs therefore never share a number, so a Run that was given up cannot overwrite
+ * recorded results.
  */
 export function createBatchController(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;

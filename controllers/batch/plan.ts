@@ -1,6 +1,7 @@
 /**
- * Divides the pending items into chunks. A chunk costs about six API writes, so its size follows from the measured duration of an
- * item. A wrong estimate is cheap, because a chunk returns the items that it has not started when its time slice ends.
+ * Divides the pending items into chunks. A chunk costs about six API writes, so its size follows from the measured
+ * duration of an item. A wrong estimate is cheap, because a chunk returns the items that it has not started when its
+ * time slice ends.
  */
 
 import { completionsOf, sharedCoresAnnotation } from "#api/batches/children.ts";
@@ -27,8 +28,8 @@ const maxTailMs = 1000;
 /** The size of a chunk before any item has been measured. */
 const firstChunkItems = 256;
 /**
- * A small Batch starts with one chunk, and waits this long for its report. If the items are fast, more chunks would cost more time
- * than they save.
+ * A small Batch starts with one chunk, and waits this long for its report. If the items are fast, more chunks would
+ * cost more time than they save.
  */
 const probeMs = 200;
 /** A command that is faster than this spends most of its time on the CPU, to start its process. */
@@ -64,7 +65,10 @@ export function timeSliceMs({ startupMs = 0 }: Ledger, elapsedMs: number): numbe
   return Math.round(Math.max(grownMs, Math.min(10 * startupMs, maxLoadingSliceMs)));
 }
 
-/** Returns the work that is due instead of items. A chunk without items does it, because the controller cannot read the store. */
+/**
+ * Returns the work that is due instead of items. A chunk without items does it, because the controller cannot read the
+ * store.
+ */
 export function storeWorkOf({ items, combine }: BatchSpec, ledger: Ledger): "List" | "Combine" | undefined {
   if (items?.artifact !== undefined && ledger.listed === undefined) return "List";
   return combine && ledger.artifacts === undefined && unfinishedOf(ledger).length === 0 ? "Combine" : undefined;

@@ -1,6 +1,6 @@
 /**
- * All results of a Batch must be in one artifact store, although its Runtime can change. The ledger therefore records the store,
- * and the scheduler assigns chunks only to Pods that have it.
+ * All results of a Batch must be in one artifact store, although its Runtime can change. The ledger therefore records
+ * the store, and the scheduler assigns chunks only to Pods that have it.
  */
 
 import { describeStore } from "#api/artifacts/store-location.ts";

@@ -45,8 +45,8 @@ interface DeletionState {
 }
 
 /**
- * Logs each deletion once, and distinguishes the controller's deletions from the deletions of other clients. The watch can report
- * a deletion before the response arrives, and a response can be lost.
+ * Logs each deletion once, and distinguishes the controller's deletions from the deletions of other clients. The watch
+ * can report a deletion before the response arrives, and a response can be lost.
  */
 export class DeletionTracker {
   readonly #kinds = new Set<string>();

@@ -1,6 +1,6 @@
 /**
- * Selects what the log records about an object. The log has only names, reasons and numbers. It never has a status message, because
- * messages quote a program's output, the values of expressions, and users' comments.
+ * Selects what the log records about an object. The log has only names, reasons and numbers. It never has a status
+ * message, because messages quote a program's output, the values of expressions, and users' comments.
  */
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -15,7 +15,10 @@ export interface LogEntry {
   readonly fields: LogFields;
 }
 
-/** Identifies an object and the work that it belongs to, so that a search for a run's name also finds its children and actions. */
+/**
+ * Identifies an object and the work that it belongs to, so that a search for a run's name also finds its children and
+ * actions.
+ */
 export function objectFields(kind: string, object: KubeObject): LogFields {
   const { uid, labels: marks = {} } = object.metadata;
   return {

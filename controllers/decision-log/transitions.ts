@@ -40,7 +40,10 @@ const withFields = (entry: LogEntry, fields: LogFields): LogEntry => ({
   fields: { ...entry.fields, ...fields },
 });
 
-/** There can be hundreds of Runs each second, so only setbacks are logged as `info`. The job reports the setbacks of a step. */
+/**
+ * There can be hundreds of Runs each second, so only setbacks are logged as `info`. The job reports the setbacks of a
+ * step.
+ */
 export function runEntries(old: Run, { metadata, status }: Run): LogEntry[] {
   if (status === undefined || (old.status?.phase ?? "Pending") === status.phase) return [];
   const isStep = metadata.labels?.[labels.step] !== undefined;

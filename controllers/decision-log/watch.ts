@@ -28,8 +28,8 @@ import {
 } from "./transitions.ts";
 
 /**
- * Logs transitions and deletions as the caches show them. A cache holds only stored versions, and reports each version once. A write
- * that conflicts is therefore not logged, and a restart does not repeat the history.
+ * Logs transitions and deletions as the caches show them. A cache holds only stored versions, and reports each version
+ * once. A write that conflicts is therefore not logged, and a restart does not repeat the history.
  */
 export function logChanges(logger: Logger, informers: Informers, deletions: DeletionTracker): void {
   watch(workflowRuns, informers.workflowRuns, workflowRunEntries);
@@ -62,7 +62,10 @@ export function logChanges(logger: Logger, informers: Informers, deletions: Dele
   }
 }
 
-/** Kubernetes does not record who deleted an object, and the watch of its owner can be behind, so the cause is only likely. */
+/**
+ * Kubernetes does not record who deleted an object, and the watch of its owner can be behind, so the cause is only
+ * likely.
+ */
 function deletionEntry(kind: string, object: KubeObject): LogEntry {
   const owner = object.metadata.ownerReferences?.find(({ controller }) => controller);
   const reason =

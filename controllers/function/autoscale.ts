@@ -1,7 +1,9 @@
 import type { FunctionScaling } from "#api/functions/replicas.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 
-/** The numbers of replicas that a Function has needed recently. It exists only in memory, so that load causes no writes. */
+/**
+ * The numbers of replicas that a Function has needed recently. It exists only in memory, so that load causes no writes.
+ */
 export interface Needs {
   readonly current: number;
   /** For each earlier number, the last time at which it was needed. */
@@ -14,8 +16,8 @@ export interface Scale {
 }
 
 /**
- * Returns the highest number of replicas that was needed within the idle timeout. A Function therefore grows immediately, and
- * does not shrink between bursts of calls.
+ * Returns the highest number of replicas that was needed within the idle timeout. A Function therefore grows
+ * immediately, and does not shrink between bursts of calls.
  */
 export function autoscale(
   before: Needs,

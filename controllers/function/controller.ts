@@ -240,7 +240,8 @@ export function createFunctionController(
   return {
     ...controller,
     start(signal) {
-      // Node.js never frees a signal from AbortSignal.any while it has a listener, which would keep the whole controller alive.
+      // Node.js never frees a signal from AbortSignal.any while it has a listener, which would keep the whole
+      // controller alive.
       if (signal?.aborted) stopping.abort();
       signal?.addEventListener("abort", () => stopping.abort(), { once: true });
       demand.start(stopping.signal);

@@ -47,15 +47,18 @@ export async function createReplica(
 }
 
 /**
- * Restores a replica that has left the cache but still exists. The cache drops a new Run that its watch does not report, so the
- * replica would be replaced again and again while the watch is stalled.
+ * Restores a replica that has left the cache but still exists. The cache drops a new Run that its watch does not
+ * report, so the replica would be replaced again and again while the watch is stalled.
  */
 export async function confirmDeleted({ client, informers }: EffectDeps, { metadata }: KubeObject): Promise<void> {
   const existing = await ignoreNotFound(client.of(runs).get(metadata));
   if (existing?.metadata.uid === metadata.uid) informers.runs.noteWrite(existing);
 }
 
-/** Drains a ready replica, and cancels any other. The resourceVersion prevents cancelling a replica that has just become ready. */
+/**
+ * Drains a ready replica, and cancels any other. The resourceVersion prevents cancelling a replica that has just become
+ * ready.
+ */
 export async function retireReplica(
   { client, informers, logger }: EffectDeps,
   run: Run,

@@ -27,7 +27,10 @@ export const slotWaitMs = 5000;
 /** The number of finished replicas that are kept, so that their logs can still be read. */
 const keptFinished = 3;
 
-/** How long a failed replica is kept after a later failure. A client that saw its name in the status is about to read its log. */
+/**
+ * How long a failed replica is kept after a later failure. A client that saw its name in the status is about to read
+ * its log.
+ */
 const keptFailedMs = 30_000;
 
 /**
@@ -37,8 +40,9 @@ const keptFailedMs = 30_000;
  * - P2: For each missing replica, keep one replica that is outdated or whose Pod is draining. Retire the others.
  * - P3: If those are too few during a rollout, start replicas of the deployed revision.
  * - P4: After a failure, wait for the back-off, and then start one replica at a time.
- * - P5: If the Runtime is full during a rollout, retire one outdated replica at a time. Retire the last ready replica only if
- *   the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has restored the old one.
+ * - P5: If the Runtime is full during a rollout, retire one outdated replica at a time. Retire the last ready replica
+ *   only if the rollout would otherwise wait forever. Calls then wait until the new replica has loaded, or P3 has
+ *   restored the old one.
  * - P6: If replicas share a Pod and another Pod has become ready since, move one of them.
  */
 export function plan(

@@ -62,8 +62,8 @@ export function report(observed: ObservedState, status: FunctionStatus, now: num
 }
 
 /**
- * The latest and the deployed revision are always kept, because replicas are created from them. A revision that was never deployed
- * is dropped first, so that failed deployments do not remove the targets of a rollback.
+ * The latest and the deployed revision are always kept, because replicas are created from them. A revision that was
+ * never deployed is dropped first, so that failed deployments do not remove the targets of a rollback.
  */
 function keptRevisions({ revisions = [], deployedRevision }: FunctionStatus, limit: number): FunctionRevision[] {
   const old = revisions.slice(0, -1).filter(({ number }) => number !== deployedRevision);

@@ -46,7 +46,9 @@ export async function loadRevision(
     : undefined;
 }
 
-/** Deletes the ControllerRevisions that the status does not list, including any that an interrupted pass left behind. */
+/**
+ * Deletes the ControllerRevisions that the status does not list, including any that an interrupted pass left behind.
+ */
 export async function pruneRevisions(
   deps: DeletionDeps,
   owner: FunctionResource,

@@ -1,4 +1,6 @@
-/** Reads from the caches where a Function's Runtime has free slots. The scheduler still decides where each replica runs. */
+/**
+ * Reads from the caches where a Function's Runtime has free slots. The scheduler still decides where each replica runs.
+ */
 import { isReplicaOf } from "#api/functions/replicas.ts";
 import type { FunctionResource } from "#api/kinds/function.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -16,7 +18,10 @@ type Caches = Pick<Informers, "pods" | "runs" | "runtimes">;
 const runtimeKey = ({ metadata, spec }: FunctionResource): string =>
   `${metadata.namespace}/${spec.template.spec.runtime}`;
 
-/** Returns the shared Pods that other Runs have not filled. A replica that is moving to a Pod must not make that Pod look full. */
+/**
+ * Returns the shared Pods that other Runs have not filled. A replica that is moving to a Pod must not make that Pod
+ * look full.
+ */
 export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResource): OpenPod[] {
   const slots = capacityOf(runtimes.get(runtimeKey(owner))?.spec ?? {})?.runs ?? 0;
   return pods
@@ -30,8 +35,8 @@ export function openPods({ pods, runs, runtimes }: Caches, owner: FunctionResour
 }
 
 /**
- * Whether a full Runtime stays full, and a freed slot would go to this Function. Tasks end and free their slots, but functions
- * and sessions, which are the only Runs that become Ready, do not.
+ * Whether a full Runtime stays full, and a freed slot would go to this Function. Tasks end and free their slots, but
+ * functions and sessions, which are the only Runs that become Ready, do not.
  */
 export function isRuntimeStuck({ pods, runs, runtimes }: Caches, owner: FunctionResource): boolean {
   const key = runtimeKey(owner);

@@ -28,7 +28,9 @@ export interface BindingState {
   readonly dedicated?: ObservedPod;
 }
 
-/** Returns the same Pod for the same candidates. For a limited time, it returns none if better Pods are on their way. */
+/**
+ * Returns the same Pod for the same candidates. For a limited time, it returns none if better Pods are on their way.
+ */
 export function choosePod(state: BindingState & ReconcileTime): Pod | undefined {
   const { workspace, candidates, nominatedPodUIDs, areOutdated, dedicated, hasPassed } = state;
   if (dedicated?.pod && isReady(dedicated.pod) && !isDraining(dedicated.pod)) return dedicated.pod;

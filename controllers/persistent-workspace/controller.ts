@@ -46,7 +46,9 @@ interface Gathered extends ObservedState {
   readonly cacheIsStale: boolean;
 }
 
-/** Any Pod, Run or job can free capacity. Few jobs are on cordoned nodes, so they poll instead of watching all of those. */
+/**
+ * Any Pod, Run or job can free capacity. Few jobs are on cordoned nodes, so they poll instead of watching all of those.
+ */
 const destinationCheckMs = 1000;
 
 export interface WorkspaceController extends Controller {
@@ -55,7 +57,8 @@ export interface WorkspaceController extends Controller {
 }
 
 /**
- * Creates the controller that binds workspaces, fences them by their Pod's UID, tracks their use, and triggers their cleanup.
+ * Creates the controller that binds workspaces, fences them by their Pod's UID, tracks their use, and triggers their
+ * cleanup.
  *
  * @param hasContainers false on a local cluster
  */
@@ -69,7 +72,9 @@ export function createPersistentWorkspace(
   const podClient = client.of(pods);
   const pace = new UsagePace();
   const lastUse = new LastUse();
-  /** The last rejection of each workspace's ReplicaSet, by workspace UID. After a restart, the pool reports it again. */
+  /**
+   * The last rejection of each workspace's ReplicaSet, by workspace UID. After a restart, the pool reports it again.
+   */
   const rejections = new Map<string, string>();
   const resyncKeys = () => keysOf(informers.workspaces);
   const controller = createController({ name: "persistent-workspace", reconcile, resyncKeys, workers: 4, ...deps });
@@ -330,8 +335,8 @@ export function createPersistentWorkspace(
   }
 
   /**
-   * Reads from the API server, because the preceding status write changed the resourceVersion. Ignores a different object with
-   * the same name.
+   * Reads from the API server, because the preceding status write changed the resourceVersion. Ignores a different
+   * object with the same name.
    */
   async function setFinalizers(
     workspace: PersistentWorkspace,

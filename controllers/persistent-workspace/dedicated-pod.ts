@@ -16,7 +16,10 @@ const reserveMs = 2000;
 
 export interface PodProgress {
   readonly problems: readonly PodProblem[];
-  /** What the workspace waits for. It does not name the Pod, because the status of a workflow repeats it. Absent if there is nothing to report yet. */
+  /**
+   * What the workspace waits for. It does not name the Pod, because the status of a workflow repeats it. Absent if
+   * there is nothing to report yet.
+   */
   readonly message?: string;
   /** Whether the workspace waits only because other work uses all isolated Pods. */
   readonly isQueued?: boolean;

@@ -1,6 +1,6 @@
 /**
- * Determines whether a job on a cordoned node has somewhere to go. A saved job cannot return to its Pod, and a node can stay
- * cordoned for hours, so a job without a destination continues until its Pod is evicted.
+ * Determines whether a job on a cordoned node has somewhere to go. A saved job cannot return to its Pod, and a node can
+ * stay cordoned for hours, so a job without a destination continues until its Pod is evicted.
  */
 
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";

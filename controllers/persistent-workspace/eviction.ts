@@ -19,7 +19,10 @@ export function evictionRequestFor(
   return isAutoscaled && isMarkedForRemoval(pod) ? `Pod ${name} is being removed` : undefined;
 }
 
-/** Calls `wake` with the key of each workspace whose eviction may have been requested, other than by a change of its Pod. */
+/**
+ * Calls `wake` with the key of each workspace whose eviction may have been requested, other than by a change of its
+ * Pod.
+ */
 export function watchEvictionRequests(informers: Informers, wake: (key: string) => void): void {
   informers.leases.onChange((_, lease) => {
     const uids = new Set(diskReportOf(lease, lease?.spec?.holderIdentity ?? "").evict);

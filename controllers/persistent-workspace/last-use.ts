@@ -9,8 +9,8 @@ import { parseTime, timestamp } from "#util/time.ts";
 export const trustedAgeMs = 10_000;
 
 /**
- * Returns when a Run stopped using the workspace, in milliseconds since the epoch. Uses the agent's time if it is plausible
- * according to the controller's clock.
+ * Returns when a Run stopped using the workspace, in milliseconds since the epoch. Uses the agent's time if it is
+ * plausible according to the controller's clock.
  *
  * @param completionTime the recorded time, which is absent if the Run was deleted before it ended
  * @param watched whether the end was observed as it happened, rather than found later
@@ -22,8 +22,8 @@ export function endOfUse(completionTime: string | undefined, now: number, watche
 }
 
 /**
- * Tracks the latest end of the Runs that referred to each workspace (`namespace/name`). Ends are recorded as they happen, so no
- * pass has to scan old Runs.
+ * Tracks the latest end of the Runs that referred to each workspace (`namespace/name`). Ends are recorded as they
+ * happen, so no pass has to scan old Runs.
  */
 export class LastUse {
   readonly #ends = new Map<string, number>();
@@ -36,8 +36,8 @@ export class LastUse {
   }
 
   /**
-   * Returns the last use in milliseconds since the epoch, or undefined if no Run has ended since the workspace was bound. Older
-   * Runs referred to an earlier workspace with the same name, or used no workspace.
+   * Returns the last use in milliseconds since the epoch, or undefined if no Run has ended since the workspace was
+   * bound. Older Runs referred to an earlier workspace with the same name, or used no workspace.
    */
   of(workspace: string, { boundTime }: PersistentWorkspaceStatus): number | undefined {
     const end = this.#ends.get(workspace);

@@ -105,7 +105,10 @@ const hasFinalizer = (workspace: PersistentWorkspace) =>
 
 const isDeleted = (workspace: PersistentWorkspace) => workspace.metadata.deletionTimestamp !== undefined;
 
-/** Determines why the bound Pod no longer holds the files. Returns undefined if it still does, or if there never was one. */
+/**
+ * Determines why the bound Pod no longer holds the files. Returns undefined if it still does, or if there never was
+ * one.
+ */
 export function lossOfPod(
   observed: ObservedState,
   { boundPod: name, boundPodUID }: WorkspaceFields,
@@ -131,7 +134,9 @@ function isPodReady(observed: ObservedState, { boundPod = "" }: WorkspaceFields)
   return pod !== undefined && isReady(pod);
 }
 
-/** Returns when to report that the last Run has ended, which is never if a Run is active or the status shows that end. */
+/**
+ * Returns when to report that the last Run has ended, which is never if a Run is active or the status shows that end.
+ */
 function unusedDue(
   { workspace, activeRuns, lastCompletion }: ObservedState,
   status: WorkspaceFields,

@@ -1,4 +1,6 @@
-/** Decides which finished work the retention deletes. This module is pure. Times are in milliseconds since the epoch. */
+/**
+ * Decides which finished work the retention deletes. This module is pure. Times are in milliseconds since the epoch.
+ */
 
 export interface RetentionSettings {
   /** How long finished work is kept. Default: no limit. */
@@ -14,7 +16,10 @@ export interface FinishedWork {
   readonly finishedAt: number;
   /** The number of objects that are deleted with it, including itself. */
   readonly objects: number;
-  /** Identifies the runs of one Workflow that have the same phase. Absent for other work, and if the Workflow was deleted. */
+  /**
+   * Identifies the runs of one Workflow that have the same phase. Absent for other work, and if the Workflow was
+   * deleted.
+   */
   readonly series?: string | undefined;
   /** Whether this is a scheduled run that a default history limit would have deleted. */
   readonly isSpare?: boolean;
@@ -23,7 +28,9 @@ export interface FinishedWork {
 /** In a busy namespace, a client still needs time to read its result. */
 const minAgeMs = 600_000;
 
-/** The latest runs of all Workflows can exceed `maxObjects` by this fraction, however many Workflows a namespace has. */
+/**
+ * The latest runs of all Workflows can exceed `maxObjects` by this fraction, however many Workflows a namespace has.
+ */
 const reserveFraction = 0.5;
 
 /** Whether the retention decides about the scheduled runs that the default history limits would delete. */
@@ -78,8 +85,8 @@ function excessWork<T extends FinishedWork>(
 }
 
 /**
- * Returns the latest runs of each series, in the order in which they get the reserve. Every series gets one run before any series
- * gets a second run. Small runs are first, so that one huge run cannot displace the runs of many Workflows.
+ * Returns the latest runs of each series, in the order in which they get the reserve. Every series gets one run before
+ * any series gets a second run. Small runs are first, so that one huge run cannot displace the runs of many Workflows.
  */
 function latestRuns<T extends FinishedWork>(newestFirst: readonly T[], count: number): T[] {
   const workflowWork = newestFirst.filter((work) => work.series !== undefined);

@@ -31,7 +31,10 @@ interface Gathered extends ObservedState {
 const observe = (observed: ObservedState, snapshot: RunSnapshot, time: ReconcileTime) =>
   nextEvent(runMachine, snapshot, recoveryObservers, { ...observed, ...time }, "controller");
 
-/** Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions automatically. */
+/**
+ * Unassigns Runs from lost Pods, ends Runs whose Runtime was deleted, resumes sessions, and pauses sessions
+ * automatically.
+ */
 export function createRunRecovery(deps: ControllerDeps, informers: Informers): Controller {
   const { client, clock } = deps;
   const runClient = client.of(runs);

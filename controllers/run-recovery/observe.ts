@@ -16,8 +16,8 @@ export interface ObservedState {
   readonly pod: Pod | undefined;
   readonly runtimeExists: boolean;
   /**
-   * When this controller first observed the attempt running, in milliseconds since the epoch. `startTime` comes from the agent's
-   * clock, and a wrong clock must not cause a Run to be unassigned.
+   * When this controller first observed the attempt running, in milliseconds since the epoch. `startTime` comes from
+   * the agent's clock, and a wrong clock must not cause a Run to be unassigned.
    */
   readonly runningSince: number | undefined;
 }

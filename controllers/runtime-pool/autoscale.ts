@@ -24,7 +24,10 @@ export interface ScaledPod extends PoolPod {
   readonly runs: readonly Request[];
   /** The next steps of the jobs on the Pod. New jobs cannot take their capacity. */
   readonly booked?: readonly Request[];
-  /** Whether the Pod holds a workspace that is in use or may be used again. Only a finished job's workspace is never used again. */
+  /**
+   * Whether the Pod holds a workspace that is in use or may be used again. Only a finished job's workspace is never
+   * used again.
+   */
   readonly hasLiveWorkspace: boolean;
   /** Whether the Pod holds a workspace that cannot be evicted, even if that workspace is about to be deleted. */
   readonly hasProtectedWorkspace: boolean;
@@ -34,13 +37,19 @@ export interface ScaledPod extends PoolPod {
   readonly hasFailedJob: boolean;
 }
 
-/** When each Pod was last needed, by UID, in milliseconds since the epoch. It has entries only for Pods that are not needed now. */
+/**
+ * When each Pod was last needed, by UID, in milliseconds since the epoch. It has entries only for Pods that are not
+ * needed now.
+ */
 export type IdleSince = ReadonlyMap<string, number>;
 
 /** The key in {@link IdleSince} for replicas that have no Pod, for example because of a quota. */
 const withoutPod = "withoutPod";
 
-/** The key in {@link IdleSince} for the time at which a Pod's mark was first observed. The mark was stored before that time. */
+/**
+ * The key in {@link IdleSince} for the time at which a Pod's mark was first observed. The mark was stored before that
+ * time.
+ */
 export const markKey = ({ pod }: PoolPod): string => `marked/${pod.metadata.uid}`;
 
 export interface ObservedScaling {
@@ -68,8 +77,8 @@ const isBusy = (poolPod: ScaledPod) => poolPod.runs.length > 0 || poolPod.hasLiv
 const isDraining = (poolPod: ScaledPod) => drainingSince(poolPod) !== undefined;
 
 /**
- * The order in which the scheduler fills Pods. Draining Pods come last, so they are reused only instead of a new Pod. If only some
- * idle Pods stay, they are the Pods with the files of failed jobs.
+ * The order in which the scheduler fills Pods. Draining Pods come last, so they are reused only instead of a new Pod.
+ * If only some idle Pods stay, they are the Pods with the files of failed jobs.
  */
 const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
   Number(isDraining(a)) - Number(isDraining(b)) ||
@@ -83,7 +92,8 @@ const fullestFirst = (a: ScaledPod, b: ScaledPod) =>
  * Determines the changes that the current ReplicaSet needs.
  *
  * - A1: Add all Pods that the waiting Runs and jobs, the spare slots and the minimum need, in one step.
- * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds only workspaces of finished jobs.
+ * - A2: Mark a Pod for removal when it has not been needed for the idle timeout and holds only workspaces of finished
+ *   jobs.
  * - A3: If a marked Pod is needed again or received work, remove the mark.
  * - A4: Remove the marked Pods when the marks have settled (see `api/runtimes/retirement.ts`).
  * - A5: If there are more Pods than the maximum, drain the emptiest Pods. They keep their work for as long as it takes.

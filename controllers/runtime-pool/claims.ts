@@ -13,8 +13,8 @@ import type { Claim } from "./isolated.ts";
 const createdAt = ({ metadata }: KubeObject): number => parseTime(metadata.creationTimestamp) ?? 0;
 
 /**
- * A workspace claims its Pod when a Run first refers to it. Otherwise, a job that is waiting for its turn could hold the Pod that the
- * running jobs are waiting for.
+ * A workspace claims its Pod when a Run first refers to it. Otherwise, a job that is waiting for its turn could hold
+ * the Pod that the running jobs are waiting for.
  */
 export function claimsOf(
   informers: Informers,

@@ -1,4 +1,7 @@
-/** Reports on a Runtime which confinement is in force in its Pods. Nodes can have different kernels, so the weakest Pod counts. */
+/**
+ * Reports on a Runtime which confinement is in force in its Pods. Nodes can have different kernels, so the weakest Pod
+ * counts.
+ */
 
 import type { Runtime, RuntimeStatus } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";

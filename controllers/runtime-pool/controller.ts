@@ -410,7 +410,9 @@ function withMaintenance(shared: Plan[], split: Split | undefined, time: Reconci
   return plans;
 }
 
-/** A Pod with the containers of a workspace does not reflect the Runtime's health. The workspace reports its problems. */
+/**
+ * A Pod with the containers of a workspace does not reflect the Runtime's health. The workspace reports its problems.
+ */
 function withoutCustomPods(isolated: ObservedIsolatedPods, claims: ReturnType<typeof claimsOf>): ObservedIsolatedPods {
   const sets = isolated.sets.filter(
     ({ set, pods }) =>

@@ -30,8 +30,8 @@ export function drainTaintsOf(node: Node | undefined): string[] {
 }
 
 /**
- * The state of a Pod's node. A Pod is `pinned` if its node is cordoned, but a replacement could start on the same node. Replacing
- * such Pods would never end.
+ * The state of a Pod's node. A Pod is `pinned` if its node is cordoned, but a replacement could start on the same node.
+ * Replacing such Pods would never end.
  */
 export type Placement = "open" | "cordoned" | "pinned";
 
@@ -95,7 +95,9 @@ export function observeCordons(pods: readonly PlacedPod[], now: number): Plan {
   return { changes };
 }
 
-/** The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned or unreachable nodes. */
+/**
+ * The current ReplicaSet, divided into the Pods that count as replicas and the Pods on cordoned or unreachable nodes.
+ */
 export interface Split {
   readonly actual: PlacedSet;
   /** The ReplicaSet as if the cordoned Pods had never existed. A planner that sees it therefore replaces them. */
@@ -122,8 +124,10 @@ const isEmpty = (poolPod: PlacedPod) => poolPod.activeRuns === 0 && !poolPod.has
  * Applies a plan for {@link Split.open} to the actual ReplicaSet.
  *
  * - C1: The cordoned Pods are kept in addition to the planned replicas. Only an eviction takes work away from them.
- * - C2: Do not scale down while a cordoned Pod has work and is not ready, because the ReplicaSet would delete that Pod first.
- * - C3: Remove the empty cordoned Pods when all other Pods are ready, because a node may stay cordoned without being drained.
+ * - C2: Do not scale down while a cordoned Pod has work and is not ready, because the ReplicaSet would delete that Pod
+ *   first.
+ * - C3: Remove the empty cordoned Pods when all other Pods are ready, because a node may stay cordoned without being
+ *   drained.
  */
 export function withCordoned(plan: Plan, { actual, open, cordoned }: Split, time: ReconcileTime): Plan {
   if (cordoned.length === 0) return plan;

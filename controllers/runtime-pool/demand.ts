@@ -33,8 +33,8 @@ function add({ runs, used }: Bin, run: Request): void {
 const repels = (run: Request, other: Request) => run.affinity.requiredAnti.some((term) => term.matches(other.labels));
 
 /**
- * Assigns each waiting Run to the first Pod that accepts it, and adds Pods up to `maxPods` if none does. A Run that an empty Pod
- * would also reject adds no Pod.
+ * Assigns each waiting Run to the first Pod that accepts it, and adds Pods up to `maxPods` if none does. A Run that an
+ * empty Pod would also reject adds no Pod.
  *
  * @param pods the Runs on each existing Pod, in the order in which the Pods should be filled
  * @param spaces the disk space of each existing Pod
@@ -57,8 +57,8 @@ export function pack(
   let labelIndex: LabelIndex | undefined;
 
   /**
-   * Returns the first Pod that may still accept Runs with these requests and this anti-affinity. Pods only get fuller, so each
-   * search resumes where the previous search ended.
+   * Returns the first Pod that may still accept Runs with these requests and this anti-affinity. Pods only get fuller,
+   * so each search resumes where the previous search ended.
    */
   function cursorOf({ requests, affinity }: Request): { next: number } {
     const sizeCursors = cursors.get(requests) ?? new Map([["", { next: 0 }]]);
@@ -85,7 +85,9 @@ export function pack(
     return common?.map(Number).sort((a, b) => a - b);
   }
 
-  /** Returns the position of the first Pod that accepts the Run. The position after the last Pod stands for a new Pod. */
+  /**
+   * Returns the position of the first Pod that accepts the Run. The position after the last Pod stands for a new Pod.
+   */
   function positionOf(run: Request): number | undefined {
     const isSuitable = (bin: Bin | undefined) =>
       bin === undefined ||

@@ -126,8 +126,8 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const taken = await ignoreNotFound(setClient.get(set.metadata));
-      // If the pool owns it, the cache is stale. If it is being deleted, for example after its Runtime was recreated, its removal
-      // triggers another pass.
+      // If the pool owns it, the cache is stale. If it is being deleted, for example after its Runtime was recreated,
+      // its removal triggers another pass.
       if (taken === undefined || taken.metadata.deletionTimestamp !== undefined) return;
       if (!controllerOf(taken).includes(runtime.metadata.uid)) throw new NameTakenError(set.metadata.name);
     }
@@ -142,7 +142,8 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
     try {
       informers.pods.noteWrite(await podClient.patch(pod.metadata, patch));
     } catch (error) {
-      if (!isNotFound(error) && !isConflict(error)) throw error; // deleted or replaced, and that event triggers another pass
+      // deleted or replaced, and that event triggers another pass
+      if (!isNotFound(error) && !isConflict(error)) throw error;
     }
   }
 
@@ -206,7 +207,10 @@ function problemOf(
   return uniqueSuffix === undefined ? problem : { ...problem, message: problem.message.replaceAll(uniqueSuffix, hash) };
 }
 
-/** The name belongs to a ReplicaSet with another owner. After the user deletes that ReplicaSet, the pool creates its own. */
+/**
+ * The name belongs to a ReplicaSet with another owner. After the user deletes that ReplicaSet, the pool creates its
+ * own.
+ */
 class NameTakenError extends Error {
   override readonly name = "NameTakenError";
 

@@ -32,7 +32,8 @@ export interface ObservedEviction {
 }
 
 /**
- * Blocks or allows the eviction of each Pod, with annotations for the autoscalers and a label for the PodDisruptionBudget.
+ * Blocks or allows the eviction of each Pod, with annotations for the autoscalers and a label for the
+ * PodDisruptionBudget.
  *
  * - E1: Block the eviction of a Pod that has work, and allow it when the Pod has been idle for a while.
  * - E2: On a cordoned node, allow it as soon as the work has finished, or when the drain timeout has passed.

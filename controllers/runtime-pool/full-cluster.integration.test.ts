@@ -1,4 +1,7 @@
-/** Tests rollouts with the real controller, while the test acts as the ReplicaSet controller, the scheduler and the kubelet. */
+/**
+ * Tests rollouts with the real controller, while the test acts as the ReplicaSet controller, the scheduler and the
+ * kubelet.
+ */
 import { afterEach, expect, test } from "vitest";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations } from "#api/labels.ts";
@@ -38,7 +41,10 @@ const broken: Pod["status"] = {
   ],
 };
 
-/** Creates and deletes the Pods of all ReplicaSets, within a quota. The image `huge` never fits, and `broken` never starts. */
+/**
+ * Creates and deletes the Pods of all ReplicaSets, within a quota. The image `huge` never fits, and `broken` never
+ * starts.
+ */
 async function syncPods(quota: number): Promise<void> {
   const owners = (await allSets()).map(({ metadata }) => metadata.uid);
   for (const pod of await allPods()) {
@@ -76,7 +82,9 @@ async function syncPods(quota: number): Promise<void> {
   }
 }
 
-/** Starts a pool that uses its whole quota. The result advances time, and returns the smallest number of working Pods. */
+/**
+ * Starts a pool that uses its whole quota. The result advances time, and returns the smallest number of working Pods.
+ */
 async function fullPool(replicas: number): Promise<(seconds?: number) => Promise<number>> {
   plane = new ControlPlane();
   await plane.start((deps, informers) => [createRuntimePool(deps, informers, { image: "x", clusterUid: "c" })]);

@@ -29,7 +29,9 @@ export interface IdentityKeeper {
   start(signal: AbortSignal): void;
   /** Creates missing objects and restores changed objects. Reports the first rejection. */
   ensure(runtime: Runtime, signal: AbortSignal): Promise<Problem | undefined>;
-  /** Creates, restores or deletes the PodDisruptionBudget. Pods work without it, so its problem must not stop the pool. */
+  /**
+   * Creates, restores or deletes the PodDisruptionBudget. Pods work without it, so its problem must not stop the pool.
+   */
   ensureBudget(runtime: Runtime, signal: AbortSignal): Promise<Problem | undefined>;
   /**
    * Removes the objects that a deleted Runtime left behind. Call it after all of the Runtime's Pods are deleted.
@@ -125,7 +127,10 @@ function createPart<T extends KubeObject>(
     if (runtime !== undefined) wake(`${object?.metadata.namespace}/${runtime}`);
   }
 
-  /** Leftover and orphaned objects are adopted, because Pods of an earlier Runtime with the same name may still need them. */
+  /**
+   * Leftover and orphaned objects are adopted, because Pods of an earlier Runtime with the same name may still need
+   * them.
+   */
   const belongsTo = (runtime: Runtime, live: T): boolean =>
     controllerOf(live).includes(runtime.metadata.uid) || isLeftOver(live, agentRole) || isOrphanOf(runtime, live);
 

@@ -51,7 +51,10 @@ export function heldBy<T extends New<KubeObject>>(object: T, role: KubeObject | 
   return { ...object, metadata: { ...object.metadata, ownerReferences } };
 }
 
-/** Whether the agent role is the only remaining owner. Kubernetes removes an owner reference after that owner is deleted. */
+/**
+ * Whether the agent role is the only remaining owner. Kubernetes removes an owner reference after that owner is
+ * deleted.
+ */
 export const isLeftOver = ({ metadata: { ownerReferences = [] } }: KubeObject, agentRole: string): boolean =>
   ownerReferences.length > 0 &&
   ownerReferences.every(({ kind, name }) => kind === clusterRoles.kind && name === agentRole);
@@ -110,8 +113,8 @@ const fromCallers = ({ namespace }: Installation) => ({
 });
 
 /**
- * Blocks the eviction of a pool's Pods until the controller labels them as evictable (`eviction.ts`). A new Pod is therefore
- * protected before it gets its first work.
+ * Blocks the eviction of a pool's Pods until the controller labels them as evictable (`eviction.ts`). A new Pod is
+ * therefore protected before it gets its first work.
  */
 export function disruptionBudgetOf(runtime: Runtime): New<PodDisruptionBudget> {
   return {

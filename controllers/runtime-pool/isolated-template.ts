@@ -11,8 +11,9 @@ const withMovedVolume = ({ volumeMounts = [] }: Container): VolumeMount[] =>
   );
 
 /**
- * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that outlives them,
- * and the artifact port. `/workspace` becomes a directory for the user, and the Pod's only user has no neighbours to protect.
+ * Returns the pool's template without the parts that Pods or their programs would share: a workspace volume that
+ * outlives them, and the artifact port. `/workspace` becomes a directory for the user, and the Pod's only user has no
+ * neighbours to protect.
  */
 export function isolatedTemplate({ metadata, spec }: PodTemplateSpec, mountHome = false): PodTemplateSpec {
   const initContainers = (spec.initContainers ?? []).map((container) =>

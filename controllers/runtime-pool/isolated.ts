@@ -1,10 +1,10 @@
 /**
- * Manages single-use Pods, which serve one Run with `isolation: Pod` or one workspace with the mode `DedicatedPod`. Each Pod has a
- * dedicated ReplicaSet and is deleted with it. A shared ReplicaSet would choose which Pod to delete, and would pick a starting Pod
- * instead of the used one.
+ * Manages single-use Pods, which serve one Run with `isolation: Pod` or one workspace with the mode `DedicatedPod`.
+ * Each Pod has a dedicated ReplicaSet and is deleted with it. A shared ReplicaSet would choose which Pod to delete, and
+ * would pick a starting Pod instead of the used one.
  *
- * The scheduler gives unused Pods to Runs, and this planner reserves them for workspaces. If both choose the same Pod, its agent accepts
- * only the first of them.
+ * The scheduler gives unused Pods to Runs, and this planner reserves them for workspaces. If both choose the same Pod,
+ * its agent accepts only the first of them.
  */
 
 import { annotations } from "#api/labels.ts";
@@ -17,8 +17,8 @@ import { observeQuota, type Plan, type PoolChange, type PoolPod } from "./observ
 /** How long a finished Pod is kept for log readers and for an assignment in flight, in milliseconds. */
 const lingerMs = 30_000;
 /**
- * An agent never becomes ready again after its Run. A Pod that is unready for this long is therefore removed, even if the
- * controller never observed the Run.
+ * An agent never becomes ready again after its Run. A Pod that is unready for this long is therefore removed, even if
+ * the controller never observed the Run.
  */
 const unreadyMs = 120_000;
 
@@ -52,7 +52,8 @@ export interface ObservedIsolatedPods {
  *
  * - S1: A Pod that has a Run or a workspace is kept, even if it is outdated.
  * - S2: If there are too few unused Pods and the maximum allows it, create more.
- * - S3: Drain a Pod that is used, outdated, unready for too long, or surplus. Remove such a ReplicaSet if it has no Pod.
+ * - S3: Drain a Pod that is used, outdated, unready for too long, or surplus. Remove such a ReplicaSet if it has no
+ *   Pod.
  * - S4: Remove a Pod that has drained for long enough.
  * - S5: Reserve an unused or new Pod for each workspace, but leave Pods for the Runs that have waited longer.
  * - S6: End the reservation of a Pod that a Run took first.

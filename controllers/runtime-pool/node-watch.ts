@@ -5,7 +5,10 @@ import { createInformer, type Informer } from "#kube/informer.ts";
 import { jsonEqual } from "#util/json.ts";
 import { drainTaintsOf, isUnreachable } from "./cordon.ts";
 
-/** @param wake called with the key of each Runtime that has a Pod on a node that is cordoned, uncordoned, lost or found again */
+/**
+ * @param wake called with the key of each Runtime that has a Pod on a node that is cordoned, uncordoned, lost or found
+ * again
+ */
 export function watchNodes(deps: ControllerDeps, { pods }: Informers, wake: (runtime: string) => void): Informer<Node> {
   const informer = createInformer(deps.client, nodes, { ...deps, transform: onlySpec });
   informer.onChange((old, next) => {

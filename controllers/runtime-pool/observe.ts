@@ -35,7 +35,10 @@ export interface ObservedState {
 /** Annotations or labels to set. A null value removes the key. */
 export type Marks = Readonly<Record<string, string | null>>;
 
-/** One change to the pool. Each change is idempotent, and is recomputed from the observed state. The `reason` is for the log. */
+/**
+ * One change to the pool. Each change is idempotent, and is recomputed from the observed state. The `reason` is for the
+ * log.
+ */
 export type PoolChange =
   | { readonly kind: "create"; readonly replicas: number; readonly reservedFor?: string; readonly reason: string }
   /** Reserves an isolated Pod for the workspace with this UID, or ends the reservation. */
@@ -85,7 +88,8 @@ export const isIdle = (poolPod: PoolPod) => poolPod.activeRuns === 0 && !poolPod
  * - S6: Delete a Pod that has drained for longer than its timeout, along with its work.
  * - S7: If a busy Pod is not ready, wait before deleting others, because its ReplicaSet would delete that Pod instead.
  * - S8: Remove an old ReplicaSet that has no Pods.
- * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working Pod.
+ * - S9: If new Pods are waiting for capacity, remove empty old Pods down to the minimum, but never the last working
+ *   Pod.
  */
 export function observe(observed: ObservedState, time: ReconcileTime): Plan {
   if (observed.current === undefined)
@@ -143,7 +147,8 @@ function planOldSet(observed: ObservedState, time: ReconcileTime): PoolChange[] 
     ...kept.filter(isLeaving).map(({ pod }): PoolChange => ({ kind: "undrain", pod })),
     ...displaced.filter(acceptsWork).map(({ pod }): PoolChange => ({ kind: "retire", pod })),
   ];
-  // A Run or a workspace that was in flight can still arrive. The ReplicaSet cannot tell marked Pods apart, so they all wait.
+  // A Run or a workspace that was in flight can still arrive. The ReplicaSet cannot tell marked Pods apart, so they all
+  // wait.
   const hasSettled = haveDrainedFor(settleMs, displaced, time);
   const changes = observed.old.flatMap(({ set, pods }): PoolChange[] => {
     const activePods = activePodsOf(set, pods);
@@ -211,8 +216,8 @@ function planCurrentSet(
 }
 
 /**
- * Returns the Pods of a ReplicaSet that will remain unless something else changes. Pods in excess of its replica count have
- * already been removed by a scale-down. They look alive until they are deleted, and must not be counted twice.
+ * Returns the Pods of a ReplicaSet that will remain unless something else changes. Pods in excess of its replica count
+ * have already been removed by a scale-down. They look alive until they are deleted, and must not be counted twice.
  */
 export function activePodsOf<P extends PoolPod>(set: ReplicaSet, pods: readonly P[]): P[] {
   const existing = pods.filter((poolPod) => !isInactive(poolPod));
@@ -230,8 +235,9 @@ const markDraining = (pods: readonly PoolPod[]): PoolChange[] =>
   pods.filter((poolPod) => drainingSince(poolPod) === undefined).map(({ pod }) => ({ kind: "drain", pod }));
 
 /**
- * Whether a ReplicaSet would delete other Pods than the chosen ones. It compares deletion costs only among equally ready Pods
- * (`ActivePodsWithRanks` in pkg/controller/controller_utils.go), so it would first delete a busy Pod that is briefly not ready.
+ * Whether a ReplicaSet would delete other Pods than the chosen ones. It compares deletion costs only among equally
+ * ready Pods (`ActivePodsWithRanks` in pkg/controller/controller_utils.go), so it would first delete a busy Pod that is
+ * briefly not ready.
  */
 function wouldDeleteOtherPod(chosen: readonly PoolPod[], activePods: readonly PoolPod[]): boolean {
   return (

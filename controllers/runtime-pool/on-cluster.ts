@@ -51,16 +51,16 @@ export function platformContainer(
 const probe = (path: string) => ({ httpGet: { path, port: podPorts.agent } });
 
 /**
- * Copies the executor into the Pod. The kubelet does not start `runtime` until this hook has returned. An init container would
- * delay every Pod by another second, because the kubelet checks containers once per second.
+ * Copies the executor into the Pod. The kubelet does not start `runtime` until this hook has returned. An init
+ * container would delay every Pod by another second, because the kubelet checks containers once per second.
  */
 const injectHook = {
   postStart: { exec: { command: [`${imagePrograms}/kruntimes`, "inject", `--target=${podPaths.executor}`] } },
 };
 
 /**
- * The agent's flags, mounts and probes. There is no startup probe, because the kubelet would not start `runtime` until it
- * passed.
+ * The agent's flags, mounts and probes. There is no startup probe, because the kubelet would not start `runtime` until
+ * it passed.
  */
 export const agentOnCluster = {
   args: [`--port=${podPorts.agent}`],
@@ -79,8 +79,8 @@ export const agentOnCluster = {
 } as const;
 
 /**
- * Probes of the `runtime` container, for policies that require them. The executor has no port, so they ask the agent. A restart
- * ends all Runs in the Pod, so the liveness probe waits much longer than a restart of the agent takes.
+ * Probes of the `runtime` container, for policies that require them. The executor has no port, so they ask the agent. A
+ * restart ends all Runs in the Pod, so the liveness probe waits much longer than a restart of the agent takes.
  */
 export const defaultProbes = {
   readinessProbe: { ...probe("/readyz"), periodSeconds: 1, timeoutSeconds: 2, failureThreshold: 5 },

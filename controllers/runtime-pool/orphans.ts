@@ -1,4 +1,7 @@
-/** Finds generated objects that have lost their owners, through a restore from a backup or `kubectl delete --cascade=orphan`. */
+/**
+ * Finds generated objects that have lost their owners, through a restore from a backup or
+ * `kubectl delete --cascade=orphan`.
+ */
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
@@ -13,8 +16,8 @@ export const isOrphanOf = (runtime: Runtime, { metadata }: KubeObject): boolean 
   metadata.labels[labels.runtime] === runtime.metadata.name;
 
 /**
- * Removes the orphaned ReplicaSets of earlier Runtimes with the same name, after their work has finished. They are never adopted,
- * because anyone who can create a ReplicaSet can set its labels, and its Pods would then get Runs.
+ * Removes the orphaned ReplicaSets of earlier Runtimes with the same name, after their work has finished. They are
+ * never adopted, because anyone who can create a ReplicaSet can set its labels, and its Pods would then get Runs.
  */
 export function observeOrphans(runtime: Runtime, orphans: ObservedState["old"]): Plan {
   const removable = orphans.filter(
@@ -30,7 +33,10 @@ export function observeOrphans(runtime: Runtime, orphans: ObservedState["old"]):
   return { changes: removable.map(({ set }) => ({ kind: "remove", set, reason })) };
 }
 
-/** While a Runtime is deleted with `--cascade=orphan`, the cache can show its ReplicaSet as an orphan before it shows the deletion. */
+/**
+ * While a Runtime is deleted with `--cascade=orphan`, the cache can show its ReplicaSet as an orphan before it shows
+ * the deletion.
+ */
 function isOfEarlierRuntime({ metadata }: Runtime, set: ReplicaSet): boolean {
   const { initContainers = [], containers } = set.spec.template.spec;
   const agent = [...initContainers, ...containers].find(({ name }) => name === podContainers.agent);

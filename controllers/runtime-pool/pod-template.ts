@@ -45,7 +45,9 @@ export interface PoolSettings {
 /** The user and group of all containers in a Pod, unless the template overrides them at the Pod level. */
 const defaultUser = 65532;
 
-/** The extra grace period after the drain timeout, in which the agent ends the remaining Runs and records their results. */
+/**
+ * The extra grace period after the drain timeout, in which the agent ends the remaining Runs and records their results.
+ */
 const graceAfterDrainMs = 30_000;
 
 const socket = `${podPaths.socket}/executor.sock`;
@@ -60,8 +62,8 @@ const gracePeriodArgs = ({ spec }: Runtime): string[] =>
 const keepsLogs = ({ spec }: Runtime) => logBudgetOf(spec) > 0;
 
 /**
- * Builds the Pod template of a Runtime's pool from the user's template. It makes the executor the command of the `runtime`
- * container, and adds the agent as a native sidecar.
+ * Builds the Pod template of a Runtime's pool from the user's template. It makes the executor the command of the
+ * `runtime` container, and adds the agent as a native sidecar.
  */
 export function podTemplate(runtime: Runtime, settings: PoolSettings): PodTemplateSpec {
   const { template, terminationGracePeriod, confinement = "Disabled" } = runtime.spec;
@@ -178,7 +180,8 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
       { name: "POD_NAMESPACE", valueFrom: { fieldRef: { fieldPath: "metadata.namespace" } } },
       { name: "POD_UID", valueFrom: { fieldRef: { fieldPath: "metadata.uid" } } },
       ...(installation ? [{ name: "POD_IP", valueFrom: { fieldRef: { fieldPath: "status.podIP" } } }] : []),
-      // Node has four threads for file I/O, and a hung volume blocks one per transfer. More threads let other work continue.
+      // Node has four threads for file I/O, and a hung volume blocks one per transfer. More threads let other work
+      // continue.
       { name: "UV_THREADPOOL_SIZE", value: "16" },
     ],
     volumeMounts: [
@@ -194,7 +197,10 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
   };
 }
 
-/** Applies the settings that `restricted` namespaces require to a template's container, unless the container overrides them. */
+/**
+ * Applies the settings that `restricted` namespaces require to a template's container, unless the container overrides
+ * them.
+ */
 const unprivileged = (container: Container): Container => ({
   ...container,
   securityContext: {
@@ -204,7 +210,10 @@ const unprivileged = (container: Container): Container => ({
   },
 });
 
-/** Builds the user's container. It keeps everything except the command, the arguments and the paths that kruntimes mounts. */
+/**
+ * Builds the user's container. It keeps everything except the command, the arguments and the paths that kruntimes
+ * mounts.
+ */
 function server(runtime: Runtime, container: Container, cluster: ClusterSettings | undefined): Container {
   const { interpreter, command } = runtime.spec.server ?? {};
   const { confinement = "Disabled" } = runtime.spec;
@@ -251,7 +260,9 @@ function volumes(runtime: Runtime): Volume[] {
   return [...builtInVolumes, ...store, ...references(runtime.spec).map((reference) => reference.volume)];
 }
 
-/** Evicts Pods from a lost node after one minute instead of five, unless the template sets its own tolerations for that. */
+/**
+ * Evicts Pods from a lost node after one minute instead of five, unless the template sets its own tolerations for that.
+ */
 function withUnreachable(tolerations: readonly Record<string, unknown>[]): Record<string, unknown>[] {
   const key = "node.kubernetes.io/unreachable";
   if (tolerations.some((toleration) => toleration.key === key)) return [...tolerations];

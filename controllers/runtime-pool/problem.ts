@@ -7,7 +7,10 @@ export interface Problem {
   readonly message: string;
 }
 
-/** How long the pool waits before retrying after a problem, even if nothing that it watches has changed, in milliseconds. */
+/**
+ * How long the pool waits before retrying after a problem, even if nothing that it watches has changed, in
+ * milliseconds.
+ */
 export const problemRetryMs = 15_000;
 
 /**

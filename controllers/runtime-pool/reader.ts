@@ -1,5 +1,6 @@
 /**
- * A temporary Pod that reads a Runtime's store when no Pod of the pool can. It runs only the agent, with the agent's identity.
+ * A temporary Pod that reads a Runtime's store when no Pod of the pool can. It runs only the agent, with the agent's
+ * identity.
  */
 
 import type { Runtime } from "#api/kinds/runtime.ts";
@@ -33,8 +34,8 @@ const isCurrent = (reader: PodTemplateSpec, { artifactStore }: Runtime["spec"]):
   jsonEqual(storeAccess(storeOfPod(reader))?.args, storeAccess(artifactStore)?.args);
 
 /**
- * The reader has no RuntimeClass, because it runs no user code and port forwarding cannot reach a Pod in a sandbox such as gVisor.
- * Kubernetes accepts `overhead` only with a RuntimeClass.
+ * The reader has no RuntimeClass, because it runs no user code and port forwarding cannot reach a Pod in a sandbox such
+ * as gVisor. Kubernetes accepts `overhead` only with a RuntimeClass.
  *
  * @param pool the pool's template, from which the reader inherits its placement and user
  */

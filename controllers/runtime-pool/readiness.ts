@@ -10,12 +10,14 @@ import { isInactive, type ObservedState, type Rollout } from "./observe.ts";
 
 /** How long an error may last before it counts as permanent. A registry or an admission webhook can fail briefly. */
 const errorDeadlineMs = 60_000;
-/** How long a Pod may wait for anything else, such as a new node. This is the default progress deadline of a Deployment. */
+/**
+ * How long a Pod may wait for anything else, such as a new node. This is the default progress deadline of a Deployment.
+ */
 const progressDeadlineMs = 600_000;
 
 /**
- * Whether the Pods of the current template can take the Runtime's work. Routine changes do not count: old Pods that are finishing
- * their Runs, Pods that autoscaling adds, and the replacements of used isolated Pods.
+ * Whether the Pods of the current template can take the Runtime's work. Routine changes do not count: old Pods that are
+ * finishing their Runs, Pods that autoscaling adds, and the replacements of used isolated Pods.
  *
  * @param isolated the isolated Pods of the current template
  */

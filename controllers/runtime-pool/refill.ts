@@ -1,4 +1,7 @@
-/** Delays the replacement of a warm Pod that a job has just taken, because starting a Pod would slow down the start of that job. */
+/**
+ * Delays the replacement of a warm Pod that a job has just taken, because starting a Pod would slow down the start of
+ * that job.
+ */
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { Plan } from "./observe.ts";
 

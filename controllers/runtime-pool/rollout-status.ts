@@ -6,8 +6,8 @@ import { parseTime, timestamp } from "#util/time.ts";
 import { isInactive, type ObservedState, type PoolPod, type Rollout, removalDeadline } from "./observe.ts";
 
 /**
- * Returns the number of Pods that must keep accepting work. The base is the number of Pods that have actually worked, because a
- * full cluster may never reach the desired number.
+ * Returns the number of Pods that must keep accepting work. The base is the number of Pods that have actually worked,
+ * because a full cluster may never reach the desired number.
  */
 export function minAvailableOf({ spec, status }: Runtime, current: ObservedState["current"]): number | undefined {
   if (status?.rolloutReplicas === undefined || current === undefined) return undefined;

@@ -11,7 +11,9 @@ type Annotations = Readonly<Record<string, string>>;
 const requested = ({ spec }: Runtime): Annotations | undefined =>
   Object.keys(spec.serviceAccount?.annotations ?? {}).length === 0 ? undefined : spec.serviceAccount?.annotations;
 
-/** Also records the keys, so that the controller can later remove its own annotations and keep those that others added. */
+/**
+ * Also records the keys, so that the controller can later remove its own annotations and keep those that others added.
+ */
 export function serviceAccountAnnotations(runtime: Runtime): Annotations | undefined {
   const wanted = requested(runtime);
   return wanted && { ...wanted, [annotations.managedAnnotations]: Object.keys(wanted).sort().join(",") };

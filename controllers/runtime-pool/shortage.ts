@@ -4,7 +4,10 @@ import { isDeleting } from "#controllers/pods.ts";
 import { conditionOf, type Pod, type ReplicaSet } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
 
-/** The messages of kube-scheduler that removing another Pod can resolve. A missing claim or a wrong node selector is not a shortage. */
+/**
+ * The messages of kube-scheduler that removing another Pod can resolve. A missing claim or a wrong node selector is not
+ * a shortage.
+ */
 const occupied =
   /Insufficient |Too many pods|free ports|anti-affinity rules|topology spread constraints(?! \(missing)|max volume count/;
 
@@ -28,8 +31,8 @@ export function shortageOf(set: ReplicaSet, pods: readonly Pod[]): number {
 export const quotaRetryMs = 10_000;
 
 /**
- * Returns when to make a ReplicaSet try again, or undefined if it does not exceed a quota. Kubernetes does not notice that quota
- * has become available, and backs off for up to 16 minutes unless the ReplicaSet changes.
+ * Returns when to make a ReplicaSet try again, or undefined if it does not exceed a quota. Kubernetes does not notice
+ * that quota has become available, and backs off for up to 16 minutes unless the ReplicaSet changes.
  */
 export function quotaRetryTime(set: ReplicaSet): number | undefined {
   const failure = quotaFailure(set);

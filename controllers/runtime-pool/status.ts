@@ -16,8 +16,8 @@ const isActive = (pod: Pod) => !isDeleting(pod) && !hasEnded(pod);
 /**
  * Computes a Runtime's status from the observed pool.
  *
- * @param observed includes the problem of Pods that never become ready, which is reported if Kubernetes gives no explanation, and
- *   a warning about a problem that does not keep the Pods from working
+ * @param observed includes the problem of Pods that never become ready, which is reported if Kubernetes gives no
+ *   explanation, and a warning about a problem that does not keep the Pods from working
  * @param problem the problem that the last pass encountered while changing the pool
  * @param isolated the isolated Pods, which are not replicas but whose Runs and problems count
  */
@@ -144,7 +144,10 @@ function podProblemOf(
   return { reason: "RolloutBlocked", message: `${report.message}. Kubernetes reports: ${podProblem?.message}` };
 }
 
-/** Explains why the ReplicaSet cannot create Pods, such as a quota, a namespace policy, or a field that Kubernetes rejects. */
+/**
+ * Explains why the ReplicaSet cannot create Pods, such as a quota, a namespace policy, or a field that Kubernetes
+ * rejects.
+ */
 function replicaFailureOf(current: ObservedState["current"]): Problem | undefined {
   const failure = conditionOf(current?.set.status?.conditions, "ReplicaFailure");
   if (failure?.status !== "True") return undefined;

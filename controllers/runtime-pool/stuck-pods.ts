@@ -1,6 +1,6 @@
 /**
- * Replaces a shared Pod that has stopped accepting work and holds none. Files that no Run owns, such as those in `/tmp`, can keep
- * its disk nearly full. Nothing would remove them, and the kubelet would never evict the Pod.
+ * Replaces a shared Pod that has stopped accepting work and holds none. Files that no Run owns, such as those in
+ * `/tmp`, can keep its disk nearly full. Nothing would remove them, and the kubelet would never evict the Pod.
  */
 
 import { podContainers } from "#api/runtimes/pod-layout.ts";

@@ -11,12 +11,14 @@ const rootCapabilities = [
   ...["SETFCAP", "SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"],
 ];
 
-/** The agent needs the first two for files that root owns. Its launcher needs SETUID, and tini needs KILL to signal it. */
+/**
+ * The agent needs the first two for files that root owns. Its launcher needs SETUID, and tini needs KILL to signal it.
+ */
 const agentCapabilities = ["DAC_OVERRIDE", "FOWNER", "SETUID", "KILL"];
 
 /**
- * Kubernetes gives capabilities only to root. The agent and the executor therefore start as root, and their launcher switches to the
- * Pod's user while it keeps the capabilities for root's files and processes (see images/launcher.c).
+ * Kubernetes gives capabilities only to root. The agent and the executor therefore start as root, and their launcher
+ * switches to the Pod's user while it keeps the capabilities for root's files and processes (see images/launcher.c).
  *
  * @param pod the containers of the Pod's workspace, which are already in the template
  */

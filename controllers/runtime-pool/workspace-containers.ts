@@ -6,7 +6,10 @@ import { podContainers, servicePrefix } from "#api/runtimes/pod-layout.ts";
 import { databaseUser, type ServiceUser } from "#api/workspaces/service-users.ts";
 import type { Container, PodTemplateSpec } from "#kube/builtin.ts";
 
-/** The workspace chooses only images, sizes, variables, health checks and non-root users. All access to the node and to volumes comes from the Runtime. */
+/**
+ * The workspace chooses only images, sizes, variables, health checks and non-root users. All access to the node and to
+ * volumes comes from the Runtime.
+ */
 export function withContainers(
   { metadata, spec }: PodTemplateSpec,
   { image, services = [], requests }: WorkspacePod,
@@ -36,7 +39,9 @@ export function withContainers(
 
 type Metadata = NonNullable<PodTemplateSpec["metadata"]>;
 
-/** EKS gives the agent's role, which can use the artifact store, to every container that the annotation does not list. */
+/**
+ * EKS gives the agent's role, which can use the artifact store, to every container that the annotation does not list.
+ */
 function withoutCloudRole(metadata: Metadata, services: readonly PodService[]): Metadata {
   const listed = metadata.annotations?.[annotations.skipContainers];
   if (listed === undefined) return metadata;
@@ -52,7 +57,10 @@ function withImage(container: Container, image: string): Container {
   return { ...rest, image, lifecycle, args: [...args, "--command=sh"] };
 }
 
-/** Raises each limit of the template that is below its request. Kubernetes requires the limit of a device to equal its request. */
+/**
+ * Raises each limit of the template that is below its request. Kubernetes requires the limit of a device to equal its
+ * request.
+ */
 function withRequests(template: Container["resources"], sizes: Quantities): NonNullable<Container["resources"]> {
   const requests = { ...template?.requests };
   const limits = { ...template?.limits };

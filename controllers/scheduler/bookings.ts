@@ -29,8 +29,9 @@ interface WorkspaceState {
 const workspaceKeyOf = ({ namespace, workspace = "" }: Workload): string => `${namespace}/${workspace}`;
 
 /**
- * Keeps capacity for the next Run of each workspace, from the choice of its Pod until its sequence of Runs ends or pauses.
- * Otherwise, every gap between two Runs would bind another workspace to the same Pod. `policies/booking.ts` has the rules.
+ * Keeps capacity for the next Run of each workspace, from the choice of its Pod until its sequence of Runs ends or
+ * pauses. Otherwise, every gap between two Runs would bind another workspace to the same Pod. `policies/booking.ts` has
+ * the rules.
  */
 export class Bookings {
   readonly #objects: Objects;
@@ -50,7 +51,10 @@ export class Bookings {
     this.#listener = listener;
   }
 
-  /** Returns a Pending Run with its booking role, or undefined if the Run only waits for the binding that it has nominated. */
+  /**
+   * Returns a Pending Run with its booking role, or undefined if the Run only waits for the binding that it has
+   * nominated.
+   */
   queued(run: Workload): Workload | undefined {
     const next = this.#stateOf(run)?.next;
     return next?.run === run ? next.queued : run;

@@ -66,7 +66,8 @@ export function objectsOf(caches: Caches): Objects {
   };
 }
 
-// Fields that scheduling does not read are dropped, because a Run can have a 256 KiB script and there can be 100,000 Runs.
+// Fields that scheduling does not read are dropped, because a Run can have a 256 KiB script and there can be 100,000
+// Runs.
 
 const schedulingAnnotations = new Set<string>([
   annotations.submitter,

@@ -11,9 +11,9 @@ interface Listing {
 }
 
 /**
- * The first Runs of the blocked classes that are waiting for capacity, in fair order. Runs with the same topic, size, booking role and
- * waiting reason form one queue. If the first Run of a queue does not fit on a Pod, none of them does, so a free slot does not
- * require examining thousands of classes that differ only in their workspaces.
+ * The first Runs of the blocked classes that are waiting for capacity, in fair order. Runs with the same topic, size,
+ * booking role and waiting reason form one queue. If the first Run of a queue does not fit on a Pod, none of them does,
+ * so a free slot does not require examining thousands of classes that differ only in their workspaces.
  */
 export class CapacityQueues {
   readonly #queues = new Map<Topic, Map<string, FairOrder<Entry>>>();

@@ -5,8 +5,8 @@ import { DueSet } from "./due-set.ts";
 export const claimMs = 15_000;
 
 /**
- * Tracks Scheduled Runs that no agent has claimed yet. The time counts from when this scheduler observed the assignment. No
- * other clock is trusted, and after a restart every agent gets the full time again.
+ * Tracks Scheduled Runs that no agent has claimed yet. The time counts from when this scheduler observed the
+ * assignment. No other clock is trusted, and after a restart every agent gets the full time again.
  */
 export class Claims {
   readonly #due = new DueSet();
@@ -43,8 +43,8 @@ export class Claims {
   }
 
   /**
-   * Returns a Run whose deadline has passed. The Run stays tracked, so the same assignment does not automatically get a second
-   * deadline.
+   * Returns a Run whose deadline has passed. The Run stays tracked, so the same assignment does not automatically get a
+   * second deadline.
    */
   take(now: number): string | undefined {
     return this.#due.take(now);

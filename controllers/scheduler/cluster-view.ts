@@ -98,8 +98,8 @@ export class ClusterView implements ClusterState {
     const metadata = (next ?? old)?.metadata;
     if (metadata === undefined || jsonEqual(old && bindingOf(old), next && bindingOf(next))) return;
     this.#bookings.refresh(keyOf({ metadata }));
-    // Wake the whole namespace, because a Run that names a different Runtime than its workspace waits in that other Runtime's
-    // pool.
+    // Wake the whole namespace, because a Run that names a different Runtime than its workspace waits in that other
+    // Runtime's pool.
     this.#waker.wakeNamespace(metadata.namespace ?? "", workspaceTopic(metadata.name));
   }
 

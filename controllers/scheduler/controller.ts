@@ -19,8 +19,8 @@ export interface SchedulerDeps extends CacheDeps {
 
 export interface Scheduler {
   /**
-   * Syncs the caches and then starts scheduling Runs. Resolves when scheduling starts, or when the signal is aborted. Call it
-   * once.
+   * Syncs the caches and then starts scheduling Runs. Resolves when scheduling starts, or when the signal is aborted.
+   * Call it once.
    */
   start(signal: AbortSignal): Promise<void>;
   /** Stops making decisions and waits for the writes in flight. */
@@ -28,7 +28,9 @@ export interface Scheduler {
   metrics(): SchedulerMetrics;
 }
 
-/** The maximum number of concurrent writes that only report why Runs are waiting. Reporting must not delay scheduling. */
+/**
+ * The maximum number of concurrent writes that only report why Runs are waiting. Reporting must not delay scheduling.
+ */
 const maxReports = 5;
 
 /** The delay after an API server failure, in milliseconds. It doubles with each further failure. */
@@ -39,8 +41,8 @@ const backoffMaxMs = 10_000;
 const maxSleepMs = 3_600_000;
 
 /**
- * Creates the scheduler, which assigns Pending Runs to Runtime Pods. Decisions are made sequentially in memory. Their writes run
- * concurrently, and each holds a reservation that is released if the write fails.
+ * Creates the scheduler, which assigns Pending Runs to Runtime Pods. Decisions are made sequentially in memory. Their
+ * writes run concurrently, and each holds a reservation that is released if the write fails.
  */
 export function createScheduler(deps: SchedulerDeps): Scheduler {
   const { client, clock, random, logger } = deps;
@@ -92,7 +94,10 @@ export function createScheduler(deps: SchedulerDeps): Scheduler {
     if (due !== undefined) wakeAt(due);
   }
 
-  /** Starts a write for each decision. Returns "more" to let watch events and responses be processed before it continues. */
+  /**
+   * Starts a write for each decision. Returns "more" to let watch events and responses be processed before it
+   * continues.
+   */
   function decideAll(): "more" | undefined {
     while (inFlight < maxWrites) {
       const task = engine.next(reporting < maxReports);

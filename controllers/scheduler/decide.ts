@@ -5,15 +5,18 @@ import { type ClusterState, isPacked, podsOfCohort, type Snapshot, takeSnapshot 
 import type { Workload } from "./workload.ts";
 
 /**
- * The search stops after this many Pods have passed all filters. It starts with the Pods whose load scores best, so further Pods
- * are unlikely to be better. Kubernetes similarly limits its search in a large cluster, to at least 100 nodes.
+ * The search stops after this many Pods have passed all filters. It starts with the Pods whose load scores best, so
+ * further Pods are unlikely to be better. Kubernetes similarly limits its search in a large cluster, to at least 100
+ * nodes.
  */
 export const maxCompared = 64;
 
 export type Decision =
   | { readonly kind: "place"; readonly slot: Slot }
   | ({ readonly kind: "wait" } & Waiting)
-  /** None of the selected Pods accepts the Run, and the other Pods were not tried. For `byLabels`, see {@link Waiting}. */
+  /**
+   * None of the selected Pods accepts the Run, and the other Pods were not tried. For `byLabels`, see {@link Waiting}.
+   */
   | { readonly kind: "rejected"; readonly byLabels: boolean };
 
 /**
@@ -67,7 +70,10 @@ function firstVerdict(plugins: Plugins, run: Workload, pod: Slot, snapshot: Snap
   return undefined;
 }
 
-/** Yields the eligible Pods in the order in which they are tried. Most Runs can use any Pod, but some are limited to a few. */
+/**
+ * Yields the eligible Pods in the order in which they are tried. Most Runs can use any Pod, but some are limited to a
+ * few.
+ */
 function* candidates({ pool, workspace, affinity }: Snapshot, packs: boolean): Generator<Slot, void, void> {
   if (workspace?.kind === "bound") {
     yield workspace.slot;
@@ -95,7 +101,9 @@ function canBeHeld(verdict: Rejection, pod: Slot): boolean {
   return verdict.reason === "InsufficientCapacity" && verdict.isPermanent !== true && pod.heldFor === undefined;
 }
 
-/** Returns the Pod with the highest sum of weighted scores. Ties are broken by Pod name, so the choice is deterministic. */
+/**
+ * Returns the Pod with the highest sum of weighted scores. Ties are broken by Pod name, so the choice is deterministic.
+ */
 function best(plugins: Plugins, run: Workload, pods: readonly Slot[], snapshot: Snapshot): Slot | undefined {
   let top: Slot | undefined;
   let topScore = Number.NEGATIVE_INFINITY;

@@ -6,8 +6,8 @@ interface Position {
 }
 
 /**
- * A set of keys, each with a due time. Setting, deleting and taking are O(log n). Outdated heap entries are skipped instead of
- * being searched for.
+ * A set of keys, each with a due time. Setting, deleting and taking are O(log n). Outdated heap entries are skipped
+ * instead of being searched for.
  */
 export class DueSet {
   readonly #due = new Map<string, number>();

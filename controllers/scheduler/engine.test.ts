@@ -255,7 +255,8 @@ test("no change to a single Run or Pod makes the scheduler examine all waiting R
   expect(c.counters).toMatchObject({ placed: 4, waited: 1 });
   end(c, "r000");
   c.settle();
-  expect(c.counters).toMatchObject({ placed: 5, waited: 1 }); // the next Run in the queue took it, and no other Run was tried
+  // the next Run in the queue took it, and no other Run was tried
+  expect(c.counters).toMatchObject({ placed: 5, waited: 1 });
 });
 
 test("each waiting Run of a class reports its reason once, although they share one decision", () => {

@@ -113,8 +113,8 @@ export class Engine implements Waker {
   }
 
   /**
-   * Returns the next write to perform, or undefined if there is none now. "more" means that many decisions found no Pod and more
-   * may remain, so call again soon.
+   * Returns the next write to perform, or undefined if there is none now. "more" means that many decisions found no Pod
+   * and more may remain, so call again soon.
    * @param reports whether to include writes that only report why Runs are waiting
    */
   next(reports: boolean): Task | "more" | undefined {
@@ -235,7 +235,8 @@ export class Engine implements Waker {
 
   #unqueue(uid: string): void {
     this.#sleeping.delete(uid);
-    if (this.#urgent.get(uid)?.kind !== "takeBack") this.#urgent.delete(uid); // undoing an assignment is independent of the queue
+    // undoing an assignment is independent of the queue
+    if (this.#urgent.get(uid)?.kind !== "takeBack") this.#urgent.delete(uid);
     this.#reports.forget(uid);
     if (this.#queue.remove(uid) !== undefined) this.#unhold(uid);
   }
@@ -318,8 +319,8 @@ export class Engine implements Waker {
   }
 
   /**
-   * Releases a Pod that is reserved for a Run that could not use it even when empty. Otherwise later Runs would wait for
-   * nothing.
+   * Releases a Pod that is reserved for a Run that could not use it even when empty. Otherwise later Runs would wait
+   * for nothing.
    */
   #reviewHolds(cls: RunClass): void {
     for (const uid of [...this.#ledger.holders]) {
@@ -331,8 +332,8 @@ export class Engine implements Waker {
   }
 
   /**
-   * Moves a Run that was rejected for its labels out of its class, because the other Runs have different labels and may be
-   * accepted.
+   * Moves a Run that was rejected for its labels out of its class, because the other Runs have different labels and may
+   * be accepted.
    */
   #separate(entry: Entry): boolean {
     if (entry.cls?.key === classKey(entry.run, true)) return false;

@@ -90,7 +90,8 @@ export function explain(run: Workload, snapshot: Snapshot, rejections: Rejection
         byLabels,
       };
     default: {
-      // A new Pod cannot help a Run that is waiting for its cohort, but it does change the reason why the Run is waiting.
+      // A new Pod cannot help a Run that is waiting for its cohort, but it does change the reason why the Run is
+      // waiting.
       const allTopics = topics.includes(podsTopic) || workspace !== undefined ? topics : [...topics, podsTopic];
       return waiting(reason, `Runtime ${run.runtime} has no ready Pod${tally}`, allTopics);
     }
@@ -145,8 +146,8 @@ function summarize(pods: number, { counts }: Rejections, inWorkspace: boolean): 
     count(rejection.reason, rejection.message, podCount);
     if (rejection.reason === "InsufficientCapacity" && rejection.isPermanent !== true) isPermanent = false;
   }
-  // The search was narrowed to the workspace's Pod, or to the Pods that can satisfy the required affinity. The other Pods would
-  // have given this rejection.
+  // The search was narrowed to the workspace's Pod, or to the Pods that can satisfy the required affinity. The other
+  // Pods would have given this rejection.
   if (examinedPods < pods) {
     const { reason, message } = inWorkspace ? withoutWorkspace : withoutCohort;
     count(reason, message, pods - examinedPods);

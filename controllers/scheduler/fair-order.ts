@@ -7,7 +7,10 @@ interface Queued {
   readonly share: Share;
 }
 
-/** Whether `a` is currently ahead of `b`: by priority, then by the submitter's turn, then by the group's turn, then by age. */
+/**
+ * Whether `a` is currently ahead of `b`: by priority, then by the submitter's turn, then by the group's turn, then by
+ * age.
+ */
 export function isAhead(a: Queued, b: Queued): boolean {
   if (a.run.priority !== b.run.priority) return a.run.priority > b.run.priority;
   if (a.share.submitter !== b.share.submitter) return a.share.submitter.position < b.share.submitter.position;
@@ -16,8 +19,9 @@ export function isAhead(a: Queued, b: Queued): boolean {
 }
 
 /**
- * A set of waiting Runs of one pool that returns the first Run according to {@link isAhead}. All operations take amortized
- * logarithmic time. When a turn advances, only its submitter and its group move, no matter how many Runs they have.
+ * A set of waiting Runs of one pool that returns the first Run according to {@link isAhead}. All operations take
+ * amortized logarithmic time. When a turn advances, only its submitter and its group move, no matter how many Runs they
+ * have.
  */
 export class FairOrder<T extends Queued> {
   readonly #submitters = new Rotation<Rotation<OldestFirst<T>>>();
@@ -53,7 +57,9 @@ export class FairOrder<T extends Queued> {
   }
 }
 
-/** Deleted items stay in a heap until they reach the top. The heap is rebuilt when they far outnumber the other items. */
+/**
+ * Deleted items stay in a heap until they reach the top. The heap is rebuilt when they far outnumber the other items.
+ */
 const needsRebuild = (heap: { readonly size: number }, live: number): boolean => heap.size > 2 * live + 64;
 
 interface Member<V> {
@@ -63,7 +69,9 @@ interface Member<V> {
   position: number;
 }
 
-/** Values in the order of their turns. Positions only increase, so it is enough to correct one when it reaches the top. */
+/**
+ * Values in the order of their turns. Positions only increase, so it is enough to correct one when it reaches the top.
+ */
 class Rotation<V> {
   readonly #members = new Map<Turn, Member<V>>();
   readonly #heap = new Heap<Member<V>>((a, b) =>

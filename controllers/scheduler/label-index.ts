@@ -12,9 +12,9 @@ interface Labelled {
 }
 
 /**
- * Indexes the labels of a pool's active Runs, and the Pods that they are on. Adding or removing a Run is linear in its number of
- * labels. A query for one label takes constant time. Any other query is linear in the number of Runs that have the selector's
- * rarest label value.
+ * Indexes the labels of a pool's active Runs, and the Pods that they are on. Adding or removing a Run is linear in its
+ * number of labels. A query for one label takes constant time. Any other query is linear in the number of Runs that
+ * have the selector's rarest label value.
  */
 export class LabelIndex {
   readonly #items = new Map<string, Item>();
@@ -52,7 +52,10 @@ export class LabelIndex {
     }
   }
 
-  /** Returns the Pods that have Runs matching the selector, with the number of such Runs. It is valid until the next change. */
+  /**
+   * Returns the Pods that have Runs matching the selector, with the number of such Runs. It is valid until the next
+   * change.
+   */
   podsMatching(selector: Selector): ReadonlyMap<string, number> {
     if (selector.onlyPair !== undefined) return this.#byPair.get(selector.onlyPair)?.pods ?? new Map();
     const pods = new Map<string, number>();
@@ -63,7 +66,10 @@ export class LabelIndex {
     return pods;
   }
 
-  /** Returns the Runs that can match, using the most selective requirement. Returns all Runs if no requirement lists values. */
+  /**
+   * Returns the Runs that can match, using the most selective requirement. Returns all Runs if no requirement lists
+   * values.
+   */
   #candidates(selector: Selector): Iterable<string> {
     let best: readonly ReadonlySet<string>[] | undefined;
     let bestSize = Number.POSITIVE_INFINITY;

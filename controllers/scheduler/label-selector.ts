@@ -8,8 +8,8 @@ export interface Selector {
   /** Equal selectors have equal keys, whatever the order of their parts. */
   readonly key: string;
   /**
-   * For each requirement that lists label values, the pairs (see {@link pairOf}) of which an object must have one. An index of
-   * pairs can look up objects by any of these lists. If there are none, only {@link matches} can decide.
+   * For each requirement that lists label values, the pairs (see {@link pairOf}) of which an object must have one. An
+   * index of pairs can look up objects by any of these lists. If there are none, only {@link matches} can decide.
    */
   readonly lookups: readonly (readonly string[])[];
   /** Set if the selector requires exactly one label with one value, which is the most common form. */
@@ -25,7 +25,9 @@ type Requirement = (labels: Labels) => boolean;
 /** Returns an object's own value for a key. Every JavaScript object inherits `constructor`, which is not a label. */
 const labelOf = (labels: Labels, key: string) => (Object.hasOwn(labels, key) ? labels[key] : undefined);
 
-/** Compiles a selector with Kubernetes semantics. All requirements must hold, and an empty selector matches everything. */
+/**
+ * Compiles a selector with Kubernetes semantics. All requirements must hold, and an empty selector matches everything.
+ */
 export function compileSelector(selector: LabelSelector): Selector {
   const requirements: Requirement[] = [];
   const lookups: string[][] = [];

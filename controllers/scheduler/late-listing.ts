@@ -20,11 +20,11 @@ export interface ListingDeps {
 }
 
 /**
- * Prevents assigning a Run to a Pod that lacks a Secret, a ConfigMap or an artifact store only because the cached Runtime is
- * stale. The Run may have been admitted against a newer Runtime, so this reads the Runtime from the API server and
- * records it for the next decision. If the Runtime still does not list the object, no Pod will ever have it, and the
- * agent reports that on the Run. A Run in a bound workspace has no other Pod to wait for. Returns undefined if the assignment
- * can proceed.
+ * Prevents assigning a Run to a Pod that lacks a Secret, a ConfigMap or an artifact store only because the cached
+ * Runtime is stale. The Run may have been admitted against a newer Runtime, so this reads the Runtime from the API
+ * server and records it for the next decision. If the Runtime still does not list the object, no Pod will ever have it,
+ * and the agent reports that on the Run. A Run in a bound workspace has no other Pod to wait for. Returns undefined if
+ * the assignment can proceed.
  */
 export async function lateListing({ run, intent }: Task, deps: ListingDeps): Promise<WriteResult | undefined> {
   const choosesPod = intent.kind === "nominate" || (intent.kind === "assign" && run.workspace === undefined);
@@ -39,7 +39,8 @@ export async function lateListing({ run, intent }: Task, deps: ListingDeps): Pro
     if (lacksStore && live.spec.artifactStore !== undefined) return { kind: "superseded" };
     return listedKeys(live.spec).some((reference) => missing.includes(reference)) ? { kind: "superseded" } : undefined;
   } catch (error) {
-    if (isNotFound(error)) return undefined; // its Pods are deleted too, and the component that ends its Runs reports why
+    // its Pods are deleted too, and the component that ends its Runs reports why
+    if (isNotFound(error)) return undefined;
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
     deps.logger.warn(
       "could not read a Runtime to check whether it has the Secret, ConfigMap or store that a Run needs",

@@ -21,11 +21,13 @@ interface Charge {
 const noChanges: readonly Change[] = [];
 
 /**
- * Tracks each Pod's capacity and the Runs that are charged to it. Updates are incremental, so no operation touches more than one
- * Run and two Pods. The ledger can be rebuilt from the caches at any time, and the tests do so after every event.
+ * Tracks each Pod's capacity and the Runs that are charged to it. Updates are incremental, so no operation touches more
+ * than one Run and two Pods. The ledger can be rebuilt from the caches at any time, and the tests do so after every
+ * event.
  *
- * A reservation ("assumed") counts from the moment of the decision. It ends when a state of the Run with at least the same
- * assignment epoch arrives, when the Run is removed, or when the write fails ({@link release}). An older event does not end it.
+ * A reservation ("assumed") counts from the moment of the decision. It ends when a state of the Run with at least the
+ * same assignment epoch arrives, when the Run is removed, or when the write fails ({@link release}). An older event
+ * does not end it.
  */
 export class Ledger {
   readonly #slots = new Map<string, Slot>();

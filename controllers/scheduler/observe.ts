@@ -6,7 +6,9 @@ import type { runMachine } from "#machines/run/machine.ts";
 import { isDue } from "#machines/run/status.ts";
 import { invalidRequests } from "./policies/pending.ts";
 
-/** The scheduler's decision about a Run. The statechart checks it against the Run's current state when the write begins. */
+/**
+ * The scheduler's decision about a Run. The statechart checks it against the Run's current state when the write begins.
+ */
 export type Intent =
   | { readonly kind: "assign"; readonly pod: string; readonly podUID: string }
   | { readonly kind: "nominate"; readonly podUID: string }

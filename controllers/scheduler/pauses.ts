@@ -29,8 +29,8 @@ export class Pauses {
   }
 
   /**
-   * Pauses the Run until the scheduler's own write is observed. There is no time limit, because the cached Run is stale until
-   * then. A retry would cause a conflict that looks as if the write had never happened.
+   * Pauses the Run until the scheduler's own write is observed. There is no time limit, because the cached Run is stale
+   * until then. A retry would cause a conflict that looks as if the write had never happened.
    */
   awaitOwn(uid: string, version: string | undefined): void {
     this.#pauses.set(uid, { until: Number.POSITIVE_INFINITY, version });

@@ -61,8 +61,8 @@ export const podKey = (namespace: string | undefined, uid: string): string => `$
 const noCapacity: Amounts = {};
 
 /**
- * The logical capacity that a Pod declares. Defaults to `runs: 2`. Nothing is derived from the containers of an older Pod, because
- * its agent enforces the declared amounts and would hand the Run back.
+ * The logical capacity that a Pod declares. Defaults to `runs: 2`. Nothing is derived from the containers of an older
+ * Pod, because its agent enforces the declared amounts and would hand the Run back.
  */
 export function capacityOfPod(pod: Pod): Amounts {
   const text = pod.metadata.annotations?.[annotations.capacity];
@@ -137,8 +137,9 @@ function availabilityOf(
 }
 
 /**
- * Whether a new Pod works although the kubelet has not yet reported its `runtime` container, which takes up to a second. The agent
- * is ready only when the executor in that container responds. This is enough unless the template defines other readiness checks.
+ * Whether a new Pod works although the kubelet has not yet reported its `runtime` container, which takes up to a
+ * second. The agent is ready only when the executor in that container responds. This is enough unless the template
+ * defines other readiness checks.
  */
 export function isReadyEarly(pod: Pod): boolean {
   const { spec, status } = pod;

@@ -15,8 +15,8 @@ export interface Vacancy {
 }
 
 /**
- * The Pending Runs of one Runtime, grouped by class. Unblocked classes are tried in the fair order of their first Runs. A blocked
- * class is not tried until one of its topics is woken.
+ * The Pending Runs of one Runtime, grouped by class. Unblocked classes are tried in the fair order of their first Runs.
+ * A blocked class is not tried until one of its topics is woken.
  */
 export class PoolQueue {
   readonly key: string;
@@ -30,7 +30,9 @@ export class PoolQueue {
   readonly #mixed = new Set<RunClass>();
   /** The classes that are unblocked only for certain Pods. */
   readonly #hinted = new Set<RunClass>();
-  /** The vacancies that more classes may be able to use, by topic and Pod, with the classes that have had their chance. */
+  /**
+   * The vacancies that more classes may be able to use, by topic and Pod, with the classes that have had their chance.
+   */
   readonly #vacancies = new Map<Topic, Map<string, { readonly vacancy: Vacancy; readonly offered: Set<RunClass> }>>();
 
   constructor(key: string) {
@@ -105,8 +107,9 @@ export class PoolQueue {
   }
 
   /**
-   * Unblocks classes that are waiting for the topic, but only for one Pod. They also keep waiting for their topics. Only the
-   * first class of each queue is unblocked now, and {@link peek} unblocks more classes for as long as the Pod has capacity.
+   * Unblocks classes that are waiting for the topic, but only for one Pod. They also keep waiting for their topics.
+   * Only the first class of each queue is unblocked now, and {@link peek} unblocks more classes for as long as the Pod
+   * has capacity.
    * @returns the number of classes that were unblocked now
    */
   hint(topic: Topic, vacancy: Vacancy): number {
@@ -126,8 +129,9 @@ export class PoolQueue {
   }
 
   /**
-   * Records that a Run was assigned to a Pod, overtaking the first Run of each queue that is ahead of it and is waiting for that
-   * Pod or for any Pod. A Run is retried each time it has been overtaken `limit` times, so that a Pod can be reserved for it.
+   * Records that a Run was assigned to a Pod, overtaking the first Run of each queue that is ahead of it and is waiting
+   * for that Pod or for any Pod. A Run is retried each time it has been overtaken `limit` times, so that a Pod can be
+   * reserved for it.
    */
   noteOvertaking(placed: Entry, podKey: string, limit: number): void {
     for (const topic of [capacityTopic, podTopic(podKey)]) {
@@ -142,7 +146,10 @@ export class PoolQueue {
     }
   }
 
-  /** Offers the topic's vacancies to the first class of each queue, and forgets the vacancies that no further class can use. */
+  /**
+   * Offers the topic's vacancies to the first class of each queue, and forgets the vacancies that no further class can
+   * use.
+   */
   #hintNext(topic: Topic): number {
     const vacancies = this.#vacancies.get(topic);
     if (vacancies === undefined) return 0;
@@ -151,7 +158,8 @@ export class PoolQueue {
     const finished: string[] = [];
     for (const { vacancy, offered } of vacancies.values()) {
       const fitting = heads.flatMap(({ run, cls }) => (cls !== undefined && vacancy.accepts(run) ? [cls] : []));
-      // A first class cannot stand for its queue if the Pod is reserved, or has rejected it for a reason other than its size.
+      // A first class cannot stand for its queue if the Pod is reserved, or has rejected it for a reason other than its
+      // size.
       const everyClass = vacancy.isReserved() || fitting.some((cls) => offered.has(cls));
       for (const cls of everyClass ? (this.#topics.get(topic) ?? []) : fitting) chosen.add(cls);
       if (everyClass || fitting.length === 0) finished.push(vacancy.podKey);
@@ -162,7 +170,9 @@ export class PoolQueue {
     return woken;
   }
 
-  /** Offers a class the vacancies of all of its topics, because a class leaves all of its queues when it gets a hint. */
+  /**
+   * Offers a class the vacancies of all of its topics, because a class leaves all of its queues when it gets a hint.
+   */
   #addHints(cls: RunClass): boolean {
     let added = false;
     for (const topic of cls.waiting?.topics ?? []) {
@@ -183,7 +193,10 @@ export class PoolQueue {
     return true;
   }
 
-  /** Updates the indexes after a class has changed. Its first Run is available to {@link peek} unless the class is blocked. */
+  /**
+   * Updates the indexes after a class has changed. Its first Run is available to {@link peek} unless the class is
+   * blocked.
+   */
   #offer(cls: RunClass): void {
     if (cls.mixed) this.#mixed.add(cls);
     else this.#mixed.delete(cls);

@@ -43,7 +43,8 @@ export class Pool {
 
   /** Yields the Pods that have free capacity from fullest to emptiest, and then all other Pods. */
   *fullestFirst(): Generator<Slot, void, void> {
-    // The most recently used Pods come first. Otherwise the Pods of a large pool would take turns, and none would stay idle.
+    // The most recently used Pods come first. Otherwise the Pods of a large pool would take turns, and none would stay
+    // idle.
     for (const bucket of this.#buckets.slice(0, steps).reverse()) yield* [...bucket].reverse();
     for (const bucket of this.#buckets.slice(steps)) yield* bucket;
   }

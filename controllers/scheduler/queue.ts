@@ -13,9 +13,9 @@ interface Namespace {
 }
 
 /**
- * All Pending Runs that can be scheduled as soon as there is capacity. Within a pool, Runs are ordered by priority, then
- * by whose turn it is (see `shares.ts`), and then by age. Namespaces, and the pools within a namespace, also take turns, so one
- * long queue does not delay the others.
+ * All Pending Runs that can be scheduled as soon as there is capacity. Within a pool, Runs are ordered by priority,
+ * then by whose turn it is (see `shares.ts`), and then by age. Namespaces, and the pools within a namespace, also take
+ * turns, so one long queue does not delay the others.
  *
  * A blocked Run is only reconsidered after an event that could unblock it (see `topics.ts`).
  */
@@ -66,8 +66,8 @@ export class Queue {
   }
 
   /**
-   * Returns the next Run to try. The Run stays in the queue until it is removed or its class is blocked. The turn advances
-   * either way.
+   * Returns the next Run to try. The Run stays in the queue until it is removed or its class is blocked. The turn
+   * advances either way.
    */
   next(): Entry | undefined {
     for (let namespace = this.#turns.peek(); namespace !== undefined; namespace = this.#turns.peek()) {

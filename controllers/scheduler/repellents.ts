@@ -13,8 +13,8 @@ const anyLabels = "";
 const pairsOf = ({ lookups }: Selector) => lookups[0] ?? [anyLabels];
 
 /**
- * The required anti-affinity terms of a pool's active Runs. Anti-affinity is symmetric, so the terms of active Runs also apply
- * to every new Run.
+ * The required anti-affinity terms of a pool's active Runs. Anti-affinity is symmetric, so the terms of active Runs
+ * also apply to every new Run.
  */
 export class Repellents {
   readonly #byKey = new Map<string, Repellent>();

@@ -74,8 +74,8 @@ export class Reports {
   }
 
   /**
-   * Returns the next Run that is due. It may also return undefined when more Runs remain to be examined, so check {@link
-   * nextDue}.
+   * Returns the next Run that is due. It may also return undefined when more Runs remain to be examined, so check
+   * {@link nextDue}.
    */
   take(now: number): WaitReport | undefined {
     let budget = this.#sweep(now, chunk);

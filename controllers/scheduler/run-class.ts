@@ -19,16 +19,17 @@ export interface Entry {
 }
 
 /**
- * Pending Runs of one pool that every Pod treats alike, because they have the same requests, workspace, references, store, agent
- * version and required affinity. If the first Run cannot be scheduled, none can, so one decision covers thousands of Runs.
+ * Pending Runs of one pool that every Pod treats alike, because they have the same requests, workspace, references,
+ * store, agent version and required affinity. If the first Run cannot be scheduled, none can, so one decision covers
+ * thousands of Runs.
  */
 export class RunClass {
   readonly key: string;
   /** Set while no Pod can accept the first Run. It holds the reason and the events that would wake the class. */
   waiting: Waiting | undefined;
   /**
-   * The Pods on which capacity has been freed since the class was blocked. All other Pods still reject the first Run, so a freed
-   * slot requires examining only one Pod.
+   * The Pods on which capacity has been freed since the class was blocked. All other Pods still reject the first Run,
+   * so a freed slot requires examining only one Pod.
    */
   readonly hints = new Set<string>();
   /** The reason why the class was last blocked, and the monotonic time at which that reason first applied. */
@@ -65,8 +66,8 @@ export class RunClass {
   }
 
   /**
-   * Returns the next Run. A starved Run stays first when its turn passes, because the other Runs could not use the Pod that is
-   * reserved for it.
+   * Returns the next Run. A starved Run stays first when its turn passes, because the other Runs could not use the Pod
+   * that is reserved for it.
    */
   head(): Entry | undefined {
     if (this.#head === undefined || this.mixed) this.#head = this.#findHead();

@@ -9,15 +9,18 @@ export interface Turn {
   waiting: number;
 }
 
-/** Submitters take turns within a priority of a pool, and a submitter's groups take turns within that submitter's turn. */
+/**
+ * Submitters take turns within a priority of a pool, and a submitter's groups take turns within that submitter's turn.
+ */
 export interface Share {
   readonly submitter: Turn;
   readonly group: Turn;
 }
 
 /**
- * Tracks whose turn it is. A submitter or group joins at the end of the order, and returns to the end whenever one of its Runs
- * is scheduled. It is forgotten when it has no waiting Runs, so it can neither save up turns nor skip ahead by rejoining.
+ * Tracks whose turn it is. A submitter or group joins at the end of the order, and returns to the end whenever one of
+ * its Runs is scheduled. It is forgotten when it has no waiting Runs, so it can neither save up turns nor skip ahead by
+ * rejoining.
  */
 export class Shares {
   readonly #turns = new Map<string, Turn>();

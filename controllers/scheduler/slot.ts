@@ -17,8 +17,8 @@ export interface Booking {
 }
 
 /**
- * The bookings that a Run must leave free. An ordinary Run may start between two Runs of a sequence, because the sequence may have
- * created that Run and be about to wait for it.
+ * The bookings that a Run must leave free. An ordinary Run may start between two Runs of a sequence, because the
+ * sequence may have created that Run and be about to wait for it.
  */
 const respectedBookings: Readonly<Record<BookingRole | "ordinary", readonly Booking["kind"][]>> = {
   first: ["nominated", "handedOff", "awaited"],
@@ -112,8 +112,8 @@ const hasSequence = ({ bookings, runs }: Slot): boolean =>
   bookings.size > 0 || runs.values().some(({ workspace, group }) => workspace !== undefined && group !== "");
 
 /**
- * Returns the largest used or booked share of any resource, from 0 to 1, or above 1 if the Pod is overcommitted. With `extra`, includes
- * that Run.
+ * Returns the largest used or booked share of any resource, from 0 to 1, or above 1 if the Pod is overcommitted. With
+ * `extra`, includes that Run.
  */
 export function load(slot: Slot, extra?: Workload): number {
   const capacity = slot.view?.capacity ?? {};

@@ -18,13 +18,17 @@ export interface RuntimeView extends PodFeatures {
 }
 
 /**
- * Whether the Run prefers the fullest Pod. A first Run chooses for a whole sequence of Runs. Unless it requests memory, the size of
- * that sequence is unknown, so it prefers the emptiest Pod. Ties go to the same Pod, which still lets a quiet pool shrink.
+ * Whether the Run prefers the fullest Pod. A first Run chooses for a whole sequence of Runs. Unless it requests memory,
+ * the size of that sequence is unknown, so it prefers the emptiest Pod. Ties go to the same Pod, which still lets a
+ * quiet pool shrink.
  */
 export const isPacked = (run: Workload, { runtime }: Snapshot): boolean =>
   runtime?.packs === true && (run.bookingRole !== "first" || (run.requests.memory ?? 0) > 0);
 
-/** A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the cohort. */
+/**
+ * A required term and the Pods that satisfy it. With `seed`, every Pod satisfies it, because the Run may start the
+ * cohort.
+ */
 export interface AffinityTerm {
   readonly pods: ReadonlyMap<string, number>;
   readonly seed: boolean;
@@ -100,8 +104,8 @@ function viewAffinity(run: Workload, pool: Pool): AffinityView {
 }
 
 /**
- * The first Run of a cohort has no Run to join. If no active Run in the pool matches the term and the Run matches it itself, any
- * Pod is acceptable. Runs of other Runtimes do not count, because this Run can never use their Pods.
+ * The first Run of a cohort has no Run to join. If no active Run in the pool matches the term and the Run matches it
+ * itself, any Pod is acceptable. Runs of other Runtimes do not count, because this Run can never use their Pods.
  */
 function viewTerm(run: Workload, term: Selector, pool: Pool): AffinityTerm {
   const pods = pool.labels.podsMatching(term);

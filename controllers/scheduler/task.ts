@@ -2,8 +2,8 @@ import type { Intent } from "./observe.ts";
 import type { Workload } from "./workload.ts";
 
 /**
- * A write for the caller to perform. Until `Engine.finished` is called, the engine ignores the Run, except for reports of
- * why it is waiting.
+ * A write for the caller to perform. Until `Engine.finished` is called, the engine ignores the Run, except for reports
+ * of why it is waiting.
  */
 export interface Task {
   readonly run: Workload;

@@ -1,6 +1,6 @@
 /**
- * The events within a pool that a Run can wait for. Only these events wake a class of waiting Runs, so the cost of an event is
- * proportional to the number of Runs that it can help.
+ * The events within a pool that a Run can wait for. Only these events wake a class of waiting Runs, so the cost of an
+ * event is proportional to the number of Runs that it can help.
  */
 export type Topic = "runtime" | "pods" | "capacity" | "affinity" | `pod:${string}` | `workspace:${string}`;
 

@@ -3,7 +3,10 @@ import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { listedKeys } from "#api/runs/references.ts";
 import { agentVersions } from "#api/runtimes/agent-version.ts";
 
-/** How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever starting. */
+/**
+ * How long a workspace waits for an up-to-date Pod. A quota or a full cluster may prevent such a Pod from ever
+ * starting.
+ */
 export const maxUpdateWaitMs = 120_000;
 
 /** What a Pod provides to its Runs, or what a Runtime's spec requires it to provide. */
@@ -29,7 +32,10 @@ export function desiredFeatures(spec: RuntimeSpec): PodFeatures {
   };
 }
 
-/** Whether a Pod provides everything that its Runtime specifies. The Runs of a bound workspace cannot wait for a newer Pod. */
+/**
+ * Whether a Pod provides everything that its Runtime specifies. The Runs of a bound workspace cannot wait for a newer
+ * Pod.
+ */
 export function isUpToDate(pod: PodFeatures, desired: PodFeatures): boolean {
   return (
     pod.agentVersion >= desired.agentVersion &&

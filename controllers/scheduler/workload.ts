@@ -59,7 +59,9 @@ export interface Workload {
   readonly priority: number;
   /** The user whose share of the pool the Run uses. Runs without a recorded submitter have an empty string. */
   readonly submitter: string;
-  /** An opaque name that divides the submitter's share. It is empty for the Runs that the submitter created directly. */
+  /**
+   * An opaque name that divides the submitter's share. It is empty for the Runs that the submitter created directly.
+   */
   readonly group: string;
   /** The position of the Run in a sequence of Runs. It is 0 outside a group. */
   readonly sequence: number;
@@ -163,7 +165,10 @@ function affinityOf(run: Run): Affinity {
   };
 }
 
-/** Orders the Runs of one share. Higher priority comes first, then the Run that is further in its sequence, then the older Run. */
+/**
+ * Orders the Runs of one share. Higher priority comes first, then the Run that is further in its sequence, then the
+ * older Run.
+ */
 export function isBefore(a: Workload, b: Workload): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   if (a.sequence !== b.sequence) return a.sequence > b.sequence;
@@ -171,16 +176,19 @@ export function isBefore(a: Workload, b: Workload): boolean {
   return a.arrival < b.arrival;
 }
 
-/** Whether `a` comes before `b` no matter whose turn it is, because it has a higher priority or is older in the same share. */
+/**
+ * Whether `a` comes before `b` no matter whose turn it is, because it has a higher priority or is older in the same
+ * share.
+ */
 export function outranks(a: Workload, b: Workload): boolean {
   if (a.priority !== b.priority) return a.priority > b.priority;
   return a.submitter === b.submitter && a.group === b.group && isBefore(a, b);
 }
 
 /**
- * Whether the start or end of a Run can make a Pod satisfy a waiting Run's affinity. A start can provide a matching Run. An end
- * can remove an anti-affinity conflict in either direction, and the end of a cohort's last Run lets a new cohort start
- * elsewhere.
+ * Whether the start or end of a Run can make a Pod satisfy a waiting Run's affinity. A start can provide a matching
+ * Run. An end can remove an anti-affinity conflict in either direction, and the end of a cohort's last Run lets a new
+ * cohort start elsewhere.
  */
 export function mayUnblock(change: "taken" | "freed", changed: Workload, waiting: Workload): boolean {
   const { required, requiredAnti } = waiting.affinity;

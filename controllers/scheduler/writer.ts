@@ -63,9 +63,9 @@ export async function write(task: Task, deps: WriterDeps): Promise<WriteResult> 
 }
 
 /**
- * Sends the status until its outcome is known. A write that got no response may still be in flight, so it is resent while the
- * Run is unchanged. One of the writes then succeeds and the other conflicts. Giving up earlier would release capacity that the
- * late write then takes anyway.
+ * Sends the status until its outcome is known. A write that got no response may still be in flight, so it is resent
+ * while the Run is unchanged. One of the writes then succeeds and the other conflicts. Giving up earlier would release
+ * capacity that the late write then takes anyway.
  */
 async function send(run: Run, status: RunStatus, task: Task, deps: WriterDeps): Promise<WriteResult> {
   const { client, clock, informer, signal } = deps;
@@ -104,7 +104,10 @@ function reportFailure(error: StatusError | TransportError, task: Task, deps: Wr
   if (isApiFailure(error)) deps.onApiError(error);
 }
 
-/** Whether the write has certainly failed. Throttling does not show what happened to an earlier write that got no response. */
+/**
+ * Whether the write has certainly failed. Throttling does not show what happened to an earlier write that got no
+ * response.
+ */
 function isFinalRejection(error: StatusError | TransportError, mayBeInFlight: boolean): boolean {
   const isRejected = error instanceof StatusError && error.code < 500;
   return isRejected && !(mayBeInFlight && isApiFailure(error));
@@ -148,7 +151,10 @@ async function verifyWrite(before: Run, task: Task, deps: WriterDeps): Promise<W
   return { kind: "failed" };
 }
 
-/** Whether the newer version's history includes this assignment or nomination. It does not matter for other writes, which reserve nothing. */
+/**
+ * Whether the newer version's history includes this assignment or nomination. It does not matter for other writes,
+ * which reserve nothing.
+ */
 function isOwnWrite(before: Run, live: Run, { intent }: Task): boolean {
   if (intent.kind === "nominate") return live.status?.nominatedPodUID === intent.podUID;
   if (intent.kind !== "assign") return true;

@@ -9,12 +9,15 @@ import type { Logger } from "#system/ports.ts";
 import { type SpanTree, spansOf } from "./spans.ts";
 
 /**
- * The maximum number of spans that wait for a collector, which is more than the largest status produces. Further spans are
- * dropped.
+ * The maximum number of spans that wait for a collector, which is more than the largest status produces. Further spans
+ * are dropped.
  */
 const maxQueueSize = 16_384;
 
-/** Sends a trace for each WorkflowRun when it ends. An unavailable collector blocks nothing. @param url the OTLP/HTTP endpoint */
+/**
+ * Sends a trace for each WorkflowRun when it ends. An unavailable collector blocks nothing. @param url the OTLP/HTTP
+ * endpoint
+ */
 export function traceWorkflows(informers: Informers, url: string, logger: Logger): { stop(): Promise<void> } {
   const provider = new TracerProvider({
     resource: resourceFromAttributes({ "service.name": "kruntimes" }),

@@ -1,6 +1,6 @@
 /**
- * Converts a finished WorkflowRun to a tree of spans. The conversion is pure and uses the status, so a controller failover
- * leaves no gap.
+ * Converts a finished WorkflowRun to a tree of spans. The conversion is pure and uses the status, so a controller
+ * failover leaves no gap.
  */
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Informers } from "#controllers/informers.ts";

@@ -55,8 +55,8 @@ const isStep = ({ metadata }: Run) =>
   metadata.ownerReferences?.some(({ controller, kind }) => controller && kind === workflowRuns.kind) ?? false;
 
 /**
- * Deletes WorkflowRuns `ttlSecondsAfterFinished` after they end. The TTL counts from when this controller first observed the
- * end, if that is later, so users can still find runs that ended during an outage.
+ * Deletes WorkflowRuns `ttlSecondsAfterFinished` after they end. The TTL counts from when this controller first
+ * observed the end, if that is later, so users can still find runs that ended during an outage.
  *
  * @param retentionSeconds how long a top-level run stays at most, with or without a TTL
  */
@@ -99,14 +99,20 @@ export function createWorkflowRunTtl(
   return controller;
 }
 
-/** Deletes SessionSnapshots `ttlSeconds` after their creation. The agents then sweep their files from the artifact store. */
+/**
+ * Deletes SessionSnapshots `ttlSeconds` after their creation. The agents then sweep their files from the artifact
+ * store.
+ */
 export function createSnapshotTtl(deps: ControllerDeps, informers: Informers): Controller {
   return createTtl("snapshot-ttl", deps, sessionSnapshots, informers.sessionSnapshots, {
     finishedAt: ({ metadata }) => parseTime(metadata.creationTimestamp),
   });
 }
 
-/** Deletes Batches `ttlSecondsAfterFinished` after they end. The agents then sweep their results from the artifact store. */
+/**
+ * Deletes Batches `ttlSecondsAfterFinished` after they end. The agents then sweep their results from the artifact
+ * store.
+ */
 export function createBatchTtl(deps: ControllerDeps, informers: Informers): Controller {
   const finishedAt = (batch: Batch) => (isBatchDone(batch) ? parseTime(batch.status?.completionTime) : undefined);
   return createTtl("batch-ttl", deps, batches, informers.batches, {
@@ -117,8 +123,8 @@ export function createBatchTtl(deps: ControllerDeps, informers: Informers): Cont
 
 interface TtlOptions<T> {
   /**
-   * Returns when the object ended, in milliseconds since the epoch. Returns undefined if it has not ended, or if this controller
-   * must not delete it.
+   * Returns when the object ended, in milliseconds since the epoch. Returns undefined if it has not ended, or if this
+   * controller must not delete it.
    */
   readonly finishedAt: (object: T) => number | undefined;
   /** Returns the TTL in seconds. Defaults to the TTL in the object's spec. */

@@ -27,8 +27,9 @@ const hasEnded = ({ status }: WorkflowAction) => status?.phase === "Succeeded" |
 const isUnfinished = (run: WorkflowRun | undefined) => run !== undefined && !isFinalPhase(run.status?.phase);
 
 /**
- * Fails WorkflowActions that have no target, and deletes expired WorkflowActions. The WorkflowRun controller, which the same
- * events wake, handles actions that have a target. The workflow-restore controller handles targets that may be archived.
+ * Fails WorkflowActions that have no target, and deletes expired WorkflowActions. The WorkflowRun controller, which the
+ * same events wake, handles actions that have a target. The workflow-restore controller handles targets that may be
+ * archived.
  */
 export function createWorkflowActionController(
   deps: ControllerDeps,

@@ -21,7 +21,10 @@ export type ActionResult = Omit<AppliedAction, "uid" | "name" | "action">;
 
 /** Writes the results of WorkflowActions. It is the only writer of their status. */
 export interface ResultWriter {
-  /** Reads the action from the API server. Returns undefined if it was deleted or replaced by an action with the same name. */
+  /**
+   * Reads the action from the API server. Returns undefined if it was deleted or replaced by an action with the same
+   * name.
+   */
   find(action: Pick<AppliedAction, "uid" | "name">, namespace: string | undefined): Promise<WorkflowAction | undefined>;
   /**
    * Writes the result of an action that was read from the API server. A finished action is left unchanged.

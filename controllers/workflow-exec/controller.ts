@@ -8,7 +8,10 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { done, type Outcome } from "#kube/outcome.ts";
 import { jsonEqual } from "#util/json.ts";
 
-/** Records the commands of `krt workflow exec` in their WorkflowRun. A key is the namespace and the UID of the WorkflowRun. */
+/**
+ * Records the commands of `krt workflow exec` in their WorkflowRun. A key is the namespace and the UID of the
+ * WorkflowRun.
+ */
 export function createWorkflowExec(deps: ControllerDeps, informers: Informers): Controller {
   const controller = createController({ name: "workflow-exec", reconcile, ...deps });
   // A Run can be deleted before the next write. After a restart, the cached Runs fill this map again.

@@ -38,8 +38,8 @@ const hasClaimed = ({ status }: WorkflowAction, run: WorkflowRun | undefined): b
   run !== undefined && status?.resultingWorkflow?.uid === run.metadata.uid;
 
 /**
- * Retries archived runs. The key is the run's name, so simultaneous Retries are handled in order. This controller has separate
- * workers, so that a slow database does not delay other workflows or actions.
+ * Retries archived runs. The key is the run's name, so simultaneous Retries are handled in order. This controller has
+ * separate workers, so that a slow database does not delay other workflows or actions.
  *
  * A Retry is decided in memory, and then takes three steps. A crash after any step is repaired by the next pass.
  * 1. Create a placeholder, which the workflow-run controller ignores.

@@ -1,4 +1,7 @@
-/** Recreates the objects of an archived run. Every step is idempotent, and the status of the top-level run is written last. */
+/**
+ * Recreates the objects of an archived run. Every step is idempotent, and the status of the top-level run is written
+ * last.
+ */
 
 import type { WorkflowRun, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { annotations, labels } from "#api/labels.ts";
@@ -21,13 +24,18 @@ import { isPlaceholder } from "#workflows/restored-run.ts";
 import { snapshotOf } from "#workflows/snapshot.ts";
 import { inheritedStatus } from "./retry-archived.ts";
 
-/** Builds the placeholder of a top-level run. It has no owners, because a deleted owner would have it garbage collected. */
+/**
+ * Builds the placeholder of a top-level run. It has no owners, because a deleted owner would have it garbage collected.
+ */
 export function placeholderOf({ metadata, spec }: WorkflowRun, namespace: string): New<WorkflowRun> {
   const marked = { ...metadata.annotations, [annotations.restoredFrom]: metadata.uid };
   return { metadata: { name: metadata.name, namespace, labels: { ...metadata.labels }, annotations: marked }, spec };
 }
 
-/** Users can set the annotation while the webhook is unavailable, so results are given only to the spec that produced them. */
+/**
+ * Users can set the annotation while the webhook is unavailable, so results are given only to the spec that produced
+ * them.
+ */
 export const isCopyOf = (archived: WorkflowRun, { metadata, spec }: WorkflowRun): boolean =>
   metadata.annotations?.[annotations.restoredFrom] === archived.metadata.uid && jsonEqual(spec, archived.spec);
 

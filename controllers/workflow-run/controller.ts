@@ -56,7 +56,10 @@ interface RunState {
   placedJobs?: number;
 }
 
-/** Creates the controller that advances every WorkflowRun through its graph. It is the only writer of WorkflowRun status. */
+/**
+ * Creates the controller that advances every WorkflowRun through its graph. It is the only writer of WorkflowRun
+ * status.
+ */
 export function createWorkflowRunController(
   deps: ControllerDeps,
   informers: Informers,
@@ -118,7 +121,8 @@ export function createWorkflowRunController(
     if (next === undefined) return;
     const hasGrown = (old?.status?.readyReplicas ?? 0) < (next.status?.readyReplicas ?? 0);
     if (old !== undefined && !hasGrown && old.spec.saveWorkspaces === next.spec.saveWorkspaces) return;
-    // Any run in the namespace may be waiting for a new Runtime, holding back jobs that a new Pod can run, or able to release a Pod now.
+    // Any run in the namespace may be waiting for a new Runtime, holding back jobs that a new Pod can run, or able to
+    // release a Pod now.
     for (const run of informers.workflowRuns.values()) {
       if (run.metadata.namespace === next.metadata.namespace && !hasEnded(run.status?.phase)) {
         controller.enqueue(keyOf(run));

@@ -1,4 +1,7 @@
-/** Decides how soon a change causes a reconcile. The cost of a reconcile, and of its status write, grows with the size of the run. */
+/**
+ * Decides how soon a change causes a reconcile. The cost of a reconcile, and of its status write, grows with the size
+ * of the run.
+ */
 import type { Run } from "#api/kinds/run.ts";
 import { annotations } from "#api/labels.ts";
 import { isTerminal } from "#api/runs/spec.ts";

@@ -1,15 +1,16 @@
 /**
  * Throttles the requests of wide runs, so that the steps of small runs do not queue behind them in the API server.
  *
- * That queue is outside this process, and each Run that the controller creates causes
- * several more writes by the scheduler and an agent. The throttle therefore does two things once a small run has appeared:
+ * That queue is outside this process, and each Run that the controller creates causes several more writes by the
+ * scheduler and an agent. The throttle therefore does two things once a small run has appeared:
  *
- * - It limits the requests in flight with additive increase and multiplicative decrease (AIMD). As in TCP Vegas, the sign of
- *   congestion is a latency well above the lowest latency.
+ * - It limits the requests in flight with additive increase and multiplicative decrease (AIMD). As in TCP Vegas, the
+ *   sign of congestion is a latency well above the lowest latency.
  * - It pauses wide runs while a small run makes progress, for no longer than their requests have queued.
  *
  * Neither has an effect while the API server has spare capacity. The benchmark part `huge-run` measures the result.
- * With a plain priority limiter, even one that allows a single request, a small run takes twice as long beside a wide run.
+ * With a plain priority limiter, even one that allows a single request, a small run takes twice as long beside a wide
+ * run.
  */
 
 import type { Clock } from "#system/ports.ts";
@@ -20,7 +21,9 @@ export const quietMs = 250;
 /** How long a wide run expects another small run. */
 export const expectingMs = 60_000;
 export const maxPauseMs = 1500;
-/** A reconcile is no longer throttled after this time, so that a request that hangs does not hold back the other jobs. */
+/**
+ * A reconcile is no longer throttled after this time, so that a request that hangs does not hold back the other jobs.
+ */
 export const maxThrottledMs = 5000;
 
 /** A request has queued if it took this many times the base latency. */
@@ -29,7 +32,10 @@ const congestedLatency = 2;
 const limitIncrease = 0.1;
 /** Seven slow requests halve the limit. */
 const limitDecrease = 0.9;
-/** The estimate falls about 100 times as fast as it rises, so it settles at the first percentile and ignores single outliers. */
+/**
+ * The estimate falls about 100 times as fast as it rises, so it settles at the first percentile and ignores single
+ * outliers.
+ */
 const baseLatencyFall = 0.8;
 const baseLatencyRise = 1.002;
 

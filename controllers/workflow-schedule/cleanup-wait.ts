@@ -6,7 +6,9 @@ import { cleanupMs } from "#machines/work/cleanup.ts";
 import { workflowCleanupMs } from "#workflows/cleanup-time.ts";
 import { compileWorkflow } from "#workflows/compile-workflow.ts";
 
-/** Returns how long a new run waits for the cleanup of a replaced run. A cleanup that hangs must not block the schedule. */
+/**
+ * Returns how long a new run waits for the cleanup of a replaced run. A cleanup that hangs must not block the schedule.
+ */
 export function cleanupWaitMs(informers: Informers, { metadata: { namespace = "" }, spec }: Workflow): number {
   const compiled = compileWorkflow(spec, { path: "spec", templates: cachedTemplates(informers, namespace) });
   // `runs-on` can be an expression, so every Runtime of the namespace counts.

@@ -9,8 +9,8 @@ import { parseTime } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
 /**
- * Creates a Workflow that runs every minute and takes 100 s. Returns each run's scheduled minute, counted from 1, with its
- * phase.
+ * Creates a Workflow that runs every minute and takes 100 s. Returns each run's scheduled minute, counted from 1, with
+ * its phase.
  */
 async function after(seconds: number, entry: object, awaySeconds = 0): Promise<string> {
   const plane = new ControlPlane();

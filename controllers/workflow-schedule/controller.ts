@@ -85,7 +85,9 @@ export function createWorkflowSchedule(
     return entries.length === 0 ? done : after(waitMs, "the next scheduled time");
   }
 
-  /** Asks the API server if there is anything to do, because the cache can miss an edit, a deletion or a recorded time. */
+  /**
+   * Asks the API server if there is anything to do, because the cache can miss an edit, a deletion or a recorded time.
+   */
   async function readWorkflow(key: string, now: number): Promise<Workflow | undefined> {
     const cached = informers.workflows.get(key);
     if (cached === undefined || validityOf(cached) !== "True") return cached;
@@ -98,7 +100,10 @@ export function createWorkflowSchedule(
     return informers.workflowRuns.byIndex("workflow", keyOf(workflow));
   }
 
-  /** Reads the runs that decide about a start from the API server. It omits the history, which can have thousands of runs. */
+  /**
+   * Reads the runs that decide about a start from the API server. It omits the history, which can have thousands of
+   * runs.
+   */
   async function liveRuns(entry: Entry, now: number): Promise<WorkflowRun[]> {
     const { name, namespace = "" } = entry.workflow.metadata;
     const summaries = createSummaryClient(client.transport).of(workflowRuns);
@@ -182,7 +187,10 @@ export function createWorkflowSchedule(
   return controller;
 }
 
-/** Returns the status of the Valid condition. Undefined if the current spec has not been checked, or the Workflow is being deleted. */
+/**
+ * Returns the status of the Valid condition. Undefined if the current spec has not been checked, or the Workflow is
+ * being deleted.
+ */
 function validityOf({ metadata, status }: Workflow): string | undefined {
   const valid = findCondition(status?.conditions, "Valid");
   const isCurrent = metadata.deletionTimestamp === undefined && valid?.observedGeneration === metadata.generation;

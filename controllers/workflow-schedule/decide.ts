@@ -1,4 +1,6 @@
-/** Decides what one `on.schedule` entry requires now. This module is pure. Times are in milliseconds since the epoch. */
+/**
+ * Decides what one `on.schedule` entry requires now. This module is pure. Times are in milliseconds since the epoch.
+ */
 
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -25,7 +27,9 @@ import {
 } from "#workflows/scheduled-run.ts";
 import { hasUnrecordedResult } from "./results.ts";
 
-/** The API server can commit a create request this long after it was sent. That would recreate a run that was deleted. */
+/**
+ * The API server can commit a create request this long after it was sent. That would recreate a run that was deleted.
+ */
 const minLifetimeMs = 60_000;
 
 const historyLimits = [
@@ -91,7 +95,10 @@ export function buildRun(entry: Entry, time: number): New<WorkflowRun> {
   };
 }
 
-/** Whether a TTL or a retention must keep a finished run for now, so that no time starts twice, and no time or result is lost. */
+/**
+ * Whether a TTL or a retention must keep a finished run for now, so that no time starts twice, and no time or result is
+ * lost.
+ */
 export function isNeededBySchedule(workflow: Workflow | undefined, run: WorkflowRun, now: number): boolean {
   const { [labels.schedule]: index, [labels.backfill]: backfill } = run.metadata.labels ?? {};
   if (workflow === undefined || (index ?? backfill) === undefined) return false;
@@ -105,7 +112,10 @@ export function isNeededBySchedule(workflow: Workflow | undefined, run: Workflow
     .some((entry) => isEvidence(entry, pendingTime(entry, [run], now), run));
 }
 
-/** Whether a run can block, or prove the start of, the entry's time `start`. Other runs are only history, unless they are retried. */
+/**
+ * Whether a run can block, or prove the start of, the entry's time `start`. Other runs are only history, unless they
+ * are retried.
+ */
 export function affectsNextStart(entry: Entry, start: number, run: WorkflowRun): boolean {
   if (isBackfillOf(entry.status, run)) return !hasEnded(run.status?.phase) || hasDelayed(entry, start, run);
   if (!belongsTo(entry.status, run)) return false;
@@ -113,7 +123,10 @@ export function affectsNextStart(entry: Entry, start: number, run: WorkflowRun):
   return !hasEnded(run.status?.phase) || time > handledUntil(entry);
 }
 
-/** Until the status records a time, only the runs show that the time has started, has replaced a run, or was delayed by a backfill. */
+/**
+ * Until the status records a time, only the runs show that the time has started, has replaced a run, or was delayed by
+ * a backfill.
+ */
 function isEvidence(entry: Entry, time: number | undefined, run: WorkflowRun): boolean {
   if (time === undefined) return false;
   if (!belongsTo(entry.status, run)) return hasDelayed(entry, time, run);
@@ -149,7 +162,8 @@ function expiredRuns({ spec }: Entry, entryRuns: readonly WorkflowRun[]): Workfl
 }
 
 /**
- * Returns the runs that exceed a limit that the entry omits. A default limit must not override a TTL that the user has chosen.
+ * Returns the runs that exceed a limit that the entry omits. A default limit must not override a TTL that the user has
+ * chosen.
  *
  * @param runs all runs of the Workflow
  */

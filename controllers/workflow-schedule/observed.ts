@@ -38,7 +38,10 @@ function initialSchedules({ metadata, status }: Workflow, entries: readonly Fing
   return isUnedited && since !== undefined ? entries.map((entry) => ({ ...entry, since })) : [];
 }
 
-/** Gives an ID to each entry that has none. Up to release 0.2.0, the index was the identity, and all entries shared one last time. */
+/**
+ * Gives an ID to each entry that has none. Up to release 0.2.0, the index was the identity, and all entries shared one
+ * last time.
+ */
 function migrate({ status }: Workflow, stored: readonly ObservedSchedule[]): EntryStatus[] {
   const schedules: EntryStatus[] = [];
   for (const [initialIndex, entry] of stored.entries()) {
@@ -59,8 +62,9 @@ interface ManagedFieldsEntry {
 }
 
 /**
- * Returns the latest time at which `on.schedule` can have been edited. This is well before `now` if the controller was down.
- * Kubernetes records the last write of each client that owns the field. A local cluster does not, but it has no such outages.
+ * Returns the latest time at which `on.schedule` can have been edited. This is well before `now` if the controller was
+ * down. Kubernetes records the last write of each client that owns the field. A local cluster does not, but it has no
+ * such outages.
  */
 export function scheduleEditTime({ metadata }: Workflow, now: number): number {
   const { managedFields = [] }: { readonly managedFields?: readonly ManagedFieldsEntry[] } = Object(metadata);

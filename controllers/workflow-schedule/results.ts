@@ -1,4 +1,7 @@
-/** Computes whether one `on.schedule` entry produces successes. This module is pure. Times are in milliseconds since the epoch. */
+/**
+ * Computes whether one `on.schedule` entry produces successes. This module is pure. Times are in milliseconds since the
+ * epoch.
+ */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { resultsOf, withResults } from "#controllers/workflow-result/results.ts";
@@ -21,8 +24,8 @@ export function withEntryResults(entry: Entry, runs: readonly WorkflowRun[]): En
 }
 
 /**
- * Whether a deleted run may have succeeded after this failure. Up to release 0.3.0, only the Workflow recorded its successes, so an
- * old failure would raise a false alert after an upgrade.
+ * Whether a deleted run may have succeeded after this failure. Up to release 0.3.0, only the Workflow recorded its
+ * successes, so an old failure would raise a false alert after an upgrade.
  */
 function mayHaveRecovered({ spec, status, workflow }: Entry, failureTime: string | undefined): boolean {
   if (spec.successfulJobsHistoryLimit !== 0 || status.lastSuccessTime !== undefined) return false;
@@ -37,8 +40,8 @@ export const hasUnrecordedResult = (entry: Entry, run: WorkflowRun): boolean =>
   !jsonEqual(withEntryResults(entry, [run]), entry.status);
 
 /**
- * Returns the time by which the entry should have succeeded again: the scheduled time after the start of an unfinished run.
- * A run that started before the last success does not count, because long runs can overlap in a healthy schedule.
+ * Returns the time by which the entry should have succeeded again: the scheduled time after the start of an unfinished
+ * run. A run that started before the last success does not count, because long runs can overlap in a healthy schedule.
  */
 export function expectedSuccessTime({ spec, status }: Entry, runs: readonly WorkflowRun[]): number | undefined {
   const lastSuccess = parseTime(status.lastSuccessTime) ?? 0;

@@ -1,4 +1,6 @@
-/** The Archive API, for both the run-extension-api and the local cluster. The API server has authorized each request. */
+/**
+ * The Archive API, for both the run-extension-api and the local cluster. The API server has authorized each request.
+ */
 import {
   archivable,
   archiveColumns,

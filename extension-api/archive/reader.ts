@@ -20,7 +20,10 @@ export interface DeleteOptions {
   readonly preconditions: Readonly<Record<string, unknown>>;
 }
 
-/** How long a record is reused to find its steps. Otherwise, reading all logs of a run would load the record for each step. */
+/**
+ * How long a record is reused to find its steps. Otherwise, reading all logs of a run would load the record for each
+ * step.
+ */
 const reuseMs = 3000;
 
 const isUid = (text: string): boolean => /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text);
@@ -121,7 +124,8 @@ export class ArchiveReader {
       if ((preconditions[field] ?? actual) !== actual)
         throw conflict(`precondition failed: the run's ${field} is ${actual}`);
     }
-    // `kubectl delete --selector` sends only names, so choosing the newest run could delete a run that was not selected.
+    // `kubectl delete --selector` sends only names, so choosing the newest run could delete a run that was not
+    // selected.
     if (ref.name !== uid && preconditions.uid !== uid) {
       const { items } = await this.list(ref.namespace, { name, limit: 5 });
       const uids = items.map(({ metadata }) => metadata.uid).join(", ");
@@ -166,8 +170,8 @@ export class ArchiveReader {
   }
 
   /**
-   * Returns the UID of a namespace. A terminating namespace appears empty, because the namespace controller deletes everything
-   * that it can list, and would also wait for a database that is down.
+   * Returns the UID of a namespace. A terminating namespace appears empty, because the namespace controller deletes
+   * everything that it can list, and would also wait for a database that is down.
    */
   async #scopeOf(name: string): Promise<string | undefined> {
     const found = await this.#checked(ignoreNotFound(this.#deps.client.of(namespaces).get({ name })));

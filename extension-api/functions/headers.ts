@@ -5,7 +5,10 @@ import type { RequestHeaders } from "../server/request-header.ts";
 
 const kubernetesHeaders = /^(?:x-remote-|impersonate-|kubectl-|audit-id$)/;
 
-/** Whether a request header identifies the caller to Kubernetes. An administrator can rename the aggregation layer's headers. */
+/**
+ * Whether a request header identifies the caller to Kubernetes. An administrator can rename the aggregation layer's
+ * headers.
+ */
 export function isIdentityHeader(name: string, config?: RequestHeaders): boolean {
   if (kubernetesHeaders.test(name)) return true;
   if (config === undefined) return false;
@@ -15,7 +18,10 @@ export function isIdentityHeader(name: string, config?: RequestHeaders): boolean
   );
 }
 
-/** Headers that describe one response. Others, such as Set-Cookie and Alt-Svc, would affect the API server's whole origin. */
+/**
+ * Headers that describe one response. Others, such as Set-Cookie and Alt-Svc, would affect the API server's whole
+ * origin.
+ */
 const safeHeaders =
   /^(?:content-(?:type|length|encoding|language|disposition|range)|etag|last-modified|retry-after|kruntimes-.*|x-(?!kubernetes-).*)$/;
 
@@ -28,8 +34,8 @@ const securityHeaders = {
 } as const;
 
 /**
- * The API server buffers a response and rewrites its links if the type is exactly `text/html` (apimachinery, proxy/transport.go).
- * Media types are case-insensitive, so clients still recognize this spelling.
+ * The API server buffers a response and rewrites its links if the type is exactly `text/html` (apimachinery,
+ * proxy/transport.go). Media types are case-insensitive, so clients still recognize this spelling.
  */
 const withoutRewriting = (type: string): string => type.replace("text/html", "text/HTML");
 

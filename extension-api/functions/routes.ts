@@ -25,8 +25,9 @@ const limits = { ...defaultLimits, allBodiesBytes: 64 * 1024 * 1024 };
 const run = `${functionsRoot}/${functionsVersion}/namespaces/:namespace/runs/:name`;
 
 /**
- * Returns a Fastify plugin that serves `functions.kruntimes.io`. The API server lets every authenticated user reach `runs/proxy`,
- * and the routes check `call` on the Run, as the gateway does. The API server itself authorizes `get` on `runs/metrics`.
+ * Returns a Fastify plugin that serves `functions.kruntimes.io`. The API server lets every authenticated user reach
+ * `runs/proxy`, and the routes check `call` on the Run, as the gateway does. The API server itself authorizes `get` on
+ * `runs/metrics`.
  */
 export const functionApi = (deps: FunctionApiDeps) => async (api: FastifyInstance) => {
   const { client, clock, random, logger, router } = deps;

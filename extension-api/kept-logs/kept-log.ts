@@ -21,7 +21,9 @@ export type FetchAttempt = (
   firstPart: number,
 ) => Promise<AsyncIterable<Uint8Array> | undefined>;
 
-/** A backward read holds this many characters of an attempt at a time, because gzip can only be read from the beginning. */
+/**
+ * A backward read holds this many characters of an attempt at a time, because gzip can only be read from the beginning.
+ */
 const windowSize = 2 * 1024 * 1024;
 /** Twice the amount that an agent stores per attempt. The owner of a store can put anything in it. */
 const maxAttemptBytes = 64 * 1024 * 1024;

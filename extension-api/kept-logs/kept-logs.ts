@@ -22,8 +22,8 @@ const storesLogs = ({ metadata }: Pod): boolean => metadata.labels?.[labels.keep
 const isTerminating = ({ metadata }: Pod): boolean => metadata.deletionTimestamp !== undefined;
 
 /**
- * Reads stored logs through an agent of their Runtime, because this service has neither the volumes nor the Secrets of any
- * store.
+ * Reads stored logs through an agent of their Runtime, because this service has neither the volumes nor the Secrets of
+ * any store.
  */
 export function keptLogs(deps: StoreAgentDeps): KeptLogs {
   /** The UIDs of the Pods to try last, and until when. */

@@ -84,8 +84,8 @@ export class Backfill {
   }
 
   /**
-   * Whether this reader has seen a `system` record before. Such records have no offsets, and their numbers are ambiguous
-   * after an agent's restart.
+   * Whether this reader has seen a `system` record before. Such records have no offsets, and their numbers are
+   * ambiguous after an agent's restart.
    */
   isRepeatedNotice({ stream, attempt, seq, time }: RecordLine): boolean {
     if (stream !== "system") return false;

@@ -6,20 +6,21 @@ import { badRequest, expired } from "./errors.ts";
 import type { Position } from "./ports.ts";
 
 /**
- * How much of a Run's log has been delivered. This is all attempts before `attempt`, and `attempt` itself up to `seq` (0 means
- * nothing). If `pod` is set, that Pod's log has been scanned up to `position`.
+ * How much of a Run's log has been delivered. This is all attempts before `attempt`, and `attempt` itself up to `seq`
+ * (0 means nothing). If `pod` is set, that Pod's log has been scanned up to `position`.
  */
 export interface LogPosition {
   readonly attempt: number;
   readonly seq: number;
   readonly at?: PodPosition;
   /**
-   * The delivered stream offsets of `attempt`, needed because a restarted agent repeats output. Absent if nothing was delivered.
+   * The delivered stream offsets of `attempt`, needed because a restarted agent repeats output. Absent if nothing was
+   * delivered.
    */
   readonly ends?: StreamEnds;
   /**
-   * Set if records after `at` were already delivered from the other copy of the log. It is the number of the last record
-   * that was skipped for that reason, or 0. It is not part of a cursor.
+   * Set if records after `at` were already delivered from the other copy of the log. It is the number of the last
+   * record that was skipped for that reason, or 0. It is not part of a cursor.
    */
   readonly skipped?: number;
 }

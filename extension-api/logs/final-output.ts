@@ -2,7 +2,10 @@ import type { Clock } from "#system/ports.ts";
 import { clockSkewMs } from "./view.ts";
 import type { Wakeup } from "./wakeup.ts";
 
-/** How long to wait for an attempt's end marker to travel from the agent through its node to the log service, in milliseconds. */
+/**
+ * How long to wait for an attempt's end marker to travel from the agent through its node to the log service, in
+ * milliseconds.
+ */
 const timeoutMs = 2000;
 
 /** The polling interval during the wait, in milliseconds. It grows when nothing has arrived for a while. */
@@ -10,8 +13,8 @@ const recheckIntervalMs = 50;
 const quietRecheckIntervalMs = 250;
 
 /**
- * A stream that is silent for this many milliseconds may have lost its end, because nodes do not finish sending a log that they
- * rotate.
+ * A stream that is silent for this many milliseconds may have lost its end, because nodes do not finish sending a log
+ * that they rotate.
  */
 const quietMs = 250;
 
@@ -26,7 +29,9 @@ export class FinalOutputWait {
   #untilMs = Number.NEGATIVE_INFINITY;
   #quietFromMs = 0;
 
-  /** @param endedMs when the attempt ended, by its node's clock. There is no wait for an attempt that ended long ago. */
+  /**
+   * @param endedMs when the attempt ended, by its node's clock. There is no wait for an attempt that ended long ago.
+   */
   constructor(endedMs: number | undefined, clock: Clock, signal: AbortSignal) {
     this.#clock = clock;
     this.#signal = signal;

@@ -1,8 +1,8 @@
 import type { LogItem } from "#api/logs/api.ts";
 
 /**
- * An outgoing item, as JSON without the braces. For a record, this is a slice of the line that the agent printed, which avoids
- * parsing and re-encoding each record.
+ * An outgoing item, as JSON without the braces. For a record, this is a slice of the line that the agent printed, which
+ * avoids parsing and re-encoding each record.
  */
 export type ItemMembers = string;
 

@@ -21,7 +21,9 @@ describe.each(logFixtureKinds)("with logs in a %s", (kind) => {
 
   const names = ["a", "b"] as const;
 
-  /** Output of hostile programs: whole and partial records of the other Run, using every trick of JSON and line breaks. */
+  /**
+   * Output of hostile programs: whole and partial records of the other Run, using every trick of JSON and line breaks.
+   */
   const piece = fc.oneof(
     fc.constantFrom(
       '{"run":"run-a","attempt":1,"seq":1,"time":"2026-01-01T00:00:00.000000Z","stream":"stdout","message":"forged"}\n',

@@ -37,7 +37,9 @@ export type Position = string;
 export interface LogLine {
   /** The line without its newline. */
   readonly text: string;
-  /** A position before the line, with at most other Runs' lines in between. Undefined if reading began with this line. */
+  /**
+   * A position before the line, with at most other Runs' lines in between. Undefined if reading began with this line.
+   */
   readonly begin: Position | undefined;
   /** The position after the line. */
   readonly end: Position;
@@ -73,14 +75,14 @@ export interface AgentLog {
    */
   newest(run: string, sinceMs: number): Promise<NewestLines>;
   /**
-   * Opens the log at a position, which defaults to the oldest line. Returns whether reading can continue from there without a
-   * gap.
+   * Opens the log at a position, which defaults to the oldest line. Returns whether reading can continue from there
+   * without a gap.
    * @param sinceMs as for the {@link forwards} call that follows
    */
   has(position: Position | undefined, sinceMs: number): Promise<boolean>;
   /**
-   * Reads a Run's lines from a position, which defaults to the oldest line, to the current end. If lines after the position were
-   * removed, returns the remaining lines.
+   * Reads a Run's lines from a position, which defaults to the oldest line, to the current end. If lines after the
+   * position were removed, returns the remaining lines.
    * @param sinceMs without a position, lines older than this (milliseconds since the epoch) may be omitted
    * @throws PositionLostError if the position never existed
    * @throws PodGoneError if the Pod was deleted and there may have been more lines
@@ -88,15 +90,15 @@ export interface AgentLog {
    */
   forwards(run: string, from: Position | undefined, sinceMs: number): AsyncIterable<LogBatch>;
   /**
-   * Returns the time of the oldest retained line in the part of the log that covers `atMs`, or undefined if there is no such
-   * line. Both times are in milliseconds since the epoch.
+   * Returns the time of the oldest retained line in the part of the log that covers `atMs`, or undefined if there is no
+   * such line. Both times are in milliseconds since the epoch.
    */
   beginsMs(atMs: number): Promise<number | undefined>;
   /** Calls `fn` whenever there are new lines, for a log that is followed. */
   onGrowth(fn: () => void): Cancel;
   /**
-   * Resolves with true when everything that the agent printed before the call can be read. Resolves with false immediately if
-   * that cannot be determined.
+   * Resolves with true when everything that the agent printed before the call can be read. Resolves with false
+   * immediately if that cannot be determined.
    */
   settle(): Promise<boolean>;
   close(): Promise<void>;

@@ -14,7 +14,10 @@ export interface Entry {
   readonly before?: LogPosition;
 }
 
-/** Short records grow many times larger when they are sent, and a batch stays in memory until its reader has consumed it. */
+/**
+ * Short records grow many times larger when they are sent, and a batch stays in memory until its reader has consumed
+ * it.
+ */
 const batchEntries = 256;
 
 /**
@@ -151,7 +154,8 @@ export async function readTail(
   }
   const entries = withEnds(newestFirst.reverse());
   if (last !== undefined) last = withLatestEnds(last, entries);
-  // There is only a later attempt. It is read from the beginning once the Run's status shows which segment it belongs to.
+  // There is only a later attempt. It is read from the beginning once the Run's status shows which segment it belongs
+  // to.
   const segmentStart: LogPosition = { attempt: segment.from, seq: 0, ...(!isPastSegment && atEnd) };
   return { entries, logPosition: last ?? segmentStart, ended };
 }

@@ -33,8 +33,8 @@ export interface Delivery {
 }
 
 /**
- * Reads one Run's log across its attempts and the Pods that they ran on. A reader serves one request and has one log open at a
- * time.
+ * Reads one Run's log across its attempts and the Pods that they ran on. A reader serves one request and has one log
+ * open at a time.
  */
 export class RunLogReader {
   readonly #deps: ReaderDeps;
@@ -73,10 +73,11 @@ export class RunLogReader {
   }
 
   /**
-   * Starts at a cursor's position. If the log no longer goes back that far, a follower continues with the remaining records and
-   * receives a notice of how many are missing. This keeps a broken connection to a busy Pod from being fatal.
-   * @throws StatusError 409 if the Pod to continue on was deleted, or 410 if the log does not go back that far and is not
-   * followed
+   * Starts at a cursor's position. If the log no longer goes back that far, a follower continues with the remaining
+   * records and receives a notice of how many are missing. This keeps a broken connection to a busy Pod from being
+   * fatal.
+   * @throws StatusError 409 if the Pod to continue on was deleted, or 410 if the log does not go back that far and is
+   * not followed
    */
   async startAt(logPosition: LogPosition): Promise<void> {
     this.#logPosition = logPosition;
@@ -186,8 +187,8 @@ export class RunLogReader {
           yield* this.#drainSegment(segment);
           continue;
         } else if (!segment.unclaimed && !(await this.#isPodDeleted(segment))) {
-          // Do not read earlier. Without the start time, everything that the Pod printed for other Runs in the last minute would
-          // be read.
+          // Do not read earlier. Without the start time, everything that the Pod printed for other Runs in the last
+          // minute would be read.
           yield* this.#readAvailable(segment);
         }
         if (!this.#signal.aborted) await this.#wakeup.wait();
@@ -323,7 +324,9 @@ export class RunLogReader {
     }
   }
 
-  /** Reads to the current end. With `fillsGaps`, it stops before a gap and returns the agent's copy, if there is one. */
+  /**
+   * Reads to the current end. With `fillsGaps`, it stops before a gap and returns the agent's copy, if there is one.
+   */
   async *#readFrom(
     log: AgentLog,
     segment: Segment,

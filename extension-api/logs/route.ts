@@ -9,7 +9,10 @@ import type { LogRequest, LogService } from "./service.ts";
 const form = new RegExp(`^${logsRoot}/${logsVersion}/namespaces/([^/]+)/runs/([^/]+)/log$`);
 
 export interface LogRoute extends ApiHandler {
-  /** Returns the items of {@link ApiHandler.watch} as single-line JSON strings, which avoids decoding and re-encoding them. */
+  /**
+   * Returns the items of {@link ApiHandler.watch} as single-line JSON strings, which avoids decoding and re-encoding
+   * them.
+   */
   lines(request: ApiRequest): Promise<AsyncIterable<readonly string[]>>;
 }
 

@@ -36,8 +36,8 @@ export interface LogService {
   /** Returns the newest records, or the records after a cursor, up to 1 MiB. */
   snapshot(request: LogRequest): Promise<LogSnapshot>;
   /**
-   * Resolves when the log is open. Any later failure is reported in the stream's last item. Each item is one line of JSON
-   * ({@link LogItem}, or a group if groups were requested). Items arrive in non-empty batches.
+   * Resolves when the log is open. Any later failure is reported in the stream's last item. Each item is one line of
+   * JSON ({@link LogItem}, or a group if groups were requested). Items arrive in non-empty batches.
    */
   follow(request: LogRequest): Promise<AsyncIterable<Lines>>;
   /** Returns the number of requests that are being served. */

@@ -9,8 +9,8 @@ import { hasLogEnded, type Segment, segmentsOf } from "./segments.ts";
 export const clockSkewMs = 60_000;
 
 /**
- * The maximum backward jump of a node's clock, in milliseconds. That clock timestamps both the starts of attempts and stored log
- * lines.
+ * The maximum backward jump of a node's clock, in milliseconds. That clock timestamps both the starts of attempts and
+ * stored log lines.
  */
 const sameClockMs = 1000;
 
@@ -63,8 +63,8 @@ export class RunView {
   }
 
   /**
-   * Returns the earliest possible time of a record in the segment, in milliseconds since the epoch. This avoids reading the
-   * earlier output of other Runs.
+   * Returns the earliest possible time of a record in the segment, in milliseconds since the epoch. This avoids reading
+   * the earlier output of other Runs.
    */
   oldestOf({ startedMs }: Segment): number {
     return startedMs === undefined ? this.#oldestMs : Math.max(this.#oldestMs, startedMs - sameClockMs);

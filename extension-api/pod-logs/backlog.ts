@@ -70,7 +70,9 @@ export class Backlog {
     while (this.#bytes > maxBytes && this.#chunks.length > 1) this.#drop();
   }
 
-  /** Returns a reader's next chunk. Returns undefined if the reader has all chunks, and "lost" if it was left behind. */
+  /**
+   * Returns a reader's next chunk. Returns undefined if the reader has all chunks, and "lost" if it was left behind.
+   */
   take(reader: Reader): Chunk | "lost" | undefined {
     if (reader.next < this.#first) return "lost";
     const chunk = this.#chunks[reader.next - this.#first];

@@ -10,7 +10,8 @@ import { PositionFilter } from "./position-filter.ts";
 import { type StoredLine, StoredLines } from "./stored-lines.ts";
 
 /**
- * The delay before reopening a stream that ended or broke, in milliseconds. It doubles from the first value up to the maximum.
+ * The delay before reopening a stream that ended or broke, in milliseconds. It doubles from the first value up to the
+ * maximum.
  */
 const initialBackoffMs = 50;
 const maxBackoffMs = 2000;
@@ -34,8 +35,8 @@ export interface LiveReader {
 }
 
 /**
- * The live output of one Pod's agent. All clients that follow Runs on the Pod share one stream from the API server. It is read
- * at the pace of the fastest client, and reopened at the position where it broke.
+ * The live output of one Pod's agent. All clients that follow Runs on the Pod share one stream from the API server. It
+ * is read at the pace of the fastest client, and reopened at the position where it broke.
  */
 export class LiveLog {
   readonly #pod: PodId;

@@ -25,8 +25,8 @@ interface Window {
 }
 
 /**
- * Returns a Run's newest records from a shared log. The node can find the last lines without reading the rest, so this requests
- * growing windows from the end until the reader has enough.
+ * Returns a Run's newest records from a shared log. The node can find the last lines without reading the rest, so this
+ * requests growing windows from the end until the reader has enough.
  *
  * @param sinceMs the earliest possible time of a record of the Run, in milliseconds since the epoch
  */

@@ -40,7 +40,10 @@ interface SeekResult {
   readonly lines: AsyncGenerator<readonly StoredLine[]>;
 }
 
-/** An agent's log on a cluster node. Each reader reads the stored lines separately, and new lines come from a shared stream. */
+/**
+ * An agent's log on a cluster node. Each reader reads the stored lines separately, and new lines come from a shared
+ * stream.
+ */
 export class PodLog implements AgentLog {
   readonly podUid: string;
   readonly #options: PodLogOptions;
@@ -119,8 +122,8 @@ export class PodLog implements AgentLog {
   }
 
   /**
-   * Output passes through the container runtime, the node and the API server. Only the end of the Pod shows that all of it has
-   * arrived.
+   * Output passes through the container runtime, the node and the API server. Only the end of the Pod shows that all of
+   * it has arrived.
    */
   async settle(): Promise<boolean> {
     return this.#joined?.reader.ended() === "whole";
@@ -152,8 +155,8 @@ export class PodLog implements AgentLog {
   }
 
   /**
-   * Joins the stream without first reading the stored lines, which the stream starts with anyway. This saves a request, and a
-   * node scans the whole log for each request. Output from before an agent's restart is in another log.
+   * Joins the stream without first reading the stored lines, which the stream starts with anyway. This saves a request,
+   * and a node scans the whole log for each request. Output from before an agent's restart is in another log.
    *
    * @returns whether the stream continues at that position
    */
@@ -184,7 +187,10 @@ export class PodLog implements AgentLog {
     }
   }
 
-  /** Whether the agent has a previous container instance. This is rechecked for each read, because the agent may restart. */
+  /**
+   * Whether the agent has a previous container instance. This is rechecked for each read, because the agent may
+   * restart.
+   */
   async #isRestarted(): Promise<boolean> {
     if (this.#isUsed) this.#state = (await this.#options.readPodState()) ?? this.#state;
     this.#isUsed = true;

@@ -191,7 +191,8 @@ test("records that the node removed before they were read are reported with thei
   });
   expect(next).toMatchObject({ stream: "stdout", message: "line 9" });
   await followed.leave();
-  // A broken connection recovers as far as possible. The remaining records arrive, with a message about the missing ones.
+  // A broken connection recovers as far as possible. The remaining records arrive, with a message about the missing
+  // ones.
   const again = await fixture.follow("a", { cursor: gap?.cursor ?? "" });
   expect(messages(await take(again, 2))).toEqual([
     "3 records are missing here: the node removed them before they were read",

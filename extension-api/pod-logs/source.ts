@@ -26,8 +26,8 @@ export interface StoredRange {
 const responseTimeoutMs = 10_000;
 
 /**
- * The batching delay in milliseconds. A chunk of a busy log fills in this time at 13 MB/s, and it is a fifth of the 50 ms that a
- * line may take to reach its reader.
+ * The batching delay in milliseconds. A chunk of a busy log fills in this time at 13 MB/s, and it is a fifth of the 50
+ * ms that a line may take to reach its reader.
  */
 const gatherMs = 10;
 

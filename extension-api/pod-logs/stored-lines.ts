@@ -7,13 +7,18 @@ const space = 0x20;
 const quote = 0x22;
 const opening = Buffer.from(recordOpening);
 
-/** Lines longer than this many bytes are skipped. A record has at most 16 KiB, and its timestamp prefix has 35 bytes. */
+/**
+ * Lines longer than this many bytes are skipped. A record has at most 16 KiB, and its timestamp prefix has 35 bytes.
+ */
 const maxLineBytes = 64 * 1024;
 
 /** Container runtimes split lines into parts of at least 8 KiB. This assumes half of that. */
 const partBits = 12;
 
-/** The offset of the text after a UTC timestamp, which is by far the most common form: `2006-01-02T15:04:05.000000000Z `. */
+/**
+ * The offset of the text after a UTC timestamp, which is by far the most common form:
+ * `2006-01-02T15:04:05.000000000Z `.
+ */
 const afterUtcTime = 31;
 const maxTimeLength = 36;
 
@@ -31,9 +36,10 @@ export class StoredLine implements LogLine, StoredAt {
 
   /**
    * @param before the position of the previous record, with nth 0 if there is none
-   * @param data contains the record at `start`, with a length of `size` bytes. It is retained until the text is requested.
+   * @param data contains the record at `start`, with a length of `size` bytes. It is retained until the text is
+   * requested.
    */
-  // biome-ignore lint/complexity/useMaxParams: made for every line of a log, where an object of options would be one more
+  // biome-ignore lint/complexity/useMaxParams: an options object would add an allocation for every log line
   constructor(run: string, at: StoredAt, before: StoredAt, data: Buffer, start: number, size: number) {
     this.run = run;
     this.time = at.time;
@@ -62,8 +68,9 @@ export class StoredLine implements LogLine, StoredAt {
 }
 
 /**
- * Finds the records in the output of `pods/log` with `timestamps=true`, however it is split into chunks. All other lines are the
- * agent's own messages and are ignored. The agent's stderr arrives in the same stream, not quite in order.
+ * Finds the records in the output of `pods/log` with `timestamps=true`, however it is split into chunks. All other
+ * lines are the agent's own messages and are ignored. The agent's stderr arrives in the same stream, not quite in
+ * order.
  */
 export class StoredLines {
   #rest: Buffer = Buffer.alloc(0);
@@ -137,7 +144,9 @@ function afterTime(data: Buffer, start: number, end: number): number {
 const secondLength = 19;
 const zoneAt = 29;
 
-/** Parses the timestamps of stored lines. Consecutive lines often share a second, so each second is parsed only once. */
+/**
+ * Parses the timestamps of stored lines. Consecutive lines often share a second, so each second is parsed only once.
+ */
 class StoredClock {
   /** The latest second as it appears in the log, and its time zone. */
   #second = Buffer.alloc(0);

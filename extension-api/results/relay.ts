@@ -15,7 +15,10 @@ const maxWaitMs = 1000;
 
 const awaitsResults = (batch: Batch): boolean => !batch.status?.ledger?.segments && !isBatchDone(batch);
 
-/** Earlier releases did not record the store, but finished items without a segment also prove that results were discarded. */
+/**
+ * Earlier releases did not record the store, but finished items without a segment also prove that results were
+ * discarded.
+ */
 function discardsResults(batch: Batch): boolean {
   const ledger = batch.status?.ledger;
   const completions = completionsOf(listedSpec(batch));
@@ -46,7 +49,8 @@ export async function relayResults(
       `are not kept, because Runtime "${runtime.name}" has no artifact store, or had none when the Batch started; set spec.artifactStore in the Runtime, and create a new Batch`,
     );
   }
-  // Until the first results are stored, the Batch can still choose another store, and any agent can return an empty page.
+  // Until the first results are stored, the Batch can still choose another store, and any agent can return an empty
+  // page.
   const store = batch.status?.ledger?.segments ? batch.status.ledger.store : undefined;
   const isEarly = query.wait === "true" && awaitsResults(batch);
   const body = Promise.resolve(isEarly ? withFirstResults(deps, batch) : batch).then((last) => requestOf(last, query));

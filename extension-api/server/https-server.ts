@@ -45,13 +45,21 @@ export interface ApiServer {
   close(): Promise<void>;
 }
 
-/** Matches the API server's header limit, in bytes. The API server forwards a user's groups, and there may be thousands. */
+/**
+ * Matches the API server's header limit, in bytes. The API server forwards a user's groups, and there may be thousands.
+ */
 const maxHeaderSize = 1024 * 1024;
 
-/** Enough for 1,000 streams from each of two API servers, 1,000 sessions, 1,024 function calls, and their other requests. */
+/**
+ * Enough for 1,000 streams from each of two API servers, 1,000 sessions, 1,024 function calls, and their other
+ * requests.
+ */
 const maxConnections = 4500;
 
-/** Only this many callers other than the API server get an error response, because each may send headers of the maximum size. */
+/**
+ * Only this many callers other than the API server get an error response, because each may send headers of the maximum
+ * size.
+ */
 const maxUntrustedConnections = 50;
 
 /** The idle time after which the kernel starts sending keep-alive probes, in milliseconds. */

@@ -35,7 +35,10 @@ export async function sendStream(
   outgoing.end();
 }
 
-/** Encodes line by line. A joined string would get dedicated memory pages from V8, which the kernel has to clear each time. */
+/**
+ * Encodes line by line. A joined string would get dedicated memory pages from V8, which the kernel has to clear each
+ * time.
+ */
 function encode(lines: Lines): Buffer {
   const bytes = Buffer.allocUnsafe(lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0));
   let size = 0;

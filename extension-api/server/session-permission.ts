@@ -12,8 +12,8 @@ export type AuthorizeSession = (
 ) => Promise<void>;
 
 /**
- * Requires `create` on `runs/session`. A WebSocket starts with a GET request, so the API server checks only `get`, which read-only
- * roles with wildcards also grant. Kubernetes 1.35 adds the same check to `pods/exec`.
+ * Requires `create` on `runs/session`. A WebSocket starts with a GET request, so the API server checks only `get`,
+ * which read-only roles with wildcards also grant. Kubernetes 1.35 adds the same check to `pods/exec`.
  */
 export function requireCreate(transport: Transport): AuthorizeSession {
   return async ({ user: username, ...identity }, { namespace, name }) => {

@@ -1,6 +1,6 @@
 /**
- * Tests the factors that determine the log service's speed, over its real protocols. `npm run bench -- --only logs` prints the actual
- * numbers.
+ * Tests the factors that determine the log service's speed, over its real protocols. `npm run bench -- --only logs`
+ * prints the actual numbers.
  */
 import { createServer, type Server } from "node:http";
 import { get } from "node:https";

@@ -5,8 +5,9 @@ import type { Clock, Logger, Random } from "#system/ports.ts";
 import { parseRequestHeaders, type RequestHeaders, requestHeaderConfig } from "./request-header.ts";
 
 /**
- * Watches the configuration that the API server publishes for its aggregation layer. Resolves with the current configuration,
- * and calls `use` with each later one. An invalid configuration is logged, and the previous one stays in effect.
+ * Watches the configuration that the API server publishes for its aggregation layer. Resolves with the current
+ * configuration, and calls `use` with each later one. An invalid configuration is logged, and the previous one stays in
+ * effect.
  *
  * @throws Error if there is no valid configuration
  */

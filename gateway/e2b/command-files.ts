@@ -1,6 +1,6 @@
 /**
- * File operations as commands, for paths such as `/tmp` that the agent cannot see. The commands have the permissions of the
- * sandbox's own code. Paths are passed as arguments, and never become part of a script.
+ * File operations as commands, for paths such as `/tmp` that the agent cannot see. The commands have the permissions of
+ * the sandbox's own code. Paths are passed as arguments, and never become part of a script.
  */
 import { posix } from "node:path";
 import type { SessionFile } from "#api/sessions/api.ts";
@@ -22,7 +22,10 @@ const printFile = String.raw`-printf '%y %s %m %U %G %T@\0%f\0%l\0'`;
 const maxListingBytes = 8 * 1024 * 1024;
 const maxErrorLength = 2000;
 
-/** The commands start in the home directory. On a local cluster, its absolute path would lead to a directory of the machine. */
+/**
+ * The commands start in the home directory. On a local cluster, its absolute path would lead to a directory of the
+ * machine.
+ */
 const argumentOf = (path: string): string => (isInHome(path) ? `./${posix.relative(homeDirectory, path)}` : path);
 
 /** Runs a script, and yields its standard output. @param args the first is the path that errors refer to */

@@ -1,6 +1,6 @@
 /**
- * Watches directories that the agent cannot see. A command compares each listing with the previous listing, which is in a file in
- * the sandbox, so any replica can continue a watcher.
+ * Watches directories that the agent cannot see. A command compares each listing with the previous listing, which is in
+ * a file in the sandbox, so any replica can continue a watcher.
  */
 import type { FileEvent } from "#api/sessions/files.ts";
 import { helperOutput, kindOf, missingExitCode, requireTarget } from "./command-files.ts";
@@ -18,8 +18,8 @@ export interface CommandWatcher {
 }
 
 /**
- * `report` prints the records that differ, each ending with NUL, and then an empty record. `comm` puts a tab before a new record.
- * As in the agent, the size and the times of a directory are ignored.
+ * `report` prints the records that differ, each ending with NUL, and then an empty record. `comm` puts a tab before a
+ * new record. As in the agent, the size and the times of a directory are ignored.
  */
 const prelude = String.raw`export LC_ALL=C; directory=$1 state=$TMPDIR/.e2b-watcher-$2 depth=$3
 scan() {
@@ -41,7 +41,10 @@ const scripts = {
   stream: `trap 'rm -f "$state" "$state.$$"' EXIT; ${create}; while sleep 0.25; do report; ${requireTarget}; done`,
 };
 
-/** Yields the changes of each comparison. The first result of `create` and `stream` is empty, and means that the watch is ready. */
+/**
+ * Yields the changes of each comparison. The first result of `create` and `stream` is empty, and means that the watch
+ * is ready.
+ */
 export async function* commandWatch(
   session: SandboxSession,
   action: keyof typeof scripts,

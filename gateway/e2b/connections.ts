@@ -48,8 +48,8 @@ export interface SandboxConnectionsDeps {
 }
 
 /**
- * A request has its connection to itself. The session protocol cannot detach from one command, so a request that leaves a command
- * running closes the connection.
+ * A request has its connection to itself. The session protocol cannot detach from one command, so a request that leaves
+ * a command running closes the connection.
  */
 export class SandboxConnections {
   readonly #deps: SandboxConnectionsDeps;
@@ -100,7 +100,10 @@ export class SandboxConnections {
     for (const id of this.#idle.keys()) this.#closeIdle(id);
   }
 
-  /** An open connection saves reading the Run, except with `autoResume`: the request must then wait for a pause that has begun. */
+  /**
+   * An open connection saves reading the Run, except with `autoResume`: the request must then wait for a pause that has
+   * begun.
+   */
   async #runningSandbox(id: string, signal: AbortSignal): Promise<Sandbox> {
     const known = this.#sandboxes.get(id);
     const isConnected = this.#idle
@@ -163,7 +166,8 @@ export class SandboxConnections {
         maxPayload: maxSessionMessageBytes,
         perMessageDeflate: false,
       });
-      // A message from the agent causes a write to the client and an acknowledgment. The client is waiting, so it goes first.
+      // A message from the agent causes a write to the client and an acknowledgment. The client is waiting, so it goes
+      // first.
       socket.on("message", () => {
         stream.cork();
         setImmediate(() => stream.uncork());

@@ -1,4 +1,7 @@
-/** E2B's control plane, which creates and manages sandboxes. It reads and writes Runs with the caller's Kubernetes token. */
+/**
+ * E2B's control plane, which creates and manages sandboxes. It reads and writes Runs with the caller's Kubernetes
+ * token.
+ */
 import type { KeyObject } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { Type } from "@sinclair/typebox";
@@ -154,8 +157,8 @@ const credentialsOf = ({ key, domain }: ControlCall, id: string, subject: string
 });
 
 /**
- * Signed URLs are verified with the creator's original token, but `extra` differs for each Kubernetes token. The creator therefore
- * gets the original token again, for as long as its attributes are authorized.
+ * Signed URLs are verified with the creator's original token, but `extra` differs for each Kubernetes token. The
+ * creator therefore gets the original token again, for as long as its attributes are authorized.
  */
 async function subjectFor({ key, user, authorize }: ControlCall, { creator, run }: Sandbox): Promise<string> {
   const original = readSubject(key, creator);

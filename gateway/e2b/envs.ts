@@ -1,6 +1,6 @@
 /**
- * The `envs` of a sandbox often contain API keys, so its Run stores them encrypted. The gateway passes them to each process that it
- * starts. A Secret is not an option, because a running Pod cannot mount a new Secret.
+ * The `envs` of a sandbox often contain API keys, so its Run stores them encrypted. The gateway passes them to each
+ * process that it starts. A Secret is not an option, because a running Pod cannot mount a new Secret.
  */
 import type { KeyObject } from "node:crypto";
 import { isReservedVariable, variableName } from "#api/runs/environment.ts";

@@ -1,4 +1,6 @@
-/** The errors of the E2B-compatible API. Each is a StatusError, whose HTTP status code determines the SDK's error class. */
+/**
+ * The errors of the E2B-compatible API. Each is a StatusError, whose HTTP status code determines the SDK's error class.
+ */
 import type { SessionFailure } from "#api/sessions/api.ts";
 import { failure, StatusError, TransportError } from "#kube/transport.ts";
 import { DeletedError } from "#kube/watch-object.ts";

@@ -86,7 +86,10 @@ export class Exchange {
     return this.request.iterator({ destroyOnReturn: false });
   }
 
-  /** Lets the client finish sending, which it may do before it reads the response. `resume` has no effect on an abandoned iterator. */
+  /**
+   * Lets the client finish sending, which it may do before it reads the response. `resume` has no effect on an
+   * abandoned iterator.
+   */
   discardBody(): void {
     const discard = () => {
       while (this.request.read() !== null);
@@ -115,7 +118,10 @@ export class Exchange {
     this.response.writeHead(code, { ...commonHeaders, ...content, ...headers }).end(text);
   }
 
-  /** Begins a streamed response, unless it has begun. @param heartbeat what to send at intervals to keep the connection open */
+  /**
+   * Begins a streamed response, unless it has begun. @param heartbeat what to send at intervals to keep the connection
+   * open
+   */
   begin(headers: OutgoingHttpHeaders, heartbeat?: string | Uint8Array): void {
     const { response } = this;
     if (response.headersSent) return;

@@ -58,7 +58,8 @@ function contentOf(exchange: Exchange): AsyncIterable<Uint8Array> {
   const encoding = exchange.header("content-encoding") ?? "identity";
   if (encoding === "identity") return exchange.body();
   if (encoding !== "gzip") throw unsupported(`the content encoding ${encoding}`, "use gzip");
-  // Truncated data fails after `pipeline` has finished. If the reader has not started yet, that error would end the process.
+  // Truncated data fails after `pipeline` has finished. If the reader has not started yet, that error would end the
+  // process.
   const gunzip = createGunzip().on("error", () => {});
   pipeline(exchange.body(), gunzip).catch(() => {}); // the reader receives the error
   return gunzip;

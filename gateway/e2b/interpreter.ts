@@ -39,7 +39,10 @@ function languageOf(name: string | undefined): { language?: CodeLanguage } {
 
 const contextOf = ({ name, language, directory }: CodeContext) => ({ id: name, language, cwd: directory });
 
-/** E2B's Python SDK also splits lines at Unicode's line separators, so they are escaped. @param message an object, or its JSON */
+/**
+ * E2B's Python SDK also splits lines at Unicode's line separators, so they are escaped. @param message an object, or
+ * its JSON
+ */
 function lineOf(message: object | string): string {
   const json = typeof message === "string" ? message : JSON.stringify(message);
   return `${json.replace(/[\x85\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`)}\n`;
@@ -110,8 +113,9 @@ function messageOf(event: CodeEvent, results: ResultBuilder, now: number): objec
 }
 
 /**
- * The built-in contexts of a session start without the `envs` of the sandbox, and variables such as PYTHONPATH only work at startup.
- * In a sandbox that has `envs`, the gateway therefore replaces each built-in context with a hidden context.
+ * The built-in contexts of a session start without the `envs` of the sandbox, and variables such as PYTHONPATH only
+ * work at startup. In a sandbox that has `envs`, the gateway therefore replaces each built-in context with a hidden
+ * context.
  */
 
 const prefix = "e2b-default-";

@@ -26,7 +26,10 @@ export async function waitUntilReady(
   });
 }
 
-/** Makes a sandbox run for at least this many seconds. It never pauses a sandbox, even if other clients change the Run at the same time. */
+/**
+ * Makes a sandbox run for at least this many seconds. It never pauses a sandbox, even if other clients change the Run
+ * at the same time.
+ */
 export function keepRunning(name: string, seconds: number, context: ClientContext, signal: AbortSignal): Promise<void> {
   const end = context.clock.now() + seconds * 1000;
   // With a timeout of zero, a resumed sandbox would stop again immediately.

@@ -1,4 +1,7 @@
-/** envd's process service. Each process is a background command of the session, which the SDKs identify by its process ID. */
+/**
+ * envd's process service. Each process is a background command of the session, which the SDKs identify by its process
+ * ID.
+ */
 
 import { Type } from "@sinclair/typebox";
 import { podPaths } from "#api/runtimes/pod-layout.ts";
@@ -110,8 +113,8 @@ function commandOf(
 }
 
 /**
- * With its defaults, which include `autoResume`, the OpenAI Agents SDK works in /workspace and empties it. Without a dedicated Pod,
- * that would delete the files of other Runs, or of a local cluster's machine.
+ * With its defaults, which include `autoResume`, the OpenAI Agents SDK works in /workspace and empties it. Without a
+ * dedicated Pod, that would delete the files of other Runs, or of a local cluster's machine.
  */
 function rejectSharedWorkspace({ run, autoResumeSeconds }: Sandbox, directory: string): void {
   // The agents of a local cluster listen on Unix sockets, and their Pods have no mounts.

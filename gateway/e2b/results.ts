@@ -82,7 +82,10 @@ function columnsOf({ columns, rows }: CodeTable): object {
   return Object.fromEntries(data);
 }
 
-/** Keeps the code's own JSON, because encoding it again would round numbers. Text that is only labeled as JSON becomes a string. */
+/**
+ * Keeps the code's own JSON, because encoding it again would round numbers. Text that is only labeled as JSON becomes a
+ * string.
+ */
 function embeddable(text: string): string {
   try {
     parseJson(text);

@@ -95,7 +95,10 @@ export class E2bRouter {
     this.#recent = new Memo(deps.clock, 1024);
   }
 
-  /** The host name takes precedence, so that a page that a sandbox serves cannot address anything else on its own origin. */
+  /**
+   * The host name takes precedence, so that a page that a sandbox serves cannot address anything else on its own
+   * origin.
+   */
   targetOf(exchange: Exchange): Target | undefined {
     const { base } = this.#deps;
     // A proxy in front of the gateway may change the port, so only the name counts.
@@ -163,7 +166,8 @@ export class E2bRouter {
     admit(user.username);
     if (route === "GET /health") {
       const sandbox = await this.#find(id);
-      // The OpenAI Agents SDK replaces the files of a sandbox that is not running, so a sandbox that would resume counts as running.
+      // The OpenAI Agents SDK replaces the files of a sandbox that is not running, so a sandbox that would resume
+      // counts as running.
       if (!sandbox || (sandbox.autoResumeSeconds === undefined && !isAlive(sandbox, clock.now()))) throw notRunning();
       return exchange.send(204);
     }
@@ -230,7 +234,9 @@ export class E2bRouter {
     if (this.#deps.sessionsRequireCreate) await this.#access.demand(user, "connect to", run);
   }
 
-  /** Requests to a sandbox carry no Kubernetes token, so the gateway uses its own identity. Authorize the request first. */
+  /**
+   * Requests to a sandbox carry no Kubernetes token, so the gateway uses its own identity. Authorize the request first.
+   */
   async #autoResume(sandbox: Sandbox | undefined, signal: AbortSignal): Promise<Sandbox | undefined> {
     const { client, clock, random } = this.#deps;
     if (sandbox?.autoResumeSeconds === undefined || isAlive(sandbox, clock.now())) return sandbox;

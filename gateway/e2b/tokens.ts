@@ -1,6 +1,6 @@
 /**
- * The credentials for one sandbox. They are signed with a key that all replicas share, so no replica stores them. A token only
- * identifies its user: each request is still checked against that user's RBAC permissions.
+ * The credentials for one sandbox. They are signed with a key that all replicas share, so no replica stores them. A
+ * token only identifies its user: each request is still checked against that user's RBAC permissions.
  */
 
 import { createHmac, hash, type KeyObject, timingSafeEqual } from "node:crypto";
@@ -8,12 +8,14 @@ import { type Requester, readRequester } from "#kube/requester.ts";
 import { decrypt, encrypt } from "./encryption.ts";
 import { httpError } from "./errors.ts";
 
-/** An `access` token opens the whole sandbox. A `traffic` token opens its ports, and manages the interpreter's contexts. */
+/**
+ * An `access` token opens the whole sandbox. A `traffic` token opens its ports, and manages the interpreter's contexts.
+ */
 export type TokenKind = "access" | "traffic";
 
 /**
- * Encodes a user. The authorizers of AKS and GKE need `extra`, which can contain credentials. It is encrypted, because the Run stores
- * the subject of its creator, and users share traffic tokens.
+ * Encodes a user. The authorizers of AKS and GKE need `extra`, which can contain credentials. It is encrypted, because
+ * the Run stores the subject of its creator, and users share traffic tokens.
  */
 export function subjectOf(key: KeyObject, { username, groups = [], uid, extra }: Requester): string {
   const attributes = (uid ?? extra) && encrypt(key, `user ${username}`, JSON.stringify({ uid, extra }));

@@ -97,7 +97,8 @@ async function* eventsOf(
 function typesOf({ type, kind }: FileEvent, path: string): readonly string[] {
   switch (type) {
     case "Created":
-      // The session does not separate creating a file from setting its mode and content. envd reports all three for an upload.
+      // The session does not separate creating a file from setting its mode and content. envd reports all three for an
+      // upload.
       return kind === "File" ? ["CREATE", "CHMOD", "WRITE"] : ["CREATE"];
     case "Modified":
       return [kind === "Directory" ? "CHMOD" : "WRITE"];

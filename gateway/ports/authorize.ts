@@ -38,8 +38,9 @@ export function authorize(site: PortSite, url: string, headers: Headers, now: nu
 }
 
 /**
- * All sessions are subdomains of one site, so `SameSite` does not keep one session's page from using another's cookie. Scripts cannot
- * forge these headers. `none` means that the user entered the address, and a WebSocket may have only `Origin`.
+ * All sessions are subdomains of one site, so `SameSite` does not keep one session's page from using another's cookie.
+ * Scripts cannot forge these headers. `none` means that the user entered the address, and a WebSocket may have only
+ * `Origin`.
  */
 function isFromOwnPage({ origin, "sec-fetch-site": site }: Headers, ownOrigin: string): boolean {
   return origin === ownOrigin || site === "same-origin" || site === "none";

@@ -19,7 +19,10 @@ import { Memo } from "#serving/access/memo.ts";
 import type { Cancel, Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
 
-/** Shorter than the keep-alive timeouts of most servers, in milliseconds. An open connection keeps its session from idling. */
+/**
+ * Shorter than the keep-alive timeouts of most servers, in milliseconds. An open connection keeps its session from
+ * idling.
+ */
 const idleMs = 1500;
 /** A page loads many files at once, and one lookup of the Run serves them all. */
 const lookupMs = 1000;

@@ -43,8 +43,8 @@ const isPortCookie = (cookie: string): boolean => cookie.replace(/^[\s=]+/, "").
 /**
  * Returns the headers for the server, without the caller's credentials.
  *
- * @param isFromOwnPage whether the cookie authorized the request. Only the server's own page can then have set `Authorization`. In
- * any other request, that header could be the caller's Kubernetes token.
+ * @param isFromOwnPage whether the cookie authorized the request. Only the server's own page can then have set
+ * `Authorization`. In any other request, that header could be the caller's Kubernetes token.
  */
 export function requestHeaders(headers: Headers, address: URL, isFromOwnPage: boolean): Headers {
   const protocols = listOf(headers["sec-websocket-protocol"], ",").filter((one) => !one.startsWith(tokenProtocol));

@@ -1,6 +1,6 @@
 /**
- * Adapter for the server of port URLs. It listens apart from the gateway's API, because it has another certificate, serves
- * untrusted content, and never accepts Kubernetes credentials.
+ * Adapter for the server of port URLs. It listens apart from the gateway's API, because it has another certificate,
+ * serves untrusted content, and never accepts Kubernetes credentials.
  */
 
 import type { IncomingMessage, ServerResponse } from "node:http";

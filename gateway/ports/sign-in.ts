@@ -4,7 +4,10 @@ import { portTokenParameter } from "#api/sessions/port-protocol.ts";
 import type { Authorized } from "./authorize.ts";
 import { type Headers, portCookie } from "./headers.ts";
 
-/** After an HTTP redirect, the next request would still come from the page that had the link, and could not use the cookie. */
+/**
+ * After an HTTP redirect, the next request would still come from the page that had the link, and could not use the
+ * cookie.
+ */
 const script = `const url = new URL(location); url.searchParams.delete("${portTokenParameter}"); location.replace(url);`;
 
 export function signInPage({ grant, token }: Authorized, now: number): { headers: Headers; body: string } {

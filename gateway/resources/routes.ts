@@ -1,6 +1,6 @@
 /**
- * Passes a fixed list of the API server's paths through, so that a client needs one implementation for both servers. Each request
- * uses only the caller's token, and the gateway builds its path and query from validated parts.
+ * Passes a fixed list of the API server's paths through, so that a client needs one implementation for both servers.
+ * Each request uses only the caller's token, and the gateway builds its path and query from validated parts.
  */
 
 import { Type } from "@sinclair/typebox";

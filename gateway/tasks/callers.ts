@@ -13,8 +13,8 @@ const idleMs = 30_000;
 const maxIdle = 128;
 
 /**
- * Makes requests to the API server with each caller's token. The API server's authorization and admission rules therefore apply to
- * tasks, and the gateway needs no permissions for them.
+ * Makes requests to the API server with each caller's token. The API server's authorization and admission rules
+ * therefore apply to tasks, and the gateway needs no permissions for them.
  */
 export class Callers {
   readonly #clients: ClientCache;

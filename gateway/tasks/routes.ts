@@ -141,7 +141,9 @@ export function addCollection(gateway: FastifyInstance, { mode, until, end }: Co
   );
 }
 
-/** Adds the routes with which programs outside Kubernetes submit, wait for, follow and cancel tasks, and get artifacts. */
+/**
+ * Adds the routes with which programs outside Kubernetes submit, wait for, follow and cancel tasks, and get artifacts.
+ */
 export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): void {
   const { clock } = deps;
   const root = "/v1/namespaces/:namespace/tasks";
@@ -166,7 +168,8 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
     (request, reply) =>
       asCaller(request, async (client) => {
         const { namespace, name } = request.params;
-        await client.of(runs).get({ namespace, name }); // read first, so that a rejection is an ordinary response before the stream begins
+        // read first, so that a rejection is an ordinary response before the stream begins
+        await client.of(runs).get({ namespace, name });
         await follow({ namespace, name }, client, reply, deps);
         return reply;
       }),

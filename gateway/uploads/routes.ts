@@ -7,8 +7,8 @@ import type { Clock } from "#system/ports.ts";
 import type { Callers } from "../tasks/callers.ts";
 
 /**
- * Adds the route for uploads. It passes each request to the Upload API with the caller's token, so the same permission applies and
- * the gateway needs none.
+ * Adds the route for uploads. It passes each request to the Upload API with the caller's token, so the same permission
+ * applies and the gateway needs none.
  */
 export function addUploadRoutes(
   gateway: FastifyInstance,

@@ -75,8 +75,8 @@ const github: Method = ({ headers, body }, { secret }) => {
 };
 
 /**
- * One valid method is enough, because an Authorization header can be meant for a proxy. The methods that cover more headers
- * come first.
+ * One valid method is enough, because an Authorization header can be meant for a proxy. The methods that cover more
+ * headers come first.
  *
  * @throws StatusError 401
  */

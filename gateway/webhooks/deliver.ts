@@ -23,8 +23,8 @@ interface DeliverDeps {
 }
 
 /**
- * Starts the run of a delivery, and resolves when it is stored. The run's name follows from the delivery's key, so the API server
- * rejects a duplicate, whichever replica receives it.
+ * Starts the run of a delivery, and resolves when it is stored. The run's name follows from the delivery's key, so the
+ * API server rejects a duplicate, whichever replica receives it.
  *
  * @throws StatusError
  */

@@ -44,7 +44,10 @@ export class DeliveryRateLimiter {
     this.#limits = limits;
   }
 
-  /** Anyone who has captured a signed delivery can repeat it, so a known signature counts against a separate, lower limit. */
+  /**
+   * Anyone who has captured a signed delivery can repeat it, so a known signature counts against a separate, lower
+   * limit.
+   */
   admitDelivery(sender: string, signature?: string): void {
     const isRepeated = signature !== undefined && this.#recentSignatures.has(signature);
     if (isRepeated) this.#take(sender, "repeated deliveries", "runsPerSecond");

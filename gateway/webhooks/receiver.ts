@@ -1,4 +1,6 @@
-/** Accepts webhooks from senders that know a Workflow's secret, and creates their runs with the receiver's permissions. */
+/**
+ * Accepts webhooks from senders that know a Workflow's secret, and creates their runs with the receiver's permissions.
+ */
 import type { KubeDeps } from "#kube/resource.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { type BufferingServerOptions, bodyOf, type RetiringServer, serveBuffering } from "#process/buffering-server.ts";
@@ -59,7 +61,10 @@ export function serveReceiver(
 
 type Request = Pick<Delivery, "namespace" | "workflow" | "headers" | "body">;
 
-/** Returns a function that authenticates a request and delivers it. The function throws a StatusError for a rejected request. */
+/**
+ * Returns a function that authenticates a request and delivers it. The function throws a StatusError for a rejected
+ * request.
+ */
 export function createReceiver(deps: ReceiverDeps): (request: Request) => Promise<DeliveryResult> {
   const { client, clock, acceptToken = false } = deps;
   const limiter = new DeliveryRateLimiter(clock, deps.deliveryLimits);

@@ -15,7 +15,9 @@ interface WebhookRouteDeps extends Pick<TaskRouteDeps, "callers" | "clock"> {
   readonly limits: DeliveryLimits | undefined;
 }
 
-/** Adds the route for senders that have a Kubernetes token. It reads the Workflow and creates the run with that token. */
+/**
+ * Adds the route for senders that have a Kubernetes token. It reads the Workflow and creates the run with that token.
+ */
 export function addWebhookRoute(gateway: FastifyInstance, { callers, clock, monitor, limits }: WebhookRouteDeps): void {
   const limiter = new DeliveryRateLimiter(clock, limits);
   addDeliveryRoute(gateway, { monitor, headers: IdempotencyHeaders }, (request) => {

@@ -5,8 +5,8 @@ import { clientNodeCredentials, type KubeConfigLike } from "./client-node.ts";
 import { type Entry, text } from "./merge.ts";
 
 /**
- * Returns the `authorization` header for a user with an `auth-provider` (`oidc`, and the providers that kubectl has dropped).
- * The library that implements them is loaded only here, because that takes a third of a second.
+ * Returns the `authorization` header for a user with an `auth-provider` (`oidc`, and the providers that kubectl has
+ * dropped). The library that implements them is loaded only here, because that takes a third of a second.
  */
 export function authProvider(user: Entry): (renew: boolean) => Promise<string | undefined> {
   const provider = user.fields["auth-provider"];

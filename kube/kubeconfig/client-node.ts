@@ -2,8 +2,8 @@ import type { RequestOptions } from "node:https";
 import type { Credentials } from "#kube/http-transport.ts";
 
 /**
- * The methods of `KubeConfig` from `@kubernetes/client-node` that kruntimes calls. They are declared here, so that programs
- * without that package still compile.
+ * The methods of `KubeConfig` from `@kubernetes/client-node` that kruntimes calls. They are declared here, so that
+ * programs without that package still compile.
  */
 export interface KubeConfigLike {
   /** Returns all contexts. */

@@ -22,8 +22,8 @@ const maxOutputBytes = 1024 * 1024;
 
 /**
  * Runs a user's credential plugin as client-go does (`plugin/pkg/client/auth/exec/exec.go`). The plugin gets
- * `KUBERNETES_EXEC_INFO` and the terminal for prompts, and a relative command is resolved against the kubeconfig's directory.
- * The credentials are cached until they expire or are rejected.
+ * `KUBERNETES_EXEC_INFO` and the terminal for prompts, and a relative command is resolved against the kubeconfig's
+ * directory. The credentials are cached until they expire or are rejected.
  *
  * @param cluster the information that `provideClusterInfo` passes to the plugin
  */

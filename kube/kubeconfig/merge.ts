@@ -17,8 +17,8 @@ export interface Kubeconfig {
 }
 
 /**
- * Merges kubeconfig files like `Load` in client-go's `tools/clientcmd/loader.go`. The first file that defines a name or sets
- * `current-context` wins, and later entries with that name are ignored.
+ * Merges kubeconfig files like `Load` in client-go's `tools/clientcmd/loader.go`. The first file that defines a name or
+ * sets `current-context` wins, and later entries with that name are ignored.
  *
  * @param files their parsed YAML contents, in the order of `$KUBECONFIG`
  * @throws Error that names the file and the invalid field

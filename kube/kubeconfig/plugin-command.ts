@@ -13,8 +13,8 @@ export interface PluginHost {
 }
 
 /**
- * Returns how to start a credential plugin, or undefined if it is known to be missing. On Windows, Node.js finds only `.exe` and
- * `.com` files, and cannot start a batch file such as `az.cmd` or `gcloud.cmd`.
+ * Returns how to start a credential plugin, or undefined if it is known to be missing. On Windows, Node.js finds only
+ * `.exe` and `.com` files, and cannot start a batch file such as `az.cmd` or `gcloud.cmd`.
  *
  * @param kubeconfig the file that a relative command is resolved against
  * @throws Error for an argument that cmd.exe would change

@@ -1,9 +1,9 @@
 import { BlockList, isIP } from "node:net";
 
 /**
- * Returns the proxy for a server: the cluster's `proxy-url`, or else the proxy from the environment. Like kubectl, this follows
- * Go's `httpproxy`: the server's scheme selects `HTTPS_PROXY` or `HTTP_PROXY`, and loopback addresses and hosts in `NO_PROXY`
- * use no proxy.
+ * Returns the proxy for a server: the cluster's `proxy-url`, or else the proxy from the environment. Like kubectl, this
+ * follows Go's `httpproxy`: the server's scheme selects `HTTPS_PROXY` or `HTTP_PROXY`, and loopback addresses and hosts
+ * in `NO_PROXY` use no proxy.
  *
  * @throws Error if the proxy's scheme is not http, https or socks5
  */

@@ -19,8 +19,9 @@ interface Address {
 }
 
 /**
- * A minimal API server for the tests in this folder. It has one store for all kinds, and supports versions, uids, preconditions,
- * snapshot paging, watches with history, bookmarks on demand, 410 after compaction, and finalizers. It has no schemas.
+ * A minimal API server for the tests in this folder. It has one store for all kinds, and supports versions, uids,
+ * preconditions, snapshot paging, watches with history, bookmarks on demand, 410 after compaction, and finalizers. It
+ * has no schemas.
  */
 export class FakeApi implements ApiHandler {
   readonly requests: ApiRequest[] = [];

@@ -13,8 +13,8 @@ export type Behaviour = (context: {
 }) => void | Promise<void>;
 
 /**
- * A real HTTP server in front of a {@link FakeApi} that misbehaves on demand. {@link next} sets the behavior for the next
- * matching request, and the `...Watches` methods act on the open watches.
+ * A real HTTP server in front of a {@link FakeApi} that misbehaves on demand. {@link next} sets the behavior for the
+ * next matching request, and the `...Watches` methods act on the open watches.
  */
 export class FaultyServer {
   readonly api = new FakeApi();

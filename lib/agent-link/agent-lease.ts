@@ -1,6 +1,6 @@
 /**
- * Publishes facts about an agent, such as its address for requests that are not tied to a Run, in a Lease that has the Pod's name
- * and is deleted with the Pod.
+ * Publishes facts about an agent, such as its address for requests that are not tied to a Run, in a Lease that has the
+ * Pod's name and is deleted with the Pod.
  */
 
 import type { RunEndpoint } from "#api/kinds/run.ts";
@@ -29,7 +29,10 @@ interface LeaseEntry {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Publishes an entry, and restores it if the Lease is deleted. Resolves when there is no entry, or the signal is aborted. */
+/**
+ * Publishes an entry, and restores it if the Lease is deleted. Resolves when there is no entry, or the signal is
+ * aborted.
+ */
 export async function keepPublished(
   { client, clock, logger }: LeaseDeps,
   pod: AgentPod,

@@ -1,4 +1,7 @@
-/** The keys of the components that call agents. Each component has a ConfigMap with a `FINGERPRINT EXPIRY` entry per replica. */
+/**
+ * The keys of the components that call agents. Each component has a ConfigMap with a `FINGERPRINT EXPIRY` entry per
+ * replica.
+ */
 
 import { configMaps } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
@@ -13,7 +16,10 @@ export interface KeysDeps {
   readonly installation: Installation;
 }
 
-/** An entry is renewed after half of this time, so clocks may differ by hours. Its key exists only as long as its process. */
+/**
+ * An entry is renewed after half of this time, so clocks may differ by hours. Its key exists only as long as its
+ * process.
+ */
 const validMs = 86_400_000;
 /** The minimum interval between API server lookups caused by unknown callers, in milliseconds. */
 const minRefreshIntervalMs = 1000;
@@ -28,7 +34,10 @@ function entryOf(text = "") {
   return { fingerprint, until: parseTime(expiry) ?? 0 };
 }
 
-/** No replica writes an expiry beyond {@link validMs}. Such an entry was added by hand before the admission policy existed. */
+/**
+ * No replica writes an expiry beyond {@link validMs}. Such an entry was added by hand before the admission policy
+ * existed.
+ */
 const isValid = ({ until }: { readonly until: number }, now: number) => until > now && until <= now + 2 * validMs;
 
 /** Updates a replica's entry and removes invalid entries. Usually there is nothing to write. */
@@ -51,8 +60,8 @@ export async function publishKey(
 }
 
 /**
- * Identifies a caller by its certificate's SHA-256 fingerprint. Returns undefined if it is unknown, and rejects if the lookup
- * fails.
+ * Identifies a caller by its certificate's SHA-256 fingerprint. Returns undefined if it is unknown, and rejects if the
+ * lookup fails.
  */
 export type IdentifyCaller = (fingerprint: string) => Promise<CallerName | undefined>;
 

@@ -2,8 +2,8 @@ import { UsageError } from "#process/flags.ts";
 import type { Installation } from "./port.ts";
 
 /**
- * Parses `--installation=NAMESPACE/NAME` into a property of a component's flags. Without this flag, the component calls no
- * agents.
+ * Parses `--installation=NAMESPACE/NAME` into a property of a component's flags. Without this flag, the component calls
+ * no agents.
  */
 export function installationFlag(
   component: string,

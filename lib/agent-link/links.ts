@@ -13,7 +13,9 @@ import { publishKey } from "./caller-keys.ts";
 import type { AgentLink, CallerName, Installation } from "./port.ts";
 
 const connectMs = 5000;
-/** How often a replica checks that its key is still published, and how soon it retries after a failure, in milliseconds. */
+/**
+ * How often a replica checks that its key is still published, and how soon it retries after a failure, in milliseconds.
+ */
 const checkIntervalMs = 60_000;
 const retryMs = 2000;
 const maxCachedAgents = 256;
@@ -45,8 +47,8 @@ export interface TlsLinkDeps extends KubeDeps {
 }
 
 /**
- * Connects to agents on Kubernetes. Generates a key for this process, and keeps its fingerprint published until the signal is
- * aborted.
+ * Connects to agents on Kubernetes. Generates a key for this process, and keeps its fingerprint published until the
+ * signal is aborted.
  */
 export function tlsLink({ installation, ...deps }: TlsLinkDeps): AgentLink {
   if (installation === undefined)

@@ -3,7 +3,9 @@ import type { Run } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import type { Client } from "#kube/resource.ts";
 
-/** How long a connection waits for a new session. After that, the client watches the Run and reports why it is waiting. */
+/**
+ * How long a connection waits for a new session. After that, the client watches the Run and reports why it is waiting.
+ */
 export const openingWaitMs = 500;
 const watchSeconds = 1;
 
@@ -16,8 +18,8 @@ const isOpening = ({ spec, status }: Run): boolean =>
     ((status?.phase ?? "Pending") === "Pending" && status?.reason === undefined));
 
 /**
- * Follows a session while it is opening, and returns its last known state. This lets a client connect right after it has created
- * the session, so that the handshakes overlap with the scheduling.
+ * Follows a session while it is opening, and returns its last known state. This lets a client connect right after it
+ * has created the session, so that the handshakes overlap with the scheduling.
  *
  * @param isEnough returns true for a state at which to stop, although the session is still opening
  */
@@ -33,7 +35,8 @@ export async function followOpening(
   const finish = () => resolve(run);
   async function watch(): Promise<void> {
     const { namespace, name, resourceVersion } = first.metadata;
-    // Aborting a watch closes its connection. The server ends this one instead, so that the next watch needs no TLS handshake.
+    // Aborting a watch closes its connection. The server ends this one instead, so that the next watch needs no TLS
+    // handshake.
     const end = { timeoutSeconds: watchSeconds, signal: AbortSignal.timeout(2000 * watchSeconds) };
     const selection = { namespace, fieldSelector: `metadata.name=${name}`, resourceVersion };
     for await (const event of await client.of(runs).watch({ ...selection, ...end })) {

@@ -1,6 +1,6 @@
 /**
- * Issues and verifies the URLs of ports in sessions. A token is signed with a key that all replicas share, so no replica stores
- * anything about it.
+ * Issues and verifies the URLs of ports in sessions. A token is signed with a key that all replicas share, so no
+ * replica stores anything about it.
  */
 import { createHmac, hash, timingSafeEqual } from "node:crypto";
 import type { PortUrl } from "#api/gateway/ports.ts";

@@ -1,7 +1,7 @@
 /**
- * The run-extension-api and the gateway connect to agents by mutual TLS without a CA. Each process generates its own key, and
- * publishes its certificate in an object that an admission policy protects (machines/policies/endpoints.ts). No Secret crosses a
- * namespace, and this works regardless of where the Helm chart's other certificates come from.
+ * The run-extension-api and the gateway connect to agents by mutual TLS without a CA. Each process generates its own
+ * key, and publishes its certificate in an object that an admission policy protects (machines/policies/endpoints.ts).
+ * No Secret crosses a namespace, and this works regardless of where the Helm chart's other certificates come from.
  */
 import type { Duplex } from "node:stream";
 import type { Run, RunEndpoint } from "#api/kinds/run.ts";

@@ -33,7 +33,10 @@ export interface SessionRequest {
 export class SessionRelay {
   readonly #client: Client;
   readonly #link: AgentLink;
-  /** The recently used Pods by UID, oldest first. A Run has no endpoint until it is Ready, so the Pod's last one is tried. */
+  /**
+   * The recently used Pods by UID, oldest first. A Run has no endpoint until it is Ready, so the Pod's last one is
+   * tried.
+   */
   readonly #knownPods = new BoundedMap<string, AgentPod>(maxKnownPods);
   readonly #limiter: ConnectionLimiter;
   readonly #open = new Set<() => void>();
@@ -143,8 +146,8 @@ function offerOf(headers: IncomingHttpHeaders): Offer {
 }
 
 /**
- * Forwards only the caller's key until the agent has switched protocols. While the connection still speaks HTTP, the caller
- * could use the relay's identity to request other Runs.
+ * Forwards only the caller's key until the agent has switched protocols. While the connection still speaks HTTP, the
+ * caller could use the relay's identity to request other Runs.
  */
 function handshake(connection: Duplex, path: string, { key, protocol }: Offer): Promise<UpgradeResult> {
   const headers = {

@@ -30,7 +30,10 @@ const supportedValues: Readonly<Record<string, readonly string[]>> = {
 
 const tlsParameters = ["sslrootcert", "sslcert", "sslkey", "sslpassword", "sslcrl"];
 
-/** The parameters that affect security or select the server. Prefixes also catch misspellings, and options of later versions. */
+/**
+ * The parameters that affect security or select the server. Prefixes also catch misspellings, and options of later
+ * versions.
+ */
 const mustNotBeIgnored =
   /^(ssl|gss|krb|channel|require|oauth|scram|hostaddr|passfile|service|replication|min_protocol)/i;
 

@@ -1,6 +1,6 @@
 /**
- * How the archive shows Runs and Batches that a deletion has interrupted. The statecharts cannot provide this, because they wait for reports
- * from agents and child objects, which never arrive after a deletion.
+ * How the archive shows Runs and Batches that a deletion has interrupted. The statecharts cannot provide this, because
+ * they wait for reports from agents and child objects, which never arrive after a deletion.
  */
 import { isBatchDone } from "#api/batches/children.ts";
 import { isTerminal } from "#api/runs/spec.ts";

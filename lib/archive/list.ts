@@ -1,4 +1,6 @@
-/** Reads a page of runs. The cost depends on the page size and on the rarest filter, but not on the size of the archive. */
+/**
+ * Reads a page of runs. The cost depends on the page size and on the rarest filter, but not on the size of the archive.
+ */
 import { type Kysely, sql } from "kysely";
 import { type ArchivePage, type ArchiveQuery, InvalidQueryError, type ReindexCursor } from "./port.ts";
 import type { Tables } from "./schema.ts";
@@ -26,7 +28,8 @@ export async function listRuns(db: Kysely<Tables>, query: ArchiveQuery): Promise
   const scan = (term: Buffer) =>
     withTerm(db, term).where("t.created", ">=", since).where(sql<boolean>`(t.created, t.run_id) < (${created}, ${id})`);
 
-  // The database has no statistics for most terms. The rarest filter is the filter whose first page reaches back furthest.
+  // The database has no statistics for most terms. The rarest filter is the filter whose first page reaches back
+  // furthest.
   let rarest = { terms: required[0] ?? [], reach: Number.POSITIVE_INFINITY };
   for (const terms of required.length > 1 ? required : []) {
     let reach = 0;

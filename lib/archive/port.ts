@@ -51,7 +51,10 @@ export interface ArchiveQuery {
 }
 
 export interface ArchivePage {
-  /** Newest first. The runs have no `spec.jobs`, `spec.caller`, `spec.github`, `status.jobs` or `status.history`, and an empty `spec.trial`. */
+  /**
+   * Newest first. The runs have no `spec.jobs`, `spec.caller`, `spec.github`, `status.jobs` or `status.history`, and an
+   * empty `spec.trial`.
+   */
   readonly items: readonly { readonly namespaceUid: string; readonly workflowRun: WorkflowRun }[];
   readonly continue?: string;
 }
@@ -82,8 +85,8 @@ export interface DatabaseIdentity extends Required<ArchiveIdentity> {
 /**
  * Records belong to the UID of a namespace, so a namespace that is recreated with the same name starts empty.
  *
- * A method with the parameter `expected` fails if the database is not that archive, or is an older copy of it. The default is the
- * first database that such a method has used.
+ * A method with the parameter `expected` fails if the database is not that archive, or is an older copy of it. The
+ * default is the first database that such a method has used.
  */
 export interface Archive {
   identity(): Promise<DatabaseIdentity>;
@@ -99,13 +102,13 @@ export interface Archive {
   /** Deletes the record of a top-level run. Returns false if it did not exist. */
   delete(namespaceUid: string, uid: string): Promise<boolean>;
   /**
-   * Returns the given store entries that a record refers to. This takes the namespace's name, so that the artifacts of a deleted
-   * namespace's runs are kept until the runs expire.
+   * Returns the given store entries that a record refers to. This takes the namespace's name, so that the artifacts of
+   * a deleted namespace's runs are kept until the runs expire.
    */
   referencedEntries(namespace: string, entries: readonly string[], expected?: ArchiveIdentity): Promise<string[]>;
   /**
-   * Passes to `visit` every record that refers to one of the `released` entries, or to one of the `entries` whose artifacts a
-   * record lets expire. A record can be visited more than once.
+   * Passes to `visit` every record that refers to one of the `released` entries, or to one of the `entries` whose
+   * artifacts a record lets expire. A record can be visited more than once.
    */
   visitExpiring(
     namespace: string,
@@ -113,14 +116,20 @@ export interface Archive {
     visit: (record: ArchiveRecord) => void,
     expected?: ArchiveIdentity,
   ): Promise<void>;
-  /** Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and identifies the deleted runs. */
+  /**
+   * Deletes up to `limit` records of runs that finished before a time, except for `keptUids`, and identifies the
+   * deleted runs.
+   */
   expire(
     finishedBefore: number,
     limit: number,
     keptUids: readonly string[],
     expected?: ArchiveIdentity,
   ): Promise<{ namespace: string; name: string; uid: string }[]>;
-  /** Checks a page of records after the cursor, and adds the missing search terms to at most `limit` records of earlier releases. */
+  /**
+   * Checks a page of records after the cursor, and adds the missing search terms to at most `limit` records of earlier
+   * releases.
+   */
   reindex(cursor: ReindexCursor | undefined, limit: number, expected?: ArchiveIdentity): Promise<ReindexResult>;
   /** Lists the UIDs of the namespaces that have had this name and have records. */
   namespaceUids(namespace: string): Promise<{ uid: string; runs: number; lastFinished: number }[]>;

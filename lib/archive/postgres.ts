@@ -11,7 +11,10 @@ import { sqlArchive } from "./sql-archive.ts";
 /** The server cancels a slower statement. The client closes a connection that is silent for twice as long. */
 const defaultTimeoutMs = 10_000;
 
-/** Opens the archive whose connection string is in a file. The file is read for each operation, so a new password needs no restart. */
+/**
+ * Opens the archive whose connection string is in a file. The file is read for each operation, so a new password needs
+ * no restart.
+ */
 export function postgresArchive(urlFile: string, timeoutMs = defaultTimeoutMs): Archive {
   let current: { readonly url: string; readonly pool: pg.Pool } | undefined;
   const readUrl = async () => (await readFile(urlFile, "utf8")).trim();

@@ -19,7 +19,10 @@ export interface Tables {
     /** The whole record, in JSON and compressed with gzip. */
     record: Uint8Array;
   };
-  /** An inverted index. The runs that have a term are adjacent and sorted, so a page is one short range scan. See terms.ts. */
+  /**
+   * An inverted index. The runs that have a term are adjacent and sorted, so a page is one short range scan. See
+   * terms.ts.
+   */
   kruntimes_terms: { term: Uint8Array; created: number; run_id: number };
   /** One row. pg_restore fills tables in the order of their names, so a partly restored archive has no identity yet. */
   kruntimes_uid: DatabaseIdentity;
@@ -34,7 +37,10 @@ const syntax = {
   sqlite: { id: "integer primary key", bytes: "blob", randomId: "lower(hex(randomblob(16)))" },
 } as const;
 
-/** Never change a released migration. A new migration must keep the previous release working, because both run during an upgrade. */
+/**
+ * Never change a released migration. A new migration must keep the previous release working, because both run during an
+ * upgrade.
+ */
 const migrations = ({ id, bytes, randomId }: (typeof syntax)[Engine], isNew: boolean): string[][] => [
   [
     `create table kruntimes_runs (
@@ -56,8 +62,8 @@ const migrations = ({ id, bytes, randomId }: (typeof syntax)[Engine], isNew: boo
 const migrationLock = 0x6b7274;
 
 /**
- * Applies the missing migrations, and only reads if there are none. Kysely's Migrator is not used, because it fails after a rollback
- * to an earlier release.
+ * Applies the missing migrations, and only reads if there are none. Kysely's Migrator is not used, because it fails
+ * after a rollback to an earlier release.
  *
  * @param db a transaction
  */

@@ -1,7 +1,7 @@
 /**
- * A term is the hash of a scope and of one fact about a record, such as its phase or a label. Hashing gives values of any size and
- * content a short key. Terms are stored, so changing how they are computed requires a migration. To add search terms, increase
- * the number in `versionTerm` instead.
+ * A term is the hash of a scope and of one fact about a record, such as its phase or a label. Hashing gives values of
+ * any size and content a short key. Terms are stored, so changing how they are computed requires a migration. To add
+ * search terms, increase the number in `versionTerm` instead.
  */
 import { hash } from "node:crypto";
 import { type LabelRequirement, parseLabelRequirements } from "#api/kubernetes/label-selector.ts";
@@ -21,8 +21,8 @@ const allNamespaces = "*";
 export const everyRunTerm: Buffer = termOf(allNamespaces);
 
 /**
- * Marks a record that has all search terms of this release. Unlike a column, the mark is removed when an earlier release replaces the
- * terms after a rollback.
+ * Marks a record that has all search terms of this release. Unlike a column, the mark is removed when an earlier
+ * release replaces the terms after a rollback.
  */
 export const versionTerm: Buffer = termOf(allNamespaces, "version", "2");
 

@@ -1,6 +1,6 @@
 /**
- * Holds directories open, so that names are resolved in the directory that was checked, even if its path is replaced later.
- * Node.js has no openat(2), but on Linux `/proc/self/fd/N/name` is equivalent. Adapter: touches the system.
+ * Holds directories open, so that names are resolved in the directory that was checked, even if its path is replaced
+ * later. Node.js has no openat(2), but on Linux `/proc/self/fd/N/name` is equivalent. Adapter: touches the system.
  */
 import { closeSync, constants, openSync, readSync } from "node:fs";
 import { lstat, realpath } from "node:fs/promises";
@@ -9,7 +9,10 @@ import { FilesError } from "#files/port.ts";
 import type { Disk, Handle } from "./disk.ts";
 
 const linux = process.platform === "linux";
-/** Opens a descriptor that only refers to the inode and needs no permission on it. Node.js does not define this constant. */
+/**
+ * Opens a descriptor that only refers to the inode and needs no permission on it. Node.js does not define this
+ * constant.
+ */
 export const O_PATH = linux ? 0o10000000 : 0;
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY, O_NONBLOCK } = constants;
 
@@ -22,8 +25,8 @@ export interface Anchor {
 /**
  * Holds the directory `path` open. The path must consist of real directories only.
  *
- * `real` is the path with the root resolved. If the kernel reports a different path for the opened directory, the path contained
- * a link.
+ * `real` is the path with the root resolved. If the kernel reports a different path for the opened directory, the path
+ * contained a link.
  */
 export async function anchor(disk: Disk, path: string, real: string): Promise<Anchor> {
   return mapErrors(path, async () => {
@@ -55,20 +58,26 @@ export function openForReading(disk: Disk, at: string): Promise<Handle> {
   return disk.open(at, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
 }
 
-/** Opens the inode itself, to change the mode of a file that cannot be opened. The inode may be a link, so check its kind. */
+/**
+ * Opens the inode itself, to change the mode of a file that cannot be opened. The inode may be a link, so check its
+ * kind.
+ */
 export function openInode(disk: Disk, at: string | Buffer): Promise<Handle> {
   return disk.open(at, (linux ? O_PATH : O_RDONLY | O_NONBLOCK) | O_NOFOLLOW);
 }
 
 /**
- * Returns a string that identifies the mount of an open file. Two mounts of one volume share a device number, so on Linux this
- * uses the kernel's mount ID if it is available.
+ * Returns a string that identifies the mount of an open file. Two mounts of one volume share a device number, so on
+ * Linux this uses the kernel's mount ID if it is available.
  */
 export async function mountOf(handle: Handle): Promise<string> {
   return mountNumberOf(handle.fd) ?? `device ${(await handle.stat()).dev}`;
 }
 
-/** Reads synchronously, because the kernel generates the file in memory and the thread pool would take ten times as long. */
+/**
+ * Reads synchronously, because the kernel generates the file in memory and the thread pool would take ten times as
+ * long.
+ */
 export const mountNumberOf = (fd: number): string | undefined =>
   linux ? /^mnt_id:\s*(\d+)$/m.exec(readHead(`/proc/self/fdinfo/${fd}`))?.[1] : undefined;
 

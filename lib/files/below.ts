@@ -2,10 +2,11 @@ import { maxNameBytes, maxPathBytes } from "#api/validation/paths.ts";
 import { FilesError } from "#files/port.ts";
 
 /**
- * Returns the segments of an absolute path below `root`, or none for the root itself. Every {@link Files} calls this first for
- * each path.
+ * Returns the segments of an absolute path below `root`, or none for the root itself. Every {@link Files} calls this
+ * first for each path.
  *
- * @throws FilesError `Unsafe` if the path is not clearly below the root, or `TooLong` if a name is too long for any file system
+ * @throws FilesError `Unsafe` if the path is not clearly below the root, or `TooLong` if a name is too long for any
+ * file system
  */
 export function segmentsBelow(root: string, path: string): readonly string[] {
   if (path === root) return [];
@@ -27,8 +28,8 @@ export function segmentsBelow(root: string, path: string): readonly string[] {
 }
 
 /**
- * Splits a path inside the root into its directory and last segment. The root itself is rejected, because it must not be
- * replaced.
+ * Splits a path inside the root into its directory and last segment. The root itself is rejected, because it must not
+ * be replaced.
  */
 export function splitLeaf(root: string, path: string): { readonly parent: string; readonly leaf: string } {
   const leaf = segmentsBelow(root, path).at(-1);

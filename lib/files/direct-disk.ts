@@ -1,6 +1,6 @@
 /**
- * Adapter that makes small file system calls synchronously. On a node's disk, the kernel serves them from memory, and the thread
- * pool costs several times as much. Large transfers still use the thread pool.
+ * Adapter that makes small file system calls synchronously. On a node's disk, the kernel serves them from memory, and
+ * the thread pool costs several times as much. Large transfers still use the thread pool.
  */
 import fs from "node:fs";
 import { statfs } from "node:fs/promises";
@@ -8,7 +8,10 @@ import { setImmediate } from "node:timers/promises";
 import { promisify } from "node:util";
 import { type Disk, type Handle, pooledDisk } from "./disk.ts";
 
-/** ext4, XFS, Btrfs, tmpfs and overlayfs, by statfs(2). NFS, CephFS and FUSE are excluded, because each call waits for a server. */
+/**
+ * ext4, XFS, Btrfs, tmpfs and overlayfs, by statfs(2). NFS, CephFS and FUSE are excluded, because each call waits for a
+ * server.
+ */
 const localTypes: ReadonlySet<number> = new Set([0xef53, 0x58465342, 0x9123683e, 0x01021994, 0x794c7630]);
 
 /** Returns the fastest implementation that is safe on the directory's volume. */

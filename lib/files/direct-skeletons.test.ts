@@ -1,4 +1,6 @@
-/** Tests that the fast path for a Run's directories has the same result as the regular path, and touches nothing else. */
+/**
+ * Tests that the fast path for a Run's directories has the same result as the regular path, and touches nothing else.
+ */
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

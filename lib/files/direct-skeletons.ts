@@ -10,8 +10,8 @@ const { O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
 /** @param realRoot `root` with its links resolved */
 export function directSkeletons(root: string, realRoot: string): Skeletons {
   /**
-   * Holds the parent directory of `path` open, as `anchor` does. Errors are not reported, because the fallback will hit them
-   * too.
+   * Holds the parent directory of `path` open, as `anchor` does. Errors are not reported, because the fallback will hit
+   * them too.
    */
   function below(path: string, use: (at: string, above: number) => boolean): boolean {
     try {
@@ -94,8 +94,8 @@ function remove(at: string, { entries }: Skeleton, isOnMount: (fd: number) => bo
   const removeAll = (prefix: string, fd: number) =>
     isOnMount(fd) && children.every(([name, entry]) => remove(`${prefix}/${name}`, entry, isOnMount));
   if (children.length > 0 && !within(at, removeAll)) return false;
-  // If ext4 reports each freed block to the device immediately, this call waits about 0.1 ms. Only a few directories are
-  // affected.
+  // If ext4 reports each freed block to the device immediately, this call waits about 0.1 ms. Only a few directories
+  // are affected.
   fs.rmdirSync(at);
   return true;
 }

@@ -12,7 +12,10 @@ import { type Files, FilesError, type FilesErrorCode } from "#files/port.ts";
 import { openSystemFiles } from "#files/system-files.ts";
 import { MemoryFiles } from "#files/testing/memory-files.ts";
 
-/** A shared contract for the real and the simulated file system. It includes the entries that a hostile Run would create. */
+/**
+ * A shared contract for the real and the simulated file system. It includes the entries that a hostile Run would
+ * create.
+ */
 interface Subject {
   readonly files: Files;
   link(path: string, target: string): Promise<void>;

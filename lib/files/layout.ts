@@ -8,8 +8,8 @@ export interface WorkspaceLayout {
   /** The workspace directory, which is the working directory of its Runs. */
   readonly directory: string;
   /**
-   * The agent's files for this directory. They are kept next to it, so that a checkout, `git status` and `git clean` see only
-   * the user's files.
+   * The agent's files for this directory. They are kept next to it, so that a checkout, `git status` and `git clean`
+   * see only the user's files.
    */
   readonly reserved: string;
   /** `.kruntimes` inside the directory, where releases up to 0.1 kept the agent's files. */
@@ -29,7 +29,9 @@ export interface WorkspaceLayout {
   readonly home: string;
   /** Contains `sharedTmp`. It can hold credentials, so it is outside the two directories that are saved. */
   readonly tmp: string;
-  /** TMPDIR of the steps of a job. It is a subdirectory, because a confined Run cannot remove an allowed path itself. */
+  /**
+   * TMPDIR of the steps of a job. It is a subdirectory, because a confined Run cannot remove an allowed path itself.
+   */
   readonly sharedTmp: string;
 }
 
@@ -73,11 +75,17 @@ export interface RunIdentity {
   readonly attempt: number;
   /** Name of the PersistentWorkspace. */
   readonly workspace?: string;
-  /** The home of a session that has a dedicated Pod, such as `/home/user`. The working directory has this path on the volume. */
+  /**
+   * The home of a session that has a dedicated Pod, such as `/home/user`. The working directory has this path on the
+   * volume.
+   */
   readonly home?: string;
 }
 
-/** Returns the layout of the workspace directory `persistent/<name>`. With the root `/workspace`, the path equals status.path. */
+/**
+ * Returns the layout of the workspace directory `persistent/<name>`. With the root `/workspace`, the path equals
+ * status.path.
+ */
 export function workspaceLayout(root: string, name: string): WorkspaceLayout {
   const directory = `${root}/persistent/${component(name)}`;
   const reserved = `${root}/${reservedDirectory}/persistent/${component(name)}`;
@@ -132,8 +140,8 @@ export function runLayout(root: string, run: RunIdentity): RunLayout {
 }
 
 /**
- * The two parents of per-Run directories: one for the working directories of Runs without a workspace, and one for the agent's
- * files.
+ * The two parents of per-Run directories: one for the working directories of Runs without a workspace, and one for the
+ * agent's files.
  */
 export function runParents(root: string): readonly [string, string] {
   return [`${root}/runs`, `${root}/${reservedDirectory}/runs`];

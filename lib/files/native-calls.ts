@@ -1,4 +1,6 @@
-/** Adapter: the C library calls that an exact copy needs. Node.js cannot find holes, and rounds the times that it sets. */
+/**
+ * Adapter: the C library calls that an exact copy needs. Node.js cannot find holes, and rounds the times that it sets.
+ */
 import { getSystemErrorName } from "node:util";
 import type { Disk, Path } from "./disk.ts";
 import type { Extent } from "./trees.ts";

@@ -3,7 +3,10 @@ import { reservedDirectory } from "#api/validation/paths.ts";
 import { isDirectoryName, type WorkspaceLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 
-/** Where a workspace was bound. A volume can be shared between namespaces and clusters, so the directory's name proves nothing. */
+/**
+ * Where a workspace was bound. A volume can be shared between namespaces and clusters, so the directory's name proves
+ * nothing.
+ */
 export interface Binding {
   readonly workspaceUid: string;
   readonly runtimeUid: string;
@@ -48,9 +51,9 @@ export async function* listWorkspaces(files: Files): AsyncGenerator<string> {
 /**
  * Removes a workspace's files if `isOrphaned` confirms that no workspace has that name.
  *
- * Another Pod can prepare a new workspace with the same name at any time, so nothing is removed in place. Files are first moved
- * into a trash directory, which is created before the confirmation. Preparing a workspace removes that trash directory before it
- * creates anything, so a late move fails instead of taking the new files.
+ * Another Pod can prepare a new workspace with the same name at any time, so nothing is removed in place. Files are
+ * first moved into a trash directory, which is created before the confirmation. Preparing a workspace removes that
+ * trash directory before it creates anything, so a late move fails instead of taking the new files.
  *
  * @param id a unique name for the trash directory
  * @returns whether this call removed the files

@@ -1,7 +1,7 @@
 /**
- * The agent's only access to files. Paths are absolute and must be below `root`. Every intermediate component must be a real
- * directory, and the last component is never followed, so links, devices and pipes that a Run leaves behind cannot redirect the
- * agent. `system-files.ts` is the real implementation, and `memory-files.ts` is the simulated one.
+ * The agent's only access to files. Paths are absolute and must be below `root`. Every intermediate component must be a
+ * real directory, and the last component is never followed, so links, devices and pipes that a Run leaves behind cannot
+ * redirect the agent. `system-files.ts` is the real implementation, and `memory-files.ts` is the simulated one.
  */
 export interface Files {
   /** The absolute path of the directory that contains all files. The process that starts the agent creates it. */
@@ -10,7 +10,10 @@ export interface Files {
   readonly realRoot: string;
   /** Returns information about the path without following a link, or `undefined` if the path does not exist. */
   stat(path: string): Promise<FileInfo | undefined>;
-  /** Returns the entries of a directory, sorted by the bytes of their names. More than `maxEntries` is a `TooMany` error. */
+  /**
+   * Returns the entries of a directory, sorted by the bytes of their names. More than `maxEntries` is a `TooMany`
+   * error.
+   */
   list(path: string, maxEntries: number): Promise<readonly Entry[]>;
   /** Streams any number of names from a directory without buffering them. Skips names that are not UTF-8. */
   names(path: string): Promise<AsyncIterable<string>>;
@@ -19,34 +22,49 @@ export interface Files {
    * `TooMany` error.
    */
   rawNames(path: string, maxEntries: number): Promise<string[]>;
-  /** Returns the entries with the given {@link rawNames}, in the same order. An entry that no longer exists is undefined. */
+  /**
+   * Returns the entries with the given {@link rawNames}, in the same order. An entry that no longer exists is
+   * undefined.
+   */
   entries(path: string, rawNames: readonly string[]): Promise<readonly (Entry | undefined)[]>;
   /** Returns the target of a symbolic link, or undefined if the path is missing or is not a link. */
   readLink(path: string): Promise<string | undefined>;
   /** Creates a symbolic link. An existing path is an `Exists` error. */
   createLink(path: string, target: string): Promise<void>;
-  /** Opens a directory to read its entries one by one. More than `maxEntries` is a `TooMany` error. The caller closes it. */
+  /**
+   * Opens a directory to read its entries one by one. More than `maxEntries` is a `TooMany` error. The caller closes
+   * it.
+   */
   openDirectory(path: string, maxEntries: number): Promise<OpenedDirectory>;
   /** Creates a directory and its parents. The parents get mode 0755. An existing directory is left unchanged. */
   makeDirectory(path: string, mode?: number): Promise<void>;
   /** Reads up to `maxBytes` of a regular file. A longer file is truncated, not rejected. */
   readFile(path: string, maxBytes: number): Promise<Uint8Array>;
-  /** Writes a regular file atomically, so that a reader sees either the old or the new content. The default mode is 0644. */
+  /**
+   * Writes a regular file atomically, so that a reader sees either the old or the new content. The default mode
+   * is 0644.
+   */
   writeFile(path: string, content: Uint8Array, mode?: number): Promise<void>;
   /**
-   * Appends to an existing regular file in place, and returns its new size. A failed append is undone, unless another process
-   * wrote to the file at the same time. A file with hard links is a `Denied` error, because its other names could be anywhere.
+   * Appends to an existing regular file in place, and returns its new size. A failed append is undone, unless another
+   * process wrote to the file at the same time. A file with hard links is a `Denied` error, because its other names
+   * could be anywhere.
    */
   appendFile(path: string, content: AsyncIterable<Uint8Array>): Promise<number>;
   /** Opens a regular file. The caller closes it. */
   openFile(path: string): Promise<OpenedFile>;
-  /** Creates a file. An existing path is an `Exists` error. The parent directory must exist. The caller closes the file. */
+  /**
+   * Creates a file. An existing path is an `Exists` error. The parent directory must exist. The caller closes the file.
+   */
   createFile(path: string, mode: number): Promise<FileWriter>;
   /** Sets the permission bits of a regular file or directory. */
   setMode(path: string, mode: number): Promise<void>;
   /** Moves a path within the root; an existing file at the target is replaced, as rename(2) does. */
   rename(from: string, to: string): Promise<void>;
-  /** Removes a file or a whole tree, including read-only directories, without following links. A missing path is not an error. */
+  /**
+   * Removes a file or a whole tree, including read-only directories, without following links. A missing path is not an
+   * error.
+   */
   remove(path: string): Promise<void>;
   /** Removes an empty directory. A directory with entries is a `NotEmpty` error. A missing path is not an error. */
   removeDirectory(path: string): Promise<void>;
@@ -90,9 +108,9 @@ export interface Skeleton {
 }
 
 /**
- * A fast path for the few empty directories that every Run gets and most Runs leave untouched. The methods never follow links
- * and never throw. If a method finds anything unexpected, it returns false, possibly after doing part of the work, and the
- * caller falls back to the regular calls.
+ * A fast path for the few empty directories that every Run gets and most Runs leave untouched. The methods never follow
+ * links and never throw. If a method finds anything unexpected, it returns false, possibly after doing part of the
+ * work, and the caller falls back to the regular calls.
  */
 export interface Skeletons {
   /** Creates a skeleton. The parent directory must exist, and the path must not. */
@@ -153,7 +171,8 @@ export interface FileWriter {
 
 /**
  * - `Unsafe`: a link, device, pipe or socket where a file or directory was expected, or a path that leaves the root.
- * - `Missing`, `Exists`, `NotEmpty`, `WrongKind` (file for directory or the reverse), `TooLong` (name), `TooMany` (entries).
+ * - `Missing`, `Exists`, `NotEmpty`, `WrongKind` (file for directory or the reverse), `TooLong` (name), `TooMany`
+ *   (entries).
  * - `NoSpace`: disk or quota full. `Denied`: no permission. `Failed`: any other error of the file system.
  */
 export type FilesErrorCode =

@@ -6,8 +6,8 @@ import { FilesError } from "#files/port.ts";
 import type { Disk, Handle } from "./disk.ts";
 
 /**
- * One directory is open per level, so a tree with thousands of levels would exhaust the file descriptors. Anything deeper than
- * this limit is first moved up next to the top directory.
+ * One directory is open per level, so a tree with thousands of levels would exhaust the file descriptors. Anything
+ * deeper than this limit is first moved up next to the top directory.
  */
 const maxOpenLevels = 64;
 /** A running process can add entries during the removal. The removal fails after this many rounds. */

@@ -21,9 +21,9 @@ function skeletonOf(layout: RunLayout): Skeleton {
 }
 
 /**
- * Creates the directories that every program receives, and an empty outputs file. The directories for source and inputs are
- * created by the code that fills them. Calling this again starts over. Without a workspace, the working directory is emptied,
- * so an attempt never sees the files of the previous attempt. A workspace must already be prepared.
+ * Creates the directories that every program receives, and an empty outputs file. The directories for source and inputs
+ * are created by the code that fills them. Calling this again starts over. Without a workspace, the working directory
+ * is emptied, so an attempt never sees the files of the previous attempt. A workspace must already be prepared.
  */
 export async function prepareRun(files: Files, layout: RunLayout): Promise<void> {
   if (layout.workspace === undefined && !files.skeletons?.make(layout.workingDirectory, emptyDirectory)) {
@@ -46,8 +46,8 @@ export async function prepareRun(files: Files, layout: RunLayout): Promise<void>
 }
 
 /**
- * Removes the Run's files on this Pod, for all attempts. Files in a workspace belong to its owner, and stay until the workspace
- * is deleted.
+ * Removes the Run's files on this Pod, for all attempts. Files in a workspace belong to its owner, and stay until the
+ * workspace is deleted.
  */
 export async function removeRun(files: Files, layout: RunLayout): Promise<void> {
   if (layout.workspace === undefined && !files.skeletons?.remove(layout.workingDirectory, emptyDirectory)) {
@@ -58,8 +58,8 @@ export async function removeRun(files: Files, layout: RunLayout): Promise<void> 
 }
 
 /**
- * Like {@link removeRun}, for a session that was paused. Removing a large tree takes a while, and on a volume that Pods share, the
- * resumed session would lose its files. The directories are therefore renamed first.
+ * Like {@link removeRun}, for a session that was paused. Removing a large tree takes a while, and on a volume that Pods
+ * share, the resumed session would lose its files. The directories are therefore renamed first.
  */
 export async function removePausedRun(
   files: Files,
@@ -80,8 +80,8 @@ export const hasNoResults = (files: Files, layout: RunLayout): boolean =>
   files.skeletons?.areEmpty(layout.attemptDirectory, resultsOf(layout)) ?? false;
 
 /**
- * Yields the UIDs of the Runs that have files here, possibly with duplicates, so that the files of unknown Runs can be removed
- * after a restart. It streams them because programs can create any number of such directories.
+ * Yields the UIDs of the Runs that have files here, possibly with duplicates, so that the files of unknown Runs can be
+ * removed after a restart. It streams them because programs can create any number of such directories.
  */
 export async function* listRuns(files: Files): AsyncGenerator<string> {
   for (const parent of runParents(files.root)) {

@@ -30,7 +30,9 @@ const { O_APPEND, O_CREAT, O_EXCL, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constant
 /** A counter for the temporary files of this process. Files left by an earlier process are skipped. */
 let temporary = 0;
 
-/** Gives access to the files in `root`, an existing directory. The root is trusted, so its own path may contain links. */
+/**
+ * Gives access to the files in `root`, an existing directory. The root is trusted, so its own path may contain links.
+ */
 export async function openSystemFiles(root: string, disk = pooledDisk): Promise<SystemFiles> {
   const realRoot = await mapErrors(root, () => realpath(root));
   return new SystemFiles(root, realRoot, disk);
@@ -302,8 +304,8 @@ export class SystemFiles implements Files {
   }
 
   /**
-   * Calls `use` with a path that keeps resolving to this directory even if the directory is replaced. It is meant for adapters
-   * that fill the directory.
+   * Calls `use` with a path that keeps resolving to this directory even if the directory is replaced. It is meant for
+   * adapters that fill the directory.
    */
   hold<T>(directory: string, use: (held: string) => Promise<T>): Promise<T> {
     segmentsBelow(this.root, directory); // throws when it is not below the root

@@ -64,7 +64,10 @@ async function openTop({ root, realRoot }: Root, disk: Disk, directory: string):
   return mapErrors(directory, () => openLevel(disk, `${held.prefix}/${leaf}`, "")).finally(() => held.close());
 }
 
-/** Decoding yields this character for invalid bytes. A name that contains it is written as the character and its bytes in hex. */
+/**
+ * Decoding yields this character for invalid bytes. A name that contains it is written as the character and its bytes
+ * in hex.
+ */
 const escapeMark = "\uFFFD";
 
 function escaped(bytes: Buffer): string {
@@ -82,7 +85,9 @@ function lookUp({ at }: Level, name: string): string | Buffer {
   return typeof raw === "string" ? at + raw : Buffer.concat([Buffer.from(at), raw]);
 }
 
-/** A copy belongs to this process. If the original does not, its setuid or setgid bit would grant different privileges. */
+/**
+ * A copy belongs to this process. If the original does not, its setuid or setgid bit would grant different privileges.
+ */
 function keptMode(kind: TreeEntry["kind"], { mode, uid, gid }: BigIntStats): number {
   let kept = Number(mode) & 0o7777;
   if (kind !== "File" || (kept & 0o6000) === 0) return kept;
@@ -282,8 +287,8 @@ class SystemTreeWriter implements TreeWriter {
 }
 
 /**
- * Node.js cuts a time down to microseconds, so half a microsecond makes up for the rounding of a double. It would replace a
- * negative time with the current time.
+ * Node.js cuts a time down to microseconds, so half a microsecond makes up for the rounding of a double. It would
+ * replace a negative time with the current time.
  */
 const secondsOf = (nanoseconds: bigint): number => {
   const microseconds = Math.max(0, Number(nanoseconds / 1000n));

@@ -18,7 +18,8 @@ const maxPlainNumber = 8 ** 11 - 1;
 export function tarHeader({ path, type, linkpath, mode, size, modifiedAt }: TarFields): Buffer {
   const seconds = Math.min(Math.max(0, Math.floor(modifiedAt / 1000)), maxPlainNumber);
   const nameBytes = Buffer.byteLength(path);
-  // Names of 100 bytes or more always use an extended header, because programs disagree on how the plain header splits them.
+  // Names of 100 bytes or more always use an extended header, because programs disagree on how the plain header splits
+  // them.
   const isShort = nameBytes < 100;
   if (isShort && nameBytes === path.length && type !== "SymbolicLink" && size <= maxPlainNumber) {
     return plainHeader(path, type === "File" ? "0" : "5", mode, size, seconds);
@@ -36,7 +37,10 @@ const octal = (value: number, width: number): string =>
     .padEnd(width - 1)}\0`;
 const twoZeros = octal(0, 8).repeat(2);
 
-/** Writes the same bytes as the `tar` package, which takes longer for a header than the kernel takes to read a small file. */
+/**
+ * Writes the same bytes as the `tar` package, which takes longer for a header than the kernel takes to read a small
+ * file.
+ */
 function plainHeader(path: string, typeFlag: string, mode: number, size: number, seconds: number): Buffer {
   const block = Buffer.allocUnsafe(blockBytes).fill(0);
   block.write(path);

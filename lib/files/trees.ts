@@ -1,13 +1,14 @@
 /**
- * Reads and writes whole directory trees. It follows no links, like `Files`, but keeps each directory open while it works in it,
- * which is several times faster for many small files. Errors are `FilesError`s.
+ * Reads and writes whole directory trees. It follows no links, like `Files`, but keeps each directory open while it
+ * works in it, which is several times faster for many small files. Errors are `FilesError`s.
  *
  * Names and link targets that are not UTF-8 are escaped, so that a tree is written back exactly as it was read.
  */
 export interface Trees {
   /**
-   * Yields everything below a directory, depth first, and each directory before its entries. Sockets, pipes, devices and entries
-   * that disappear are skipped. With `withTop`, the first entry is the directory itself, and has an empty path.
+   * Yields everything below a directory, depth first, and each directory before its entries. Sockets, pipes, devices
+   * and entries that disappear are skipped. With `withTop`, the first entry is the directory itself, and has an empty
+   * path.
    */
   read(directory: string, options?: { readonly withTop: boolean }): AsyncIterable<FoundEntry>;
   /** Starts to fill an existing, empty directory. The caller closes the writer. */
@@ -18,8 +19,9 @@ export interface WriteOptions {
   /** The mode and time of the directory itself. */
   readonly top: TreeEntry;
   /**
-   * An empty directory on the same volume, in which each file with a `linkId` gets an additional name. Hard links are created only
-   * from those names, so they cannot reach any other file. Several writers can share the directory, and the caller removes it.
+   * An empty directory on the same volume, in which each file with a `linkId` gets an additional name. Hard links are
+   * created only from those names, so they cannot reach any other file. Several writers can share the directory, and
+   * the caller removes it.
    */
   readonly linkDirectory: string;
 }
@@ -57,17 +59,21 @@ export interface FoundEntry extends TreeEntry {
   readonly inode?: bigint | undefined;
   /** Whether a file occupies less space than its size. */
   readonly isSparse?: boolean;
-  /** The data of a sparse file, if the volume reports it. Like `read`, it works only until the next entry is requested. */
+  /**
+   * The data of a sparse file, if the volume reports it. Like `read`, it works only until the next entry is requested.
+   */
   readonly extents?: Iterable<Extent> | undefined;
   /**
-   * Reads from a file into the buffer, and returns the number of bytes, which is 0 at the end. It works only until the next entry
-   * is requested.
+   * Reads from a file into the buffer, and returns the number of bytes, which is 0 at the end. It works only until the
+   * next entry is requested.
    */
   readonly read?: (buffer: Buffer, position: number) => Promise<number>;
 }
 
 export interface TreeWriter {
-  /** Creates an entry. The entries must come in the order of {@link Trees.read}. An existing path is an `Exists` error. */
+  /**
+   * Creates an entry. The entries must come in the order of {@link Trees.read}. An existing path is an `Exists` error.
+   */
   add(entry: TreeEntry, content: FileContent): Promise<void>;
   /** Gives the last directories their modes and times, and releases them. */
   close(): Promise<void>;

@@ -2,7 +2,10 @@
 import { dedicatedPaths } from "#api/runtimes/pod-layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
 
-/** Makes directories of the volume available in `/workspace`, where programs and saved files from earlier releases expect them. */
+/**
+ * Makes directories of the volume available in `/workspace`, where programs and saved files from earlier releases
+ * expect them.
+ */
 export async function linkIntoUserWorkspace(files: Files, names: readonly string[]): Promise<void> {
   const directory = `${files.root}/${dedicatedPaths.userWorkspace}`;
   await files.makeDirectory(directory);

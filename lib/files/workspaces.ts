@@ -10,8 +10,9 @@ export interface WorkspaceOwner {
   /** UID of the PersistentWorkspace. */
   readonly uid: string;
   /**
-   * Whether a Run has been prepared in the workspace before. It is called only if the directory lacks this workspace's marker.
-   * If it returns true, the files are lost. Otherwise, an unmarked directory is a leftover of another workspace.
+   * Whether a Run has been prepared in the workspace before. It is called only if the directory lacks this workspace's
+   * marker. If it returns true, the files are lost. Otherwise, an unmarked directory is a leftover of another
+   * workspace.
    *
    * @param exists whether anything exists at the directory's path
    */
@@ -59,7 +60,8 @@ export async function prepareWorkspace(
     if (isFilesError(marker)) throw marker;
     if (marker !== undefined)
       throw new WorkspaceLostError(lostMessage(layout, "belongs to another workspace with the same name"));
-    // A Run removed the agent's files along with its own, as `git clean -dfx` does. The remaining files are still its data.
+    // A Run removed the agent's files along with its own, as `git clean -dfx` does. The remaining files are still its
+    // data.
     await writeMarker(files, layout, owner.uid);
     return "Reused";
   }
@@ -77,7 +79,9 @@ export async function prepareWorkspace(
   }
 }
 
-/** Fills the workspace, unless that has already succeeded. The marker is written last, so the next call repairs a crash. */
+/**
+ * Fills the workspace, unless that has already succeeded. The marker is written last, so the next call repairs a crash.
+ */
 export async function restoreWorkspace(
   files: Files,
   layout: WorkspaceLayout,
@@ -100,7 +104,9 @@ export async function prepareSharedTmp(files: Files, { tmp, sharedTmp }: Workspa
   }
 }
 
-/** Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed. */
+/**
+ * Removes this workspace's directory and the agent's files next to it. It is not an error if they are already removed.
+ */
 export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Promise<void> {
   await files.remove(layout.tmp);
   await files.remove(layout.directory);
@@ -109,9 +115,9 @@ export async function removeWorkspace(files: Files, layout: WorkspaceLayout): Pr
 }
 
 /**
- * Moves the files that an earlier release kept inside the workspace out of it. These are the home directory and the record of
- * staged inputs. The other files belonged to finished Runs. The old marker is removed last, so the next call recovers from a
- * crash.
+ * Moves the files that an earlier release kept inside the workspace out of it. These are the home directory and the
+ * record of staged inputs. The other files belonged to finished Runs. The old marker is removed last, so the next call
+ * recovers from a crash.
  */
 async function moveFormer(files: Files, layout: WorkspaceLayout, uid: string): Promise<void> {
   const { former, reserved } = layout;

@@ -38,8 +38,8 @@ export interface BufferingServerOptions {
 
 export interface RetiringServer extends HttpServer {
   /**
-   * Asks clients to close each connection after its next response, and waits up to `timeoutMs` for that. Call it before `close`,
-   * which closes idle connections even if a client is about to send a request on them.
+   * Asks clients to close each connection after its next response, and waits up to `timeoutMs` for that. Call it before
+   * `close`, which closes idle connections even if a client is about to send a request on them.
    */
   retire(timeoutMs: number): Promise<void>;
 }

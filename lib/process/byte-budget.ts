@@ -2,8 +2,8 @@
 const smallBytes = 64 * 1024;
 
 /**
- * A shared budget for the bodies of all requests in progress, which bounds memory regardless of concurrency. The last quarter
- * is reserved for small bodies, so that a few large bodies that never finish cannot block all other requests.
+ * A shared budget for the bodies of all requests in progress, which bounds memory regardless of concurrency. The last
+ * quarter is reserved for small bodies, so that a few large bodies that never finish cannot block all other requests.
  */
 export class ByteBudget {
   readonly #bytes: number;

@@ -49,8 +49,8 @@ export function expiryOf({ cert }: Pick<KeyPair, "cert">): number {
 }
 
 /**
- * Delivers the new pair whenever the files change, until the signal is aborted. An unusable pair is logged, and the current pair
- * is kept.
+ * Delivers the new pair whenever the files change, until the signal is aborted. An unusable pair is logged, and the
+ * current pair is kept.
  */
 export async function followKeyPair(
   files: CertificateFiles,

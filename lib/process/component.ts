@@ -37,8 +37,8 @@ export interface ComponentOptions extends BasePorts {
 }
 
 /**
- * A failover must finish within 20 seconds. The Lease of a vanished holder is acquired after at most {@link leaseDurationMs} +
- * 1.2 x {@link retryPeriodMs}, and then the caches sync.
+ * A failover must finish within 20 seconds. The Lease of a vanished holder is acquired after at most
+ * {@link leaseDurationMs} + 1.2 x {@link retryPeriodMs}, and then the caches sync.
  */
 const leaseDurationMs = 12_000;
 const renewDeadlineMs = 8_000;
@@ -47,8 +47,8 @@ const retryPeriodMs = 2_000;
 type State = "standby" | "starting" | "working" | "over";
 
 /**
- * Runs a component with one leader and standby replicas. Returns true after a requested shutdown. Returns false if the Lease
- * was lost; the process should then exit, so that it restarts with a clean state.
+ * Runs a component with one leader and standby replicas. Returns true after a requested shutdown. Returns false if the
+ * Lease was lost; the process should then exit, so that it restarts with a clean state.
  */
 export async function runComponent(options: ComponentOptions): Promise<boolean> {
   const { name, flags, clock, random, logger, shutdown } = options;

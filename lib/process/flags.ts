@@ -2,7 +2,9 @@ import { type ParseArgsOptionsConfig, parseArgs } from "node:util";
 import { errorMessage } from "#util/error-message.ts";
 import type { CertificateFiles } from "./certificate-files.ts";
 
-/** A component's command line or environment is invalid. The message is for the operator, so no stack trace is needed. */
+/**
+ * A component's command line or environment is invalid. The message is for the operator, so no stack trace is needed.
+ */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 

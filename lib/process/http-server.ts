@@ -27,13 +27,16 @@ export interface ServeOptions {
   /** Default: all addresses of the Pod. */
   readonly host?: string;
   /**
-   * The maximum number of connections. Default: 200. At the limit, connections without a complete request in progress are
-   * closed.
+   * The maximum number of connections. Default: 200. At the limit, connections without a complete request in progress
+   * are closed.
    */
   readonly connections?: number;
 }
 
-/** Starts a small HTTP server for probes and metrics. It does not use Fastify, which every agent would otherwise have to load. */
+/**
+ * Starts a small HTTP server for probes and metrics. It does not use Fastify, which every agent would otherwise have to
+ * load.
+ */
 export async function serveHttp(options: ServeOptions): Promise<HttpServer> {
   const { routes, logger } = options;
   const server = createServer({ ...serverTimeouts, keepAliveTimeout: keepAliveMs });

@@ -1,4 +1,6 @@
-/** Metric definitions. Components keep plain numbers, which are collected on each scrape. `registry.ts` serializes them. */
+/**
+ * Metric definitions. Components keep plain numbers, which are collected on each scrape. `registry.ts` serializes them.
+ */
 import type { Histogram } from "prom-client";
 
 export interface Sample {

@@ -22,8 +22,8 @@ export interface OpenApiOptions {
 }
 
 /**
- * Serves a document that describes every route that is added to the server from now on. Adding a route without its schemas throws,
- * so that no route can be missing from the document.
+ * Serves a document that describes every route that is added to the server from now on. Adding a route without its
+ * schemas throws, so that no route can be missing from the document.
  */
 export function serveOpenApi(server: FastifyInstance, options: OpenApiOptions): void {
   const routes = new Map<Route, ServedRoute>();

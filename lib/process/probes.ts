@@ -12,9 +12,9 @@ export const readiness = (notReady: string | undefined) =>
   notReady === undefined ? { status: 200, body: "ok\n" } : { status: 503, body: `not ready: ${notReady}\n` };
 
 /**
- * Returns the probe routes. `/healthz` reports that the process responds, `/readyz` that it is working or on standby, and
- * `/metrics` serves Prometheus. Readiness never queries the API server, so that an outage does not take down features that work
- * without it.
+ * Returns the probe routes. `/healthz` reports that the process responds, `/readyz` that it is working or on standby,
+ * and `/metrics` serves Prometheus. Readiness never queries the API server, so that an outage does not take down
+ * features that work without it.
  */
 export function probeRoutes(target: ProbeTarget): Routes {
   return {

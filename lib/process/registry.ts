@@ -47,8 +47,8 @@ export function exposition(metrics: readonly ExposedMetric[]): Promise<string> {
 let processRegistry: Registry | undefined;
 
 /**
- * Returns metrics for CPU, memory, descriptors, garbage collection and stalls. Collection starts at the first scrape, so it
- * costs nothing if nobody scrapes.
+ * Returns metrics for CPU, memory, descriptors, garbage collection and stalls. Collection starts at the first scrape,
+ * so it costs nothing if nobody scrapes.
  */
 export function processExposition(): Promise<string> {
   if (processRegistry === undefined) {

@@ -2,8 +2,8 @@ import { type IncomingHttpHeaders, type Server, ServerResponse } from "node:http
 import type { Socket } from "node:net";
 
 /**
- * Routes upgrade requests like all other requests, with the same authentication, limits and errors. A route that accepts an
- * upgrade calls {@link takeOver}. Any other response closes the connection.
+ * Routes upgrade requests like all other requests, with the same authentication, limits and errors. A route that
+ * accepts an upgrade calls {@link takeOver}. Any other response closes the connection.
  */
 export function routeUpgrades(server: Server): void {
   server.on("upgrade", (request, connection, head) => {

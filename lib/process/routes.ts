@@ -1,4 +1,6 @@
-/** Declares an HTTP route together with its schemas, from which its validation, types and OpenAPI operation are derived. */
+/**
+ * Declares an HTTP route together with its schemas, from which its validation, types and OpenAPI operation are derived.
+ */
 
 import type { TObject, TSchema } from "@sinclair/typebox";
 import type { FastifyInstance, FastifyReply, FastifyRequest, RouteShorthandOptions } from "fastify";
@@ -11,7 +13,10 @@ declare module "fastify" {
   interface FastifyContextConfig {
     /** Set by {@link addRoute}. */
     readonly contract?: Route;
-    /** The route needs no credentials. No limit for users applies to it, so it must respond at once, and limit its body to a small size. */
+    /**
+     * The route needs no credentials. No limit for users applies to it, so it must respond at once, and limit its body
+     * to a small size.
+     */
     readonly isPublic?: boolean;
   }
 }
@@ -74,7 +79,10 @@ type JsonOf<C> = C extends { readonly mediaType: string }
 /** What a handler returns: a JSON response of its route, or the reply or nothing if it has sent the response itself. */
 export type ResultOf<R extends Route> = JsonOf<R["responses"][keyof R["responses"]]> | FastifyReply | undefined;
 
-/** Adds a route whose handler receives only requests that match the route's schemas. Other requests fail with status 400. */
+/**
+ * Adds a route whose handler receives only requests that match the route's schemas. Other requests fail with
+ * status 400.
+ */
 export function addRoute<const R extends Route>(
   server: FastifyInstance,
   route: R,
@@ -117,7 +125,9 @@ function parseQuery({ properties }: TObject, query: unknown): object {
   return Object.fromEntries(parameters.map(([name, text]) => [name, parseParameter(properties[name], text)]));
 }
 
-/** Converts a query parameter to the type of its schema. Text that cannot be converted stays text, and fails validation. */
+/**
+ * Converts a query parameter to the type of its schema. Text that cannot be converted stays text, and fails validation.
+ */
 function parseParameter(schema: TSchema | undefined, text: string | string[]): unknown {
   if (schema?.type === "array") return [text].flat().map((item) => parseParameter(schema.items, item));
   if (schema?.type === "boolean" && (text === "true" || text === "false")) return text === "true";

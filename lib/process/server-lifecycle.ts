@@ -61,8 +61,8 @@ export interface KeyPair {
   readonly cert: string;
   readonly key: string;
   /**
-   * The CA for client certificates, in PEM format. If it is set, clients without such a certificate are rejected. Whether a
-   * certificate is required is fixed when the server starts.
+   * The CA for client certificates, in PEM format. If it is set, clients without such a certificate are rejected.
+   * Whether a certificate is required is fixed when the server starts.
    */
   readonly clientCa?: string;
 }

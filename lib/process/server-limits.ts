@@ -5,8 +5,8 @@ import type { TlsOptions } from "node:tls";
 import type { Logger } from "#system/ports.ts";
 
 /**
- * How long kruntimes servers keep an idle connection, in milliseconds. An API server keeps its connections for 90 seconds, and
- * must be the side that closes first.
+ * How long kruntimes servers keep an idle connection, in milliseconds. An API server keeps its connections for 90
+ * seconds, and must be the side that closes first.
  */
 export const keepAliveMs = 120_000;
 
@@ -25,8 +25,8 @@ export const slowestReaderMs = 30_000;
 const warningIntervalMs = 60_000;
 
 /**
- * Limits a server's connections, and therefore its memory. At the limit, a new connection is closed immediately, and idle
- * connections are closed to free capacity.
+ * Limits a server's connections, and therefore its memory. At the limit, a new connection is closed immediately, and
+ * idle connections are closed to free capacity.
  */
 export function limitConnections(server: Server | TlsServer, connections: number, logger: Logger): void {
   server.maxConnections = connections;
@@ -46,8 +46,9 @@ export function limitConnections(server: Server | TlsServer, connections: number
 const closeWithinMs = 15_000;
 
 /**
- * How long a server that is shutting down keeps serving, in milliseconds. A client that sends a request while the server closes
- * the connection cannot know whether the request arrived. During this time, busy clients are told to close their connections.
+ * How long a server that is shutting down keeps serving, in milliseconds. A client that sends a request while the
+ * server closes the connection cannot know whether the request arrived. During this time, busy clients are told to
+ * close their connections.
  */
 export const lingerMs = 2000;
 
@@ -86,12 +87,15 @@ export function connectionCloser(server: Server | TlsServer): ConnectionCloser {
   };
 }
 
-/** Keeps the connection of a request from being evicted until the response ends, or for good if the request upgrades it. */
+/**
+ * Keeps the connection of a request from being evicted until the response ends, or for good if the request upgrades it.
+ */
 export type ProtectConnection = (response: ServerResponse) => void;
 
 /**
- * Keeps one connection of `server.maxConnections` free, by closing the connection that has gone longest without a protected request.
- * Otherwise anyone who can reach the port could lock all users out with connections that send nothing. For TCP servers only.
+ * Keeps one connection of `server.maxConnections` free, by closing the connection that has gone longest without a
+ * protected request. Otherwise anyone who can reach the port could lock all users out with connections that send
+ * nothing. For TCP servers only.
  */
 export function evictUnprotected(server: Server | TlsServer): ProtectConnection {
   const open = new Map<string, { readonly socket: Socket; requests: number }>();

@@ -1,8 +1,8 @@
 import type { Logger } from "#system/ports.ts";
 
 /**
- * The time limit for a graceful shutdown. Together with the Deployments' preStop hook (5 seconds), it is less than their grace
- * period (30 seconds), after which the process is killed.
+ * The time limit for a graceful shutdown. Together with the Deployments' preStop hook (5 seconds), it is less than
+ * their grace period (30 seconds), after which the process is killed.
  */
 export const shutdownTimeoutMs = 20_000;
 

@@ -24,8 +24,9 @@ export function failureSender(component: string, limits: GatewayLimits, logger: 
 }
 
 /**
- * Without keep-alive, Node closes the connection right after the response. If the body is still arriving, that resets the connection,
- * and the client (or nginx) reports a broken pipe instead of the response. This discards the rest of the body first.
+ * Without keep-alive, Node closes the connection right after the response. If the body is still arriving, that resets
+ * the connection, and the client (or nginx) reports a broken pipe instead of the response. This discards the rest of
+ * the body first.
  */
 function closeAfterBody(response: FastifyReply["raw"]): void {
   const { req: request } = response;

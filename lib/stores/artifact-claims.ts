@@ -15,8 +15,8 @@ export function ownArtifacts(kind: KindRecord, object: KubeObject): readonly Art
 }
 
 /**
- * Collects what objects declare about the artifacts in some store entries. An artifact may be removed only if an object has
- * released it and no object holds it. The key of an artifact is `ENTRY/NAME`.
+ * Collects what objects declare about the artifacts in some store entries. An artifact may be removed only if an object
+ * has released it and no object holds it. The key of an artifact is `ENTRY/NAME`.
  */
 export class ArtifactClaims {
   readonly released = new Set<string>();
@@ -24,7 +24,10 @@ export class ArtifactClaims {
   readonly #entries: ReadonlySet<string>;
   readonly #cutoff: number;
 
-  /** @param cutoff only what had expired at this time is released, so that a Retry that was accepted before it is visible now */
+  /**
+   * @param cutoff only what had expired at this time is released, so that a Retry that was accepted before it is
+   * visible now
+   */
   constructor(entries: Iterable<string>, cutoff: number) {
     this.#entries = new Set(entries);
     this.#cutoff = cutoff;
@@ -37,7 +40,8 @@ export class ArtifactClaims {
       ownRefs.add(ref);
       this.#note(ref, this.#isReleased(ref, lifetime) ? this.released : this.held);
     }
-    // The inputs of a called run or a Batch come from its caller, which holds them for as long as a Retry may need them.
+    // The inputs of a called run or a Batch come from its caller, which holds them for as long as a Retry may need
+    // them.
     const isFinishedJob =
       callerOf(object) !== undefined && hasFinished(object) && lifetime?.completionTime !== undefined;
     if (kind.storedReferences === "none" || isFinishedJob) return;
@@ -59,7 +63,8 @@ export class ArtifactClaims {
   #isReleased(ref: ArtifactRef, lifetime: ArtifactLifetime | undefined): boolean {
     if (lifetime?.completionTime === undefined) return false;
     const { deletedUpTo, ...undeleted } = lifetime;
-    // In the cluster, a deletion names the run's end, and conflicts with a Retry. In the archive, it can race with a Retry.
+    // In the cluster, a deletion names the run's end, and conflicts with a Retry. In the archive, it can race with a
+    // Retry.
     const isSettled = deletedUpTo === lifetime.completionTime || (parseTime(deletedUpTo) ?? 0) <= this.#cutoff;
     return artifactState(ref, isSettled ? lifetime : undeleted, this.#cutoff) !== "Available";
   }

@@ -1,6 +1,6 @@
 /**
- * The format of items that are files. Their contents are concatenated and cut into uploads, so that a small file needs no separate
- * request and a large file needs no large buffer. Each line of the list specifies where one file is.
+ * The format of items that are files. Their contents are concatenated and cut into uploads, so that a small file needs
+ * no separate request and a large file needs no large buffer. Each line of the list specifies where one file is.
  */
 
 import type { UploadRef } from "#api/artifacts/upload-api.ts";

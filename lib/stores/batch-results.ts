@@ -1,7 +1,8 @@
 /**
- * Keeps the results of a Batch in an artifact store, as the artifacts of a Run whose UID is derived from the Batch's UID. Each
- * artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the indexes. If the Batch
- * keeps files, a second artifact has the concatenated contents of the files that the segment's results list.
+ * Keeps the results of a Batch in an artifact store, as the artifacts of a Run whose UID is derived from the Batch's
+ * UID. Each artifact is a segment: a line with its indexes, followed by one line for each result, in the order of the
+ * indexes. If the Batch keeps files, a second artifact has the concatenated contents of the files that the segment's
+ * results list.
  */
 import { batchEntry } from "#api/batches/children.ts";
 import { packIndexes, unpackIndexes } from "#api/batches/packed-indexes.ts";

@@ -10,7 +10,9 @@ export const storeDescriptors: Readonly<Record<ArtifactStoreSpec["driver"], Stor
   S3: s3Descriptor,
 };
 
-/** Returns the configuration that a Runtime's agent needs to reach its store, or undefined if the Runtime has no store. */
+/**
+ * Returns the configuration that a Runtime's agent needs to reach its store, or undefined if the Runtime has no store.
+ */
 export function storeAccess(store: ArtifactStoreSpec | undefined): StoreAccess | undefined {
   return store && storeDescriptors[store.driver].access(store);
 }

@@ -18,12 +18,14 @@ export function artifactPath({ runUid, name }: ArtifactTarget): string {
 /** The directory of the logs of a Run. */
 export const logsPath = (runUid: string): string => `${runPath(runUid)}/logs`;
 
-/** The path of an attempt's log below the root of the store: the lines that its agent has printed, compressed with gzip. */
+/**
+ * The path of an attempt's log below the root of the store: the lines that its agent has printed, compressed with gzip.
+ */
 export const logPath = ({ runUid, attempt }: LogTarget): string => `${logsPath(runUid)}/${attempt}.jsonl.gz`;
 
 /**
- * The directory of an owner's caches or saved workspaces. It is in `runs/`, because bucket policies allow only that prefix. Its name is not a valid UID,
- * so the sweep of every release skips it.
+ * The directory of an owner's caches or saved workspaces. It is in `runs/`, because bucket policies allow only that
+ * prefix. Its name is not a valid UID, so the sweep of every release skips it.
  */
 export const cachesPath = (owner: StoreOwner, area: "caches" | "workspaces" = "caches"): string =>
   `runs/_${area}-${sha256(encodeOwner(owner)).slice(0, 32)}`;
@@ -46,8 +48,8 @@ export function isRunUid(text: string): boolean {
 }
 
 /**
- * Whether an entry holds the source of a Workflow. Agents up to 0.3.0 do not know which sources are in use. Their sweeps
- * skip these entries, because a UID has no underscore.
+ * Whether an entry holds the source of a Workflow. Agents up to 0.3.0 do not know which sources are in use. Their
+ * sweeps skip these entries, because a UID has no underscore.
  */
 export const isSourceEntry = (entry: string): boolean => /^source_[0-9a-f]{1,48}$/.test(entry);
 
@@ -71,8 +73,8 @@ export function targetOf({ location }: Pick<ArtifactRef, "location">): ArtifactT
 }
 
 /**
- * Returns the UID of the Run whose artifact a reference points to, in any store. Returns undefined if the reference points to no
- * artifact.
+ * Returns the UID of the Run whose artifact a reference points to, in any store. Returns undefined if the reference
+ * points to no artifact.
  */
 export function runUidOf(ref: Pick<ArtifactRef, "location">): string | undefined {
   return targetOf(ref)?.runUid;

@@ -26,7 +26,9 @@ export function isOwner(marker: string, owner: StoreOwner): boolean {
   return canRead(marker, { ...owner, previousClusters: owner.previousClusters?.filter(({ isOwned }) => isOwned) });
 }
 
-/** The error for artifacts that have another owner, regardless of the reference. The message does not reveal the owner. */
+/**
+ * The error for artifacts that have another owner, regardless of the reference. The message does not reveal the owner.
+ */
 export function foreignError(runUid: string): ArtifactInvalidError {
   return new ArtifactInvalidError(
     `the artifacts of Run ${runUid} belong to another cluster or namespace, and cannot be read from this namespace`,

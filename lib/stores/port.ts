@@ -1,14 +1,17 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 
-/** Durable storage for the artifacts of Runs, shared by the Pods that may exchange them. One contract, several drivers. */
+/**
+ * Durable storage for the artifacts of Runs, shared by the Pods that may exchange them. One contract, several drivers.
+ */
 export interface ArtifactStore {
   readonly driver: ArtifactRef["driver"];
   readonly owner: StoreOwner;
   /** Returns the location that {@link put} uses for an artifact, whether or not it exists. */
   locate(target: ArtifactTarget): ArtifactLocator;
   /**
-   * Stores an artifact under its Run and name, atomically replacing any existing artifact. Exceeding `maxBytes` is an {@link
-   * ArtifactInvalidError}. Errors from the source pass through unchanged. The source must not modify a chunk after yielding it.
+   * Stores an artifact under its Run and name, atomically replacing any existing artifact. Exceeding `maxBytes` is an
+   * {@link ArtifactInvalidError}. Errors from the source pass through unchanged. The source must not modify a chunk
+   * after yielding it.
    */
   put(target: ArtifactTarget, bytes: AsyncIterable<Uint8Array>, options: PutOptions): Promise<StoredArtifact>;
   /** Checks that a reference belongs to this store, cluster and namespace, and opens the artifact. */
@@ -24,17 +27,21 @@ export interface ArtifactStore {
   list(onlyRunUid?: string): AsyncIterable<StoredRun>;
   /** Removes all data of one Run of this cluster and namespace. Missing data is not an error. */
   delete(runUid: string): Promise<void>;
-  /** Removes some artifacts of a finished Run of this cluster and namespace, and leaves its logs. Missing data is not an error. */
+  /**
+   * Removes some artifacts of a finished Run of this cluster and namespace, and leaves its logs. Missing data is not an
+   * error.
+   */
   deleteArtifacts(runUid: string, names: readonly string[]): Promise<void>;
   /**
-   * Removes the remains of uploads that began before the given time (milliseconds since the epoch) and that `delete` cannot see.
+   * Removes the remains of uploads that began before the given time (milliseconds since the epoch) and that `delete`
+   * cannot see.
    */
   abandonUploads?(before: number): Promise<void>;
 }
 
 /**
- * Stores the logs of attempts next to their Run's artifacts, with the same owner. Calling `delete` for the Run also removes its
- * logs.
+ * Stores the logs of attempts next to their Run's artifacts, with the same owner. Calling `delete` for the Run also
+ * removes its logs.
  */
 export interface LogStore {
   /** As {@link ArtifactStore.put}. */
@@ -48,8 +55,9 @@ export interface LogStore {
 }
 
 /**
- * Stores the objects that make up the caches or the saved workspaces of this cluster and namespace. They belong to no Run. A name can have 200 bytes,
- * because versitygw cannot replace an object whose name is close to the file system's limit.
+ * Stores the objects that make up the caches or the saved workspaces of this cluster and namespace. They belong to no
+ * Run. A name can have 200 bytes, because versitygw cannot replace an object whose name is close to the file system's
+ * limit.
  */
 export interface CacheStore {
   /** As {@link ArtifactStore.put}. */
@@ -95,7 +103,10 @@ export interface PutOptions {
   readonly maxBytes: number;
   /** The size, if it is known. A store uses it to check its free space, or to choose the size of the parts. */
   readonly expectedBytes?: number | undefined;
-  /** Set if `expectedBytes` is only an upper bound. Yields the same bytes, so that a store with less space can count them. */
+  /**
+   * Set if `expectedBytes` is only an upper bound. Yields the same bytes, so that a store with less space can count
+   * them.
+   */
   readonly preview?: (() => AsyncIterable<Uint8Array>) | undefined;
   /** Aborting ends the upload with the signal's reason and leaves nothing behind. */
   readonly signal?: AbortSignal;
@@ -141,7 +152,10 @@ export interface PreviousCluster {
   readonly isOwned: boolean;
 }
 
-/** The artifact or the reference is invalid, so retrying does not help. Ends the Run (ArtifactInvalid, ArtifactInputFailed). */
+/**
+ * The artifact or the reference is invalid, so retrying does not help. Ends the Run (ArtifactInvalid,
+ * ArtifactInputFailed).
+ */
 export class ArtifactInvalidError extends Error {
   override readonly name = "ArtifactInvalidError";
 }
@@ -163,7 +177,9 @@ export class StoreUnavailableError extends Error {
   }
 }
 
-/** The store rejected the request (no such bucket, access denied). An administrator must fix that, so it is not retried. */
+/**
+ * The store rejected the request (no such bucket, access denied). An administrator must fix that, so it is not retried.
+ */
 export class StoreRefusedError extends StoreUnavailableError {}
 
 /** Returns whether a retry might succeed. */

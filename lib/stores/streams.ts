@@ -8,7 +8,10 @@ export async function* through(bytes: AsyncIterable<Uint8Array>, transform: Dupl
   yield* transform as AsyncIterable<Uint8Array>;
 }
 
-/** Passes bytes through until the signal is aborted. The iteration then throws the signal's reason, even while it is waiting. */
+/**
+ * Passes bytes through until the signal is aborted. The iteration then throws the signal's reason, even while it is
+ * waiting.
+ */
 export async function* abortable(
   bytes: AsyncIterable<Uint8Array>,
   signal: AbortSignal | undefined,

@@ -1,7 +1,7 @@
 /**
- * Keeps uploads in an artifact store. An upload is stored like the artifact of a Run whose UID is derived from the store's owner and
- * the digest. The rules for ownership therefore apply unchanged, and two namespaces never share an upload, even if it has the same
- * content.
+ * Keeps uploads in an artifact store. An upload is stored like the artifact of a Run whose UID is derived from the
+ * store's owner and the digest. The rules for ownership therefore apply unchanged, and two namespaces never share an
+ * upload, even if it has the same content.
  */
 import { createHash } from "node:crypto";
 import { type UploadRef, type UploadRequest, type UploadResponse, uploadPartBytes } from "#api/artifacts/upload-api.ts";
@@ -58,7 +58,8 @@ const partTarget = (store: ArtifactStore, { digest, sizeBytes, purpose }: Upload
 });
 
 /**
- * Handles one request of the Upload API. The last part joins all parts, and stores the content if it has the expected digest.
+ * Handles one request of the Upload API. The last part joins all parts, and stores the content if it has the expected
+ * digest.
  *
  * @throws ArtifactInvalidError if a part has the wrong size or the content has the wrong digest; StoreUnavailableError
  */
@@ -79,7 +80,10 @@ export async function receiveUpload(store: ArtifactStore, { part, ...upload }: U
   return { nextOffset: end < upload.sizeBytes ? end : await join(store, upload) };
 }
 
-/** Returns whether the content is stored intact. If so, it renews the entry's age, so that it lasts until an object refers to it. */
+/**
+ * Returns whether the content is stored intact. If so, it renews the entry's age, so that it lasts until an object
+ * refers to it.
+ */
 async function reuse(store: ArtifactStore, upload: Upload): Promise<boolean> {
   const target = destinationOf(store, upload);
   try {

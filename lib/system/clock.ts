@@ -1,6 +1,6 @@
 /**
- * The real clock. It is separate from `system.ts`, so that a small process (the executor) can use it without the logging
- * library.
+ * The real clock. It is separate from `system.ts`, so that a small process (the executor) can use it without the
+ * logging library.
  */
 import type { Clock } from "./ports.ts";
 

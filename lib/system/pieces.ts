@@ -20,8 +20,8 @@ export interface PiecesOptions {
 }
 
 /**
- * A queue of byte chunks for one reader. When each chunk is a single TLS record, the reader's cost per chunk exceeds its cost
- * per byte, so the chunks of a busy stream can be batched.
+ * A queue of byte chunks for one reader. When each chunk is a single TLS record, the reader's cost per chunk exceeds
+ * its cost per byte, so the chunks of a busy stream can be batched.
  */
 export class Pieces implements AsyncIterableIterator<Buffer> {
   readonly #source: PiecesSource;

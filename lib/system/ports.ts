@@ -1,6 +1,7 @@
 /**
- * All access to the outside world goes through these ports. Production passes the system adapters from `lib/system/adapters.ts`, and the
- * simulation passes virtual adapters. A lint rule prevents direct access in all other files.
+ * All access to the outside world goes through these ports. Production passes the system adapters from
+ * `lib/system/adapters.ts`, and the simulation passes virtual adapters. A lint rule prevents direct access in all other
+ * files.
  */
 
 /** Cancels a pending timer. Calling it again does nothing. */

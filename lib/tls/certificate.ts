@@ -17,7 +17,8 @@ const renewBeforeMs = 365 * day;
 const backdateMs = day;
 
 /**
- * Creates a self-signed certificate for the loopback address. It is needed because kubectl sends its token only over TLS.
+ * Creates a self-signed certificate for the loopback address. It is needed because kubectl sends its token only over
+ * TLS.
  *
  * @param now milliseconds since the epoch
  */

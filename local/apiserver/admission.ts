@@ -29,8 +29,8 @@ export interface Violation {
   /** The value of the field, for the message. */
   readonly value?: unknown;
   /**
-   * 422 (default) for an invalid object, 403 if the user is not allowed to make the request, or 503 if that cannot be decided at
-   * the moment.
+   * 422 (default) for an invalid object, 403 if the user is not allowed to make the request, or 503 if that cannot be
+   * decided at the moment.
    */
   readonly code?: 403 | 422 | 503;
 }
@@ -40,11 +40,15 @@ export type AdmissionRule = (
   request: AdmissionRequest,
 ) => readonly Violation[] | undefined | Promise<readonly Violation[] | undefined>;
 
-/** Runs before schema validation, like a mutating webhook, and returns a JSON Patch. It does not see writes to subresources. */
+/**
+ * Runs before schema validation, like a mutating webhook, and returns a JSON Patch. It does not see writes to
+ * subresources.
+ */
 export type MutationRule = (request: AdmissionRequest) => readonly object[];
 
 /**
- * Runs all rules. If they are all synchronous, so is this call, and nothing can change between the decision and the write.
+ * Runs all rules. If they are all synchronous, so is this call, and nothing can change between the decision and the
+ * write.
  *
  * @throws StatusError 403, 422 or 503 with all violations from the first rule that reports any.
  */

@@ -1,6 +1,6 @@
 /**
- * Work that runs after a response is sent, like the work of controllers in a real cluster. Tasks run promptly, in order and
- * one at a time, and never inside the write that caused them.
+ * Work that runs after a response is sent, like the work of controllers in a real cluster. Tasks run promptly, in order
+ * and one at a time, and never inside the write that caused them.
  */
 export interface Background {
   /** Runs `work` after the current request. It runs once, even if the same key is added several times before then. */

@@ -5,8 +5,8 @@ import type { CustomResourceDefinition } from "#apiserver/index.ts";
 import { statusRules } from "#machines/policies/status-rules.ts";
 
 /**
- * Builds the definitions in `crds/` from the same sources, because reading the files would take five times as long. Unlike the
- * files, these definitions have a schema for the status of steps.
+ * Builds the definitions in `crds/` from the same sources, because reading the files would take five times as long.
+ * Unlike the files, these definitions have a schema for the status of steps.
  */
 export function platformCrds(): CustomResourceDefinition[] {
   const rules: Readonly<Record<string, CelRule>> = statusRules();

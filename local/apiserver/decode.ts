@@ -75,7 +75,9 @@ export function decodingContext(kind: Kind): string {
   return `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: `;
 }
 
-/** Formats the message that Strict rejects with and Warn reports: `strict decoding error: unknown field "spec.x", ...`. */
+/**
+ * Formats the message that Strict rejects with and Warn reports: `strict decoding error: unknown field "spec.x", ...`.
+ */
 export function strictText(unknown: readonly string[]): string {
   return `strict decoding error: ${unknown.map((path) => `unknown field ${JSON.stringify(path)}`).join(", ")}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Field errors, with the same messages as the API server (k8s.io/apimachinery field.Error), because tools and people rely on
- * them.
+ * Field errors, with the same messages as the API server (k8s.io/apimachinery field.Error), because tools and people
+ * rely on them.
  */
 
 /** Kinds of errors, as in `details.causes` after the prefix `FieldValue`. */

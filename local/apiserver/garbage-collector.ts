@@ -86,7 +86,10 @@ function isTerminating({ metadata }: StoredObject, ...finalizers: string[]): boo
   return metadata.deletionTimestamp !== undefined && finalizers.some((name) => metadata.finalizers?.includes(name));
 }
 
-/** Returns the owner's storage key. Returns undefined if its kind is not served, in which case the reference counts as valid. */
+/**
+ * Returns the owner's storage key. Returns undefined if its kind is not served, in which case the reference counts as
+ * valid.
+ */
 function keyOfOwner(context: Context, owner: OwnerReference, namespace: string | undefined): StorageKey | undefined {
   const kind = context.registry.byKind(owner.apiVersion, owner.kind);
   if (kind === undefined) return undefined;
@@ -170,7 +173,8 @@ function finishForeground(
 ): void {
   const dependents = dependentsOf(owner.metadata.uid);
   for (const dependent of dependents) {
-    // Dependents that are already being deleted report through their own changes. Examining them again could loop forever.
+    // Dependents that are already being deleted report through their own changes. Examining them again could loop
+    // forever.
     if (dependent.object.metadata.deletionTimestamp === undefined) {
       enqueue(keyOfObject(dependent.kind.resource, dependent.object));
     }

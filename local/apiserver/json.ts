@@ -24,8 +24,8 @@ export function getPath(value: unknown, path: readonly string[]): unknown {
 }
 
 /**
- * Returns `next`, reusing each part of `old` that is equal. Unchanged parts can then be recognized by identity, are stored
- * once, and need no second validation.
+ * Returns `next`, reusing each part of `old` that is equal. Unchanged parts can then be recognized by identity, are
+ * stored once, and need no second validation.
  */
 export function shareJson(next: unknown, old: unknown): unknown {
   if (next === old) return old;

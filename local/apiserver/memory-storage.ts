@@ -28,8 +28,8 @@ export interface RestoredState {
 }
 
 /**
- * Creates in-memory storage, which is lost when the process exits. It keeps `historyLength` changes per resource for watches to
- * resume from.
+ * Creates in-memory storage, which is lost when the process exits. It keeps `historyLength` changes per resource for
+ * watches to resume from.
  *
  * @param restored the initial state. Earlier changes are unknown, so watches cannot resume from before its revision.
  */

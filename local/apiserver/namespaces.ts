@@ -25,8 +25,8 @@ export function bootstrapNamespaces(context: Context): void {
 }
 
 /**
- * Empties a terminating namespace and then removes it, like the namespace controller. Objects with finalizers or a grace period
- * delay the removal until they are deleted.
+ * Empties a terminating namespace and then removes it, like the namespace controller. Objects with finalizers or a
+ * grace period delay the removal until they are deleted.
  */
 export function createNamespaceController(context: Context, background: Background): ChangeListener {
   const empty = (name: string): void => {

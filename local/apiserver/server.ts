@@ -167,8 +167,8 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
 }
 
 /**
- * Replays the objects that an earlier process stored to the change listeners, because that process may have stopped before they
- * acted.
+ * Replays the objects that an earlier process stored to the change listeners, because that process may have stopped
+ * before they acted.
  */
 function resumeBackground({ registry, storage }: Context, listeners: readonly ChangeListener[]): void {
   for (const { resource } of registry.resources()) {

@@ -2,8 +2,8 @@ import { type Change, compareNamespaces, type Storage } from "./storage.ts";
 import type { StoredObject } from "./types.ts";
 
 /**
- * Lists the objects of a resource as of a revision, in key order, by undoing later changes on the current state. This keeps a
- * paged list consistent without storing copies.
+ * Lists the objects of a resource as of a revision, in key order, by undoing later changes on the current state. This
+ * keeps a paged list consistent without storing copies.
  *
  * @returns undefined when history does not reach back to the revision.
  */

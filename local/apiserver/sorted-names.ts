@@ -1,8 +1,8 @@
 import { partitionPoint } from "#util/partition-point.ts";
 
 /**
- * A sorted list of names, maintained by binary insertion. This is cheap for tens of thousands of names, and a page can start
- * anywhere without sorting.
+ * A sorted list of names, maintained by binary insertion. This is cheap for tens of thousands of names, and a page can
+ * start anywhere without sorting.
  */
 export class SortedNames {
   readonly #names: string[] = [];

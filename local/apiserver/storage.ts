@@ -1,6 +1,8 @@
 import type { Draft, StoredObject } from "./types.ts";
 
-/** One committed change. `previous` is what the key held before; `object` of a DELETED carries the deletion's version. */
+/**
+ * One committed change. `previous` is what the key held before; `object` of a DELETED carries the deletion's version.
+ */
 export interface Change {
   readonly type: "ADDED" | "MODIFIED" | "DELETED";
   readonly resource: string;
@@ -17,8 +19,8 @@ export interface StorageKey {
 }
 
 /**
- * Stores the objects. All operations are synchronous, so a verb can read, decide and write without interruption. One revision
- * counter covers all resources, and becomes the resourceVersion of each written object.
+ * Stores the objects. All operations are synchronous, so a verb can read, decide and write without interruption. One
+ * revision counter covers all resources, and becomes the resourceVersion of each written object.
  */
 export interface Storage {
   /** Revision of the last change; at least 1. */
@@ -46,8 +48,8 @@ export interface Storage {
   /** Forgets the history up to and including a revision. */
   compact(revision: number): void;
   /**
-   * Resolves when everything stored so far would survive a crash. Absent if the storage is not persistent. Wait for it before
-   * responding to another process, which must never see data that could still be lost.
+   * Resolves when everything stored so far would survive a crash. Absent if the storage is not persistent. Wait for it
+   * before responding to another process, which must never see data that could still be lost.
    */
   settled?(): Promise<void>;
 }

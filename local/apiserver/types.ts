@@ -79,7 +79,10 @@ export interface Kind {
   unknownField(label: string): string;
   /** Which rule names follow. */
   readonly nameRule: NameRule;
-  /** Converts a decoded body of this version to the stored form, by pruning and defaulting. Adds unknown fields to `unknown`. */
+  /**
+   * Converts a decoded body of this version to the stored form, by pruning and defaulting. Adds unknown fields to
+   * `unknown`.
+   */
   admit(draft: Draft, unknown: string[]): Draft;
   /** Converts the stored form to this version. If it is absent, no conversion is needed. */
   encode?(object: StoredObject): StoredObject;
@@ -95,7 +98,9 @@ export interface Kind {
   gracePeriod?(object: StoredObject, requested: number | undefined): number;
   /** Sets the fields outside metadata that change when a deletion has to wait. */
   prepareDelete?(draft: Draft): void;
-  /** Returns whether something other than metadata.finalizers blocks the deletion, such as the contents of a namespace. */
+  /**
+   * Returns whether something other than metadata.finalizers blocks the deletion, such as the contents of a namespace.
+   */
   holdsDeletion?(object: ReadonlyDraft | Draft): boolean;
   /** Returns the reason why an object cannot be deleted, or undefined if it can. */
   forbidsDeletion?(object: StoredObject): string | undefined;

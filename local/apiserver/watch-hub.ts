@@ -91,8 +91,8 @@ function send(subscriptions: Set<Subscription> | undefined, change: Change): voi
 }
 
 /**
- * Returns the event that a watch with a selector sees for a change. An object that starts matching is ADDED. An object that
- * stops matching is DELETED, with its last matching state and the version of the change.
+ * Returns the event that a watch with a selector sees for a change. An object that starts matching is ADDED. An object
+ * that stops matching is DELETED, with its last matching state and the version of the change.
  */
 export function eventFor(change: Change, match: Match): ServerEvent | undefined {
   const { type, object, previous } = change;

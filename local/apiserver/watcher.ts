@@ -59,7 +59,10 @@ export class EventQueue implements AsyncIterableIterator<ServerEvent> {
     this.close();
   }
 
-  /** Ends the watch after the buffered events. If an error is given, the reader's next call after those events throws it. */
+  /**
+   * Ends the watch after the buffered events. If an error is given, the reader's next call after those events throws
+   * it.
+   */
   close(error?: Error): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -4,8 +4,8 @@ import type { Cancel } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 
 /**
- * An append-only log whose oldest lines are discarded. All offsets count from the first byte ever written. The adapter is
- * `log-file.ts`.
+ * An append-only log whose oldest lines are discarded. All offsets count from the first byte ever written. The adapter
+ * is `log-file.ts`.
  */
 export interface LogFile {
   /** Returns the offset of the oldest retained line. */
@@ -37,8 +37,8 @@ const window = 64 * 1024;
 const maxWindow = 1024 * 1024;
 
 /**
- * A container's log in files. Positions are the offsets at which lines start. Methods that take a `prefix` skip other lines
- * without decoding them.
+ * A container's log in files. Positions are the offsets at which lines start. Methods that take a `prefix` skip other
+ * lines without decoding them.
  */
 export class FileLog {
   readonly #options: FileLogOptions;
@@ -65,7 +65,10 @@ export class FileLog {
     return String(start);
   }
 
-  /** Returns the time of the oldest retained line, in milliseconds since the epoch, or undefined if the line has no time. */
+  /**
+   * Returns the time of the oldest retained line, in milliseconds since the epoch, or undefined if the line has no
+   * time.
+   */
   async beginsMs(): Promise<number | undefined> {
     const start = this.#start();
     const bytes = await this.#read(start, Math.min(start + window, this.#size()));
@@ -104,8 +107,8 @@ export class FileLog {
   }
 
   /**
-   * Yields the lines from a position (by default, the oldest line) to the current end. If the position is no longer retained,
-   * it starts at the oldest line.
+   * Yields the lines from a position (by default, the oldest line) to the current end. If the position is no longer
+   * retained, it starts at the oldest line.
    * @throws PositionLostError if the position is not the start of a line
    */
   async *forwards(prefix: Buffer, from: Position | undefined): AsyncGenerator<LogBatch> {
@@ -186,7 +189,8 @@ function linesOf(
 }
 
 /**
- * Returns whether the first line of a window is a record from before the given time. If so, all earlier lines are older still.
+ * Returns whether the first line of a window is a record from before the given time. If so, all earlier lines are older
+ * still.
  */
 function isOlder(bytes: Buffer, first: number, sinceMs: number): boolean {
   const time = timeAt(bytes, first);

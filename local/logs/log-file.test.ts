@@ -10,8 +10,8 @@ test("output printed before a process reports its end on another channel is avai
   const directory = mkdtempSync(join(tmpdir(), "krt-drain-"));
   const done = join(directory, "done");
   const go = join(directory, "go");
-  // Descriptor 3 represents the API server, through which the agent reports the end. It is written to first, so that the event
-  // loop handles it first.
+  // Descriptor 3 represents the API server, through which the agent reports the end. It is written to first, so that
+  // the event loop handles it first.
   const script = `until [ -e ${go} ]; do sleep 0.01; done; echo begun >&3; head -c 40000 /dev/zero; echo over >&3; touch ${done}`;
   const child = spawn("sh", ["-c", script], { stdio: ["ignore", "pipe", "ignore", "pipe"] });
   let printed = 0;

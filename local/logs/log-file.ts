@@ -13,8 +13,8 @@ export const systemLogFiles: LogFiles = {
 };
 
 /**
- * One log, whose files are opened as the reader reaches them. This process is also the writer, so nothing changes during a
- * call.
+ * One log, whose files are opened as the reader reaches them. This process is also the writer, so nothing changes
+ * during a call.
  */
 class SystemLogFile implements LogFile {
   readonly #path: string;
@@ -56,7 +56,9 @@ class SystemLogFile implements LogFile {
     this.#segments = [];
   }
 
-  /** Returns the files that the node currently retains. After the Pod is deleted, it returns the files that were open. */
+  /**
+   * Returns the files that the node currently retains. After the Pod is deleted, it returns the files that were open.
+   */
   #resume(): readonly Segment[] {
     if (this.#closed) throw new Error("the log file is closed");
     const growing = statSync(this.#path, { throwIfNoEntry: false })?.ino;

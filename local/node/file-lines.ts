@@ -14,8 +14,8 @@ interface OpenFile {
 const newline = Buffer.from("\n");
 
 /**
- * Log files that stay open for appending until {@link close} is called. A full file is rotated and the oldest file is removed,
- * which bounds the disk space of a log.
+ * Log files that stay open for appending until {@link close} is called. A full file is rotated and the oldest file is
+ * removed, which bounds the disk space of a log.
  */
 export class FileLines implements LineFiles {
   readonly #open = new Map<string, OpenFile>();

@@ -2,8 +2,8 @@
 import { dirname } from "node:path";
 
 /**
- * The settings without which a program cannot reach the network from this machine: proxies, certificate authorities and the mirrors of
- * package registries. Tokens are not on the list.
+ * The settings without which a program cannot reach the network from this machine: proxies, certificate authorities and
+ * the mirrors of package registries. Tokens are not on the list.
  */
 const networkSettings = [
   /^(https?|all|no)_proxy$/i,

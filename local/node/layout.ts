@@ -27,7 +27,10 @@ export interface NodeLayout {
   readonly tokenFile: string;
 }
 
-/** A Pod's socket adds about 65 bytes (`pods/UID/socket/NAME.sock`), and a socket path is limited to 107 bytes (unix(7)). */
+/**
+ * A Pod's socket adds about 65 bytes (`pods/UID/socket/NAME.sock`), and a socket path is limited to 107 bytes
+ * (unix(7)).
+ */
 export const maxSocketRoot = 40;
 
 /**

@@ -7,8 +7,8 @@ const lineEnd = Buffer.from("\n");
 const maxLineBytes = 64 * 1024;
 
 /**
- * Forwards a process's output in complete lines, batching lines that arrive together. A missing final newline is added. Only a
- * newline ends a line, because a record may contain a carriage return or U+2028.
+ * Forwards a process's output in complete lines, batching lines that arrive together. A missing final newline is added.
+ * Only a newline ends a line, because a record may contain a carriage return or U+2028.
  */
 export function followLines(stream: Readable, onLines: (lines: Buffer) => void): void {
   let pending: Buffer[] = [];

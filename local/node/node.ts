@@ -44,15 +44,17 @@ export interface LocalNode {
 /** Name of the only node of a local cluster. */
 export const nodeName = "local";
 
-/** Returns the restart count of each container from the status. Replacing an earlier process also counts as a restart. */
+/**
+ * Returns the restart count of each container from the status. Replacing an earlier process also counts as a restart.
+ */
 function restartsOf({ status }: Pod): ReadonlyMap<string, number> {
   const started = status?.containerStatuses?.filter((container) => container.started === true) ?? [];
   return new Map(started.map(({ name, restartCount }) => [name, restartCount + 1]));
 }
 
 /**
- * Replaces the kubelet and the default scheduler. It binds every Pod, runs it as processes in the state directory, writes its
- * status, and removes it when it is deleted.
+ * Replaces the kubelet and the default scheduler. It binds every Pod, runs it as processes in the state directory,
+ * writes its status, and removes it when it is deleted.
  */
 export function createNode(deps: NodeDeps): LocalNode {
   const { client, clock, random, logger } = deps;
@@ -217,7 +219,10 @@ export function createNode(deps: NodeDeps): LocalNode {
     },
   };
 
-  /** Handles what a previous cluster process left: Pods whose containers must restart, and the directories of deleted Pods. */
+  /**
+   * Handles what a previous cluster process left: Pods whose containers must restart, and the directories of deleted
+   * Pods.
+   */
   async function adopt(): Promise<void> {
     const known = new Set<string>();
     for (const pod of informer.values()) {
@@ -239,8 +244,8 @@ export function createNode(deps: NodeDeps): LocalNode {
   }
 
   /**
-   * Behaves like a reboot: the Pod keeps its UID and volumes, and only its processes are new. Processes left by the previous
-   * cluster process are stopped first, because nothing reads their output.
+   * Behaves like a reboot: the Pod keeps its UID and volumes, and only its processes are new. Processes left by the
+   * previous cluster process are stopped first, because nothing reads their output.
    */
   async function endOrphan({ metadata: { uid } }: Pod): Promise<Outcome> {
     await deps.processes.endPod(uid);

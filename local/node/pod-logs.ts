@@ -11,8 +11,8 @@ export interface LineFiles {
 }
 
 /**
- * The output of all Pods' agents. It is stored in files per container, as the kubelet does, and streamed to clients that follow
- * a Run.
+ * The output of all Pods' agents. It is stored in files per container, as the kubelet does, and streamed to clients
+ * that follow a Run.
  */
 export class PodLogs {
   readonly #files: LineFiles;

@@ -27,7 +27,10 @@ export interface PlanFailure {
   readonly message: string;
 }
 
-/** Only the containers of these components are run. Any other container needs an image, and a local cluster has no images. */
+/**
+ * Only the containers of these components are run. Any other container needs an image, and a local cluster has no
+ * images.
+ */
 const components = new Set(["agent", "executor"]);
 
 /** Longest path of a unix socket on Linux, without the closing zero (unix(7)). */
@@ -35,8 +38,8 @@ const maxSocketPath = 107;
 
 /**
  * Plans the processes of a Pod: the agent (a sidecar) and the executor (the container `runtime`). They start from this
- * installation instead of their images, and each mount path is replaced by a local directory. Other init containers only
- * prepare images, so they are skipped.
+ * installation instead of their images, and each mount path is replaced by a local directory. Other init containers
+ * only prepare images, so they are skipped.
  *
  * @param claims the names of the PersistentVolumeClaims in the Pod's namespace
  */
@@ -65,8 +68,8 @@ export function planPod(pod: Pod, layout: NodeLayout, claims: ReadonlySet<string
 }
 
 /**
- * Plans a Secret or ConfigMap volume for the agent. A volume from the user's template would have to appear at a path on the
- * machine.
+ * Plans a Secret or ConfigMap volume for the agent. A volume from the user's template would have to appear at a path on
+ * the machine.
  */
 function referenceVolume(pod: Pod, volume: Volume, layout: NodeLayout): MountedReference | undefined {
   if (!isReservedVolume(volume.name)) return undefined;
@@ -154,7 +157,10 @@ function planContainer(
   return { name: container.name, args: result, env };
 }
 
-/** Maps a parent path of volume mounts to the local directory that contains those volumes under the same names, if there is one. */
+/**
+ * Maps a parent path of volume mounts to the local directory that contains those volumes under the same names, if there
+ * is one.
+ */
 function directoryAbove(
   mounts: readonly { readonly mountPath: string; readonly directory: string }[],
   path: string,

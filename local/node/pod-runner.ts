@@ -38,8 +38,8 @@ interface Slot {
 }
 
 /**
- * Manages the processes of one Pod. It starts, restarts and stops them, and tracks the readiness that the agent reports. When
- * the executor exits, its programs are stopped too, as when PID 1 of a container exits.
+ * Manages the processes of one Pod. It starts, restarts and stops them, and tracks the readiness that the agent
+ * reports. When the executor exits, its programs are stopped too, as when PID 1 of a container exits.
  */
 export class PodRunner {
   readonly podUid: string;
@@ -151,7 +151,10 @@ export class PodRunner {
     this.#inBackground(process.ended.then((exitReason) => this.#onEnd(slot, exitReason)));
   }
 
-  /** Returns the process, or the reason why it could not start. The machine may temporarily be out of files or processes. */
+  /**
+   * Returns the process, or the reason why it could not start. The machine may temporarily be out of files or
+   * processes.
+   */
   #tryStart(request: StartRequest): Process | string {
     try {
       return this.#deps.processes.start(request);

@@ -14,8 +14,8 @@ export class SocketRootError extends Error {
 }
 
 /**
- * Returns the directory itself if its path is short, or else a link to it in /tmp. The link has the same name after a restart,
- * because the path of an executor's socket identifies the processes that a crash has left behind.
+ * Returns the directory itself if its path is short, or else a link to it in /tmp. The link has the same name after a
+ * restart, because the path of an executor's socket identifies the processes that a crash has left behind.
  *
  * @param secret keeps other users from predicting the name
  * @throws SocketRootError

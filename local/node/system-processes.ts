@@ -95,7 +95,10 @@ function signalProcess(pid: number, name: "SIGTERM" | "SIGKILL"): void {
   unlessErrno(["ESRCH"], () => process.kill(pid, name)); // the process may have exited already, which is fine
 }
 
-/** Returns the IDs of the processes whose environment has the variable. Zombies have no environment, so they are excluded. */
+/**
+ * Returns the IDs of the processes whose environment has the variable. Zombies have no environment, so they are
+ * excluded.
+ */
 async function markedProcesses(variable: string): Promise<number[]> {
   const wanted = Buffer.from(`\0${variable}\0`);
   const entries = (await readdir("/proc")).filter((name) => /^[0-9]+$/.test(name));

@@ -26,8 +26,8 @@ export function couldAdopt(set: ReplicaSet, pod: Pod): boolean {
 }
 
 /**
- * Sorts the Pods of a namespace into Pods that the set already controls, matching orphans to adopt, and Pods to release because
- * their labels no longer match.
+ * Sorts the Pods of a namespace into Pods that the set already controls, matching orphans to adopt, and Pods to release
+ * because their labels no longer match.
  */
 export function claim(
   set: ReplicaSet,

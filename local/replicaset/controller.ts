@@ -28,9 +28,9 @@ export interface ReplicaSetController {
 }
 
 /**
- * Maintains the desired number of Pods for each ReplicaSet, like the ReplicaSet controller of kube-controller-manager. It
- * creates missing Pods, replaces finished Pods, deletes the least useful surplus, adopts and releases Pods by label, and reports
- * the counts in the status. The garbage collector deletes the Pods of a deleted ReplicaSet.
+ * Maintains the desired number of Pods for each ReplicaSet, like the ReplicaSet controller of kube-controller-manager.
+ * It creates missing Pods, replaces finished Pods, deletes the least useful surplus, adopts and releases Pods by label,
+ * and reports the counts in the status. The garbage collector deletes the Pods of a deleted ReplicaSet.
  */
 export function createReplicaSetController(deps: ReplicaSetControllerDeps): ReplicaSetController {
   const { client, clock } = deps;
@@ -95,8 +95,8 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
   }
 
   /**
-   * Returns the part of a plan that is still valid. Deleting a Pod and scaling down are two writes that arrive on separate
-   * watches. In between, a plan based on the caches would briefly replace the Pod, or delete another Pod.
+   * Returns the part of a plan that is still valid. Deleting a Pod and scaling down are two writes that arrive on
+   * separate watches. In between, a plan based on the caches would briefly replace the Pod, or delete another Pod.
    */
   async function confirmed(set: ReplicaSet, planned: Plan): Promise<Pick<Plan, "create" | "remove">> {
     const { uid, namespace } = set.metadata;
@@ -125,7 +125,8 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
       try {
         await podApi.delete(pod.metadata, { preconditions: { uid } });
       } catch (error) {
-        if (!isNotFound(error) && !isConflict(error)) throw error; // already deleted, or replaced by a Pod with the same name
+        // already deleted, or replaced by a Pod with the same name
+        if (!isNotFound(error) && !isConflict(error)) throw error;
       }
       podCache.noteDelete(pod);
     }

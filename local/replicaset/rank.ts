@@ -1,8 +1,8 @@
 import { conditionOf, type Pod } from "#kube/builtin.ts";
 
 /**
- * Ranks a ReplicaSet's Pods for scale-down, like the real controller: the least useful Pod first, then the lowest deletion
- * cost, then the least disruption.
+ * Ranks a ReplicaSet's Pods for scale-down, like the real controller: the least useful Pod first, then the lowest
+ * deletion cost, then the least disruption.
  */
 
 /** Pods with a lower cost are deleted first. Default: 0. */

@@ -12,8 +12,8 @@ export interface Credentials extends Certificate {
 const tokenForm = /^[0-9a-f]{64}$/;
 
 /**
- * Returns the token and certificate of a state directory. They are created once and kept, so that a copied kubeconfig stays
- * valid across restarts.
+ * Returns the token and certificate of a state directory. They are created once and kept, so that a copied kubeconfig
+ * stays valid across restarts.
  *
  * @param now milliseconds since the epoch
  */

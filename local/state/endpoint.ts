@@ -46,7 +46,8 @@ const isPort = (value: unknown): value is number =>
 /**
  * Returns the cluster that is running in a state directory, or undefined if there is none.
  *
- * @throws a Node.js error with its `code` if the directory cannot be read, for example EACCES for another user's directory
+ * @throws a Node.js error with its `code` if the directory cannot be read, for example EACCES for another user's
+ * directory
  */
 export function runningCluster(directory: string): RunningCluster | undefined {
   // An unreadable lock would look like no lock.

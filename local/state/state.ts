@@ -97,8 +97,8 @@ function openStorage({ database, reserve: file }: StateLayout, clock: Clock): Du
 }
 
 /**
- * Listens on the given port if it is free, and otherwise on any port. Reusing the port lets clients keep working after a
- * restart.
+ * Listens on the given port if it is free, and otherwise on any port. Reusing the port lets clients keep working after
+ * a restart.
  */
 async function listenAt(port: number | undefined, handler: HttpHandler, options: ListenOptions): Promise<HttpListener> {
   if (port !== undefined) {

@@ -7,15 +7,18 @@ export interface Interruption {
   readonly message: string;
 }
 
-/** The agent sends every event. An event is the result of an effect, a report from the executor, or a change to the Run. */
+/**
+ * The agent sends every event. An event is the result of an effect, a report from the executor, or a change to the Run.
+ */
 export type AttemptEvent =
   /** The Pod has capacity, and the Run's workspace is not being removed. */
   | { type: "ADMIT" }
   /** The Pod is full or is not accepting new work, so the Run is rescheduled. */
   | { type: "REFUSE"; message: string }
   /**
-   * The agent restarted and found the Run in the Running phase on this Pod. `execution` is the executor's view of the attempt. If
-   * the executor recorded that it killed the program, CANCEL or TIMEOUT is sent before EXIT to supply the reason.
+   * The agent restarted and found the Run in the Running phase on this Pod. `execution` is the executor's view of the
+   * attempt. If the executor recorded that it killed the program, CANCEL or TIMEOUT is sent before EXIT to supply the
+   * reason.
    */
   | { type: "RESUME"; execution: "Known" | "NeverStarted" | "Lost" }
   /** The claim is stored. */
@@ -26,7 +29,9 @@ export type AttemptEvent =
   | { type: "STAGED" }
   /** The executor has started the program. */
   | { type: "STARTED" }
-  /** The program and its whole process group have exited. `message` adds details, such as a signal or the last output. */
+  /**
+   * The program and its whole process group have exited. `message` adds details, such as a signal or the last output.
+   */
   | { type: "EXIT"; exitCode: number; message?: string; outOfMemory?: boolean }
   /** The files of the session are saved, because a pause was requested. */
   | { type: "SAVED"; snapshot: ArtifactRef }
@@ -47,14 +52,19 @@ export type AttemptEvent =
   | ({ type: "INTERRUPT" } & Interruption)
   /** Termination of the Run was requested. */
   | { type: "CANCEL"; message: string }
-  /** The Run was deleted, finished or reassigned (its Pod UID or epoch differs), so the agent must not write its status. */
+  /**
+   * The Run was deleted, finished or reassigned (its Pod UID or epoch differs), so the agent must not write its status.
+   */
   | { type: "FENCED" }
   /** All processes of the attempt have exited. */
   | { type: "GONE" }
   /** The outcome is stored. */
   | { type: "REPORTED" };
 
-/** The effects that the agent executes. Each is idempotent per (Run UID, attempt) and results in one of the listed events. */
+/**
+ * The effects that the agent executes. Each is idempotent per (Run UID, attempt) and results in one of the listed
+ * events.
+ */
 export type AttemptEffect =
   /** Write `Running` with the observed resourceVersion. Results in CLAIMED, or FENCED if the race is lost. */
   | { type: "claim" }
@@ -63,19 +73,22 @@ export type AttemptEffect =
   /** Download the artifact inputs. Results in STAGED or FAILED. */
   | { type: "stage" }
   /**
-   * Start the program on the executor, keyed by (Run UID, attempt). Results in STARTED or FAILED. EXIT follows from its stream.
+   * Start the program on the executor, keyed by (Run UID, attempt). Results in STARTED or FAILED. EXIT follows from its
+   * stream.
    */
   | { type: "start" }
   /**
-   * Read the outputs file and list the artifacts. Results in COLLECTED or FAILED. It also runs for a failed attempt, to get its
-   * outputs.
+   * Read the outputs file and list the artifacts. Results in COLLECTED or FAILED. It also runs for a failed attempt, to
+   * get its outputs.
    */
   | { type: "collect" }
   /** Store the artifacts before the attempt's deadline. Results in UPLOADED or FAILED. */
   | { type: "upload" }
   /** Abort the current effect and kill every process of the attempt. Results in GONE once all have exited. */
   | { type: "kill" }
-  /** Write the outcome to the Run's status. Results in REPORTED, or FENCED if the Run is no longer assigned to this Pod. */
+  /**
+   * Write the outcome to the Run's status. Results in REPORTED, or FENCED if the Run is no longer assigned to this Pod.
+   */
   | { type: "report"; outcome: AttemptOutcome }
   /** Remove the Run's own files from the Pod. */
   | { type: "cleanup" }

@@ -36,7 +36,10 @@ const base = setup({
     hasArtifacts: (_, { artifacts }: { artifacts: number }) => artifacts > 0,
     /** The outcome to report is that the program was killed while it was running. */
     wasInterrupted: ({ context }) => wasInterrupted(context.outcome),
-    /** The program failed, timed out, exceeded one of its limits or was cancelled, and there is at least one artifact to store. */
+    /**
+     * The program failed, timed out, exceeded one of its limits or was cancelled, and there is at least one artifact to
+     * store.
+     */
     failedWithArtifacts: ({ context }, { artifacts }: { artifacts: number }) =>
       needsUpload(context.outcome) && artifacts > 0,
     /** There is an outcome to report. */
@@ -422,8 +425,8 @@ const statechart = base.createStateConfig({
 });
 
 /**
- * One attempt of a Run on its Pod. The agent executes the effects and sends their results back, but makes no decisions. The
- * statechart has no stored status. After a restart, {@link newAttempt} and RESUME recover its state.
+ * One attempt of a Run on its Pod. The agent executes the effects and sends their results back, but makes no decisions.
+ * The statechart has no stored status. After a restart, {@link newAttempt} and RESUME recover its state.
  */
 export const attemptMachine = base.createMachine({
   id: "attempt",

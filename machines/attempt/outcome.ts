@@ -21,8 +21,8 @@ export type AttemptOutcome =
   | { kind: "HandedBack"; message: string };
 
 /**
- * The fallback if a report is due and no outcome was recorded. That is a bug in the statechart, and must never count as a
- * success.
+ * The fallback if a report is due and no outcome was recorded. That is a bug in the statechart, and must never count as
+ * a success.
  */
 export const noOutcome: AttemptOutcome = { kind: "Failed", reason: "AttemptLost", message: "the outcome is not known" };
 
@@ -82,7 +82,9 @@ export function needsUpload(outcome: AttemptOutcome | undefined): boolean {
   return ["ExitNonZero", "OutOfMemory", "Timeout", ...ownLimitReasons].includes(outcome.reason);
 }
 
-/** Adds the stored artifacts to an outcome, and mentions why any others were not stored. The original reason is kept. */
+/**
+ * Adds the stored artifacts to an outcome, and mentions why any others were not stored. The original reason is kept.
+ */
 export function withArtifacts(
   outcome: AttemptOutcome | undefined,
   artifactRefs: ArtifactRef[] | undefined,

@@ -57,7 +57,10 @@ const base = setup({
     hasActiveChunks: (_, { activeChunks }: Items) => activeChunks > 0,
     /** The Batch began to stop because it was cancelled. */
     wasCancelled: ({ context }) => context.status.reason === "Cancelled",
-    /** spec.attempts or a Retry of the WorkflowRun allows another attempt, and the Batch is neither cancelled nor suspended. */
+    /**
+     * spec.attempts or a Retry of the WorkflowRun allows another attempt, and the Batch is neither cancelled nor
+     * suspended.
+     */
     retryAllowed: ({ context }, { attempts, cancel, suspend }: Requested) =>
       (context.status.attempt ?? 0) < attempts && !cancel && !suspend,
   },

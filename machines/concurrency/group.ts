@@ -31,13 +31,16 @@ export interface GroupFacts extends PreviousWork {
   readonly own?: GroupMember | undefined;
   /** The name of a member that joined before an upgrade, under the group's earlier name. */
   readonly legacyMember?: string | undefined;
-  /** The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed first. */
+  /**
+   * The members that wait for each other, and the group that each waits for. Set only for the newest, which is listed
+   * first.
+   */
   readonly cycle?: readonly { readonly name: string; readonly group: string }[] | undefined;
 }
 
 /**
- * Returns the members that hold the group, or are next to hold it. `members` is sorted by age. The lowest limit among the admitted
- * members applies. No member overtakes another, so a member with a low limit cannot starve.
+ * Returns the members that hold the group, or are next to hold it. `members` is sorted by age. The lowest limit among
+ * the admitted members applies. No member overtakes another, so a member with a low limit cannot starve.
  */
 export function admittedOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Member[] {
   const admitted = holdersOf(members);
@@ -60,8 +63,9 @@ function waitersOf<Member extends Omit<GroupMember, "name">>(members: readonly M
 }
 
 /**
- * Returns, for each member that a lower limit holds back, the member ahead that sets this limit. Among equal limits, it selects the
- * member that starts last, so the result rarely changes while the queue advances. `members` is sorted by age.
+ * Returns, for each member that a lower limit holds back, the member ahead that sets this limit. Among equal limits, it
+ * selects the member that starts last, so the result rarely changes while the queue advances. `members` is sorted by
+ * age.
  */
 export function limitersOf<Member extends Omit<GroupMember, "name">>(members: readonly Member[]): Map<Member, Member> {
   const limiters = new Map<Member, Member>();
@@ -107,7 +111,10 @@ export function successorIn(group: GroupFacts): GroupMember | undefined {
   );
 }
 
-/** A deleted Run cannot report that its program has exited. By default, the agent kills the program 2 seconds after it sees the deletion. */
+/**
+ * A deleted Run cannot report that its program has exited. By default, the agent kills the program 2 seconds after it
+ * sees the deletion.
+ */
 export const exitMs = 10_000;
 
 /** Names the work of a previous member that may still be executing. */

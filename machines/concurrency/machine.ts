@@ -98,7 +98,10 @@ export const concurrencyMachine = setup({
       context.status.queue === "max" &&
       group.own?.limit === undefined &&
       waitingAhead(group) >= maxQueued,
-    /** A newer member specifies cancel-in-progress, or both members wait without a `limit` and the newer member does not specify `queue: max`. */
+    /**
+     * A newer member specifies cancel-in-progress, or both members wait without a `limit` and the newer member does not
+     * specify `queue: max`.
+     */
     newerMemberReplacesIt: (_, group: GroupFacts) => isReplaced(group),
     /** A newer member replaces this member, or an enclosing job or run turns out to be in the same group. */
     replacedOrDeadlocked: ({ context }, group: GroupFacts) =>
@@ -108,9 +111,15 @@ export const concurrencyMachine = setup({
     /** The work of a previous member may still be executing, and the status does not name that work yet. */
     previousWorkIsUnreported: ({ context }, group: GroupFacts) =>
       awaitsPreviousWork(group) && isNewWait(context.status, group),
-    /** A previous member has left an unfinished child or an abandoned workspace, or a Run was deleted less than 10 seconds ago. */
+    /**
+     * A previous member has left an unfinished child or an abandoned workspace, or a Run was deleted less than 10
+     * seconds ago.
+     */
     previousWorkMayBeRunning: (_, group: GroupFacts) => awaitsPreviousWork(group),
-    /** This member and all members ahead of it can be in progress together, within each member's limit. The default limit is 1. */
+    /**
+     * This member and all members ahead of it can be in progress together, within each member's limit. The default
+     * limit is 1.
+     */
     groupHasFreeSlot: (_, group: GroupFacts) => memberAhead(group) === undefined,
     /** The status does not name what the member is waiting for yet. */
     waitMessageChanged: ({ context }, group: GroupFacts) => isNewWait(context.status, group),

@@ -25,7 +25,10 @@ export function isFailing(revision: FunctionRevision | undefined, replicas: Repl
   return !areAllReady(replicas) && replicas.ready.every((index) => index <= replicaIndex(failure.run));
 }
 
-/** Records a template as the latest revision. A template that is already in the history moves to the end, with a new number. */
+/**
+ * Records a template as the latest revision. A template that is already in the history moves to the end, with a new
+ * number.
+ */
 export function revise(
   fields: FunctionFields,
   { hash, name, upload, now }: { hash: string; name: string; upload?: string; now: number },

@@ -43,7 +43,10 @@ interface Instances {
 /** Send CANCEL to the unfinished instances. */
 export type JobMatrixEffect = { type: "cancelInstances"; request: StopRequest };
 
-/** An instance that a Retry has kept is not a trigger. Nor is a superseded instance, because GitHub treats it as cancelled. */
+/**
+ * An instance that a Retry has kept is not a trigger. Nor is a superseded instance, because GitHub treats it as
+ * cancelled.
+ */
 const failFastTrigger = ({ instances, runAttempt = 1 }: Instances) =>
   instances.find(
     ([, job]) =>
@@ -96,7 +99,10 @@ export const jobMatrixMachine = setup({
     ...needsGuards,
     /** The matrix has no combinations. Such a matrix is valid only with `allow-empty`. */
     hasNoInstances: (_, { instances }: { instances: number }) => instances === 0,
-    /** `fail-fast` is on, an instance failed in this attempt of the run without `continue-on-error`, and another is unfinished. */
+    /**
+     * `fail-fast` is on, an instance failed in this attempt of the run without `continue-on-error`, and another is
+     * unfinished.
+     */
     failsFast: (_, event: Instances) =>
       event.failFast === true &&
       failFastTrigger(event) !== undefined &&

@@ -104,7 +104,10 @@ const child = followsChild({
   failReasons: instanceFailedReasons,
 });
 
-/** The lifecycle of a job that calls a reusable Workflow or runs a Batch. It creates one child and follows it until it ends. */
+/**
+ * The lifecycle of a job that calls a reusable Workflow or runs a Batch. It creates one child and follows it until it
+ * ends.
+ */
 export const jobWorkflowMachine = setup({
   types: {} as StoredTypes<updates.JobFields, JobWorkflowEvent, JobWorkflowEffect | JoinGroup>,
   actions: {
@@ -118,7 +121,10 @@ export const jobWorkflowMachine = setup({
     ...childGuards,
     ...needsGuards,
     ...queueGuards,
-    /** `retry` allows another attempt for every failure in the child, and the work was not rejected, stopped or replaced. */
+    /**
+     * `retry` allows another attempt for every failure in the child, and the work was not rejected, stopped or
+     * replaced.
+     */
     hasAttemptsLeft: ({ context }, end: updates.RetryFacts) => hasAttemptsLeft(context.status, end),
     /** A Retry has kept the job's WorkflowRun, which still exists and has the inputs that the job would pass now. */
     continuesCall: (_, { startTime }: { startTime?: string; now: number }) => startTime !== undefined,

@@ -13,7 +13,10 @@ export interface CancelFacts extends StopRequest, CleanupClock, Partial<Pick<IfR
   readonly allowsCleanup?: boolean;
   /** The job's dependencies have finished, and its `if` would be true if the run were not stopping. */
   readonly trueWithoutStop?: boolean;
-  /** If the run has timed out, the milliseconds since then, since the job's last dependency finished, or since a job with a timeout started. */
+  /**
+   * If the run has timed out, the milliseconds since then, since the job's last dependency finished, or since a job
+   * with a timeout started.
+   */
   readonly cleanupUsedMs?: number;
   /** A second request, from the job's matrix or concurrency group. It also applies to cleanup jobs. */
   readonly otherRequest?: StopRequest;
@@ -22,7 +25,9 @@ export interface CancelFacts extends StopRequest, CleanupClock, Partial<Pick<IfR
 type Cancel = CancelFacts & { readonly now: number };
 type Stop = Update<updates.JobFields, Cause<updates.JobCancelReason>>;
 
-/** Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished. */
+/**
+ * Returns the request that applies to a waiting job. The value of `if` counts only once the dependencies have finished.
+ */
 function requestWhileWaiting(event: CancelFacts): StopRequest | undefined {
   const isExcludedByStop = event.trueWithoutStop && event.value === false;
   const hasTime = !isOutOfCleanupTime(event);
@@ -35,7 +40,9 @@ export function requestOnceReady(event: CancelFacts | undefined): StopRequest | 
 }
 
 export const cancelGuards = {
-  /** A request allows no more cleanup, `if` has no status function such as `always()`, or the stop has made `if` false. */
+  /**
+   * A request allows no more cleanup, `if` has no status function such as `always()`, or the stop has made `if` false.
+   */
   cannotBeCleanupJob: (_: unknown, event: Cancel) => requestWhileWaiting(event) !== undefined,
   /** A request allows no more cleanup, `if` has no status function, or `if` is no longer true. */
   isNotCleanupJob: (_: unknown, event: Cancel) => requestOnceReady(event) !== undefined,

@@ -1,6 +1,6 @@
 /**
- * Moves a job to another Pod. The job takes over the archive of its saved workspace, which is then deleted. When a step needs the
- * files, the workspace is created again under the same name, so that absolute paths stay valid.
+ * Moves a job to another Pod. The job takes over the archive of its saved workspace, which is then deleted. When a step
+ * needs the files, the workspace is created again under the same name, so that absolute paths stay valid.
  */
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import { maxJobMoves } from "#api/kinds/workflow-run.ts";

@@ -17,7 +17,10 @@ type GuardArgs = { readonly context: { readonly status: JobFields } };
 export const pausesTimeout = ({ waitsFor }: QueueFacts): boolean => waitsFor === "OtherWork";
 
 export const queueTimeGuards = {
-  /** The job has started waiting behind other work. A missing Runtime, an impossible request or a Pod's start does not count. */
+  /**
+   * The job has started waiting behind other work. A missing Runtime, an impossible request or a Pod's start does not
+   * count.
+   */
   joinedQueue: ({ context }: GuardArgs, queue: QueueFacts) =>
     pausesTimeout(queue) && context.status.queuedSince === undefined,
   /** The job is no longer waiting behind other work. */

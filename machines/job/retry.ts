@@ -38,7 +38,10 @@ export function repeat(fields: JobFields, event: Cause<Reason> & RetryFacts): Jo
   };
 }
 
-/** Returns when the job's workspace may be created. A workspace holds a Pod, so it is not created early in a long backoff. */
+/**
+ * Returns when the job's workspace may be created. A workspace holds a Pod, so it is not created early in a long
+ * backoff.
+ */
 export const workspaceDueTime = ({ nextAttemptTime }: JobFields): number =>
   (parseTime(nextAttemptTime) ?? 0) - defaultMaxBackoffMs;
 

@@ -20,19 +20,23 @@ import * as updates from "./status.ts";
 
 /**
  * The workflow-run controller sends every event. `now` is milliseconds since the epoch. `continued` is true if
- * `continue-on-error` would prevent a failure of the job from failing the run. For an unsuccessful job, `outputs` contains the
- * outputs that have a value.
+ * `continue-on-error` would prevent a failure of the job from failing the run. For an unsuccessful job, `outputs`
+ * contains the outputs that have a value.
  */
 export type JobEvent =
   | CommonJobEvent
   | QueueEvent
-  /** Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number. */
+  /**
+   * Started jobs are waiting for the API server, or for a slot in this job's full Runtime. `backlog` is their number.
+   */
   | { type: "BACKLOG_SEEN"; backlog: number; inGroup: boolean }
   /** The job's Runtime name and artifacts are known. `steps` lists the step names in order. */
   | { type: "INPUTS_RESOLVED"; steps: readonly string[]; now: number }
   /** Nothing holds the queued job back. */
   | { type: "DUE"; now: number }
-  /** The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event. */
+  /**
+   * The steps as their statecharts left them, and the artifacts of the child Runs that succeeded since the last event.
+   */
   | { type: "STEPS"; steps: StepStatus[]; artifacts?: readonly ArtifactRef[] }
   /** What the job is waiting for, if it has no capacity on a Pod. */
   | ({ type: "QUEUE_SEEN" } & QueueFacts)
@@ -43,7 +47,9 @@ export type JobEvent =
   | { type: "EMPTY_WORKSPACE_LOST"; message: string; now: number }
   /** A live read confirmed that the requested workspace does not exist. No step was claimed. */
   | { type: "WORKSPACE_MISSING" }
-  /** An object with another owner has the workspace's name. No step was claimed (otherwise the event is WORKSPACE_LOST). */
+  /**
+   * An object with another owner has the workspace's name. No step was claimed (otherwise the event is WORKSPACE_LOST).
+   */
   | { type: "NAME_TAKEN"; message: string; now: number }
   /** The API server rejected the workspace, or the workspace's dedicated Pod cannot start. */
   | {
@@ -84,7 +90,10 @@ export const jobSetup = setup({
     ...needsGuards,
     ...queueGuards,
     ...queueTimeGuards,
-    /** At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would block. */
+    /**
+     * At least 56 started jobs are waiting instead of executing, and the job has no concurrency group that it would
+     * block.
+     */
     backlogIsFull: (_, { backlog, inGroup }: { backlog: number; inGroup: boolean }) =>
       backlog >= maxBacklog && !inGroup,
     /** A step or an artifact differs from the stored status. */
@@ -98,14 +107,23 @@ export const jobSetup = setup({
       hasStopped(context.status, end) && updates.isCancelReason(context.status.reason),
     /** The run, or a run that called it, is suspended. */
     runIsSuspended: (_, { isSuspended }: { isSuspended: boolean }) => isSuspended,
-    /** A step or an output has failed, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
+    /**
+     * A step or an output has failed, `retry` allows another attempt for this cause, and nobody rejected or stopped the
+     * work.
+     */
     failedWithAttemptsLeft: ({ context }, end: StepsFinished) =>
       hasFailed(context.status, end) && hasAttemptsLeft(context.status, end),
-    /** The next step needs the lost files, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
+    /**
+     * The next step needs the lost files, `retry` allows another attempt for this cause, and nobody rejected or stopped
+     * the work.
+     */
     blockedWithAttemptsLeft: ({ context }, end: updates.RetryFacts) =>
       hasStepToStart(context.status.steps ?? []) &&
       hasAttemptsLeft({ ...context.status, reason: "WorkspaceLost" }, end),
-    /** No step is active or may still clean up, `retry` allows another attempt for this cause, and nobody rejected or stopped the work. */
+    /**
+     * No step is active or may still clean up, `retry` allows another attempt for this cause, and nobody rejected or
+     * stopped the work.
+     */
     stoppedWithAttemptsLeft: ({ context }, end: CleanupFacts & updates.RetryFacts) =>
       hasStopped(context.status, end) && hasAttemptsLeft(context.status, end),
     /** The job's own steps have not begun. A service that crashes later has time to recover. */
@@ -113,7 +131,9 @@ export const jobSetup = setup({
     /** The job's own steps have not begun, but a step is waiting for the Pod or is setting up the services. */
     failedAtStartOfStep: ({ context }, { duringOwnSteps }: { duringOwnSteps?: boolean }) =>
       !duringOwnSteps && (context.status.steps ?? []).some(isActive),
-    /** A Retry from the failed step has kept steps whose files are in the existing workspace or in the artifact store. */
+    /**
+     * A Retry from the failed step has kept steps whose files are in the existing workspace or in the artifact store.
+     */
     keptStepsLeftFiles: ({ context }) => !noStepEnded(context.status.steps ?? []),
     /** A step has yet to start. */
     aStepIsWaiting: ({ context }) => (context.status.steps ?? []).some(({ phase }) => phase === "Waiting"),

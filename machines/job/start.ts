@@ -24,7 +24,10 @@ export interface Needs {
 export interface JobIf extends IfResult {
   /** The direct dependencies, followed by the indirect dependencies. */
   readonly dependencies: readonly (Pick<JobStatus, "phase" | "continued"> & { readonly id: string })[];
-  /** Explains that the run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
+  /**
+   * Explains that the run excludes the job's platform or matrix values, or already has the source that the job would
+   * fetch.
+   */
   readonly leftOut?: string;
   readonly isSuspended: boolean;
 }
@@ -77,7 +80,9 @@ export function hasFreeSlot({ jobs, instances, isSuspended, isAboutToEnd }: Slot
   );
 }
 
-/** Whether `retry` selects the failure and allows another attempt, and the work was not rejected, stopped or replaced. */
+/**
+ * Whether `retry` selects the failure and allows another attempt, and the work was not rejected, stopped or replaced.
+ */
 export function hasAttemptsLeft(status: updates.JobFields, end: updates.RetryFacts): boolean {
   const { retry, isEnding, noRetry, childFailures = [] } = end;
   if (retry === undefined || isEnding || noRetry || wasInterrupted(status)) return false;

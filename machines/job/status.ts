@@ -121,7 +121,10 @@ export interface KeptSteps {
   readonly savedFiles?: string;
 }
 
-/** Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no history. */
+/**
+ * Resets a finished job for a retried run, and keeps the history of its attempts. A job that never started adds no
+ * history.
+ */
 export function reopen(
   fields: JobFields,
   { endedAs, runAttempt, matrixAttempt, batch, call, keptSteps }: Reopening,

@@ -36,7 +36,10 @@ const failAsRejected = {
   meta: { writer: "controller", reason: ["ChildRefused", "PodStartFailed"] },
 } as const;
 
-/** Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object, and has no files yet. */
+/**
+ * Transitions for a queued job whose workspace is lost, missing, rejected or owned by another object, and has no files
+ * yet.
+ */
 export const whileQueued = jobSetup.createStateConfig({
   on: {
     EMPTY_WORKSPACE_LOST: [
@@ -58,7 +61,10 @@ export const whileQueued = jobSetup.createStateConfig({
   },
 }).on;
 
-/** The same cases for a running job. Files that a step has used cannot be recovered, and an active step is stopped first. */
+/**
+ * The same cases for a running job. Files that a step has used cannot be recovered, and an active step is stopped
+ * first.
+ */
 export const whileRunning = jobSetup.createStateConfig({
   on: {
     EMPTY_WORKSPACE_LOST: [

@@ -49,8 +49,8 @@ interface Definition {
 }
 
 /**
- * A machine uses an XState feature that the generated documentation and rules would omit. Rewrite it as plain transitions
- * between atomic states with named guards.
+ * A machine uses an XState feature that the generated documentation and rules would omit. Rewrite it as plain
+ * transitions between atomic states with named guards.
  */
 export class UnsupportedStatechartError extends Error {
   override readonly name = "UnsupportedStatechartError";
@@ -58,8 +58,8 @@ export class UnsupportedStatechartError extends Error {
 
 /**
  * Builds the model of a machine.
- * @throws UnsupportedStatechartError for nested states, `always`, `after`, `invoke`, final states, entry and exit actions, unnamed
- * guards, and transitions without description or writer.
+ * @throws UnsupportedStatechartError for nested states, `always`, `after`, `invoke`, final states, entry and exit
+ * actions, unnamed guards, and transitions without description or writer.
  */
 export function describe(machine: AnyStateMachine): StatechartModel {
   const { root } = machine;

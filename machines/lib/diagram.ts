@@ -1,4 +1,7 @@
-/** The geometry of a statechart diagram, and the code that draws it. The documentation, the console and the explorer share both. */
+/**
+ * The geometry of a statechart diagram, and the code that draws it. The documentation, the console and the explorer
+ * share both.
+ */
 
 export type Point = readonly [x: number, y: number];
 
@@ -12,7 +15,10 @@ export interface Box {
 /** One line of text. `x` and `y` are its top left corner. */
 export interface TextLine {
   readonly text: string;
-  /** The priority of the event and the letter of the branch, such as `2a`. It is drawn before the text, and includes padding. */
+  /**
+   * The priority of the event and the letter of the branch, such as `2a`. It is drawn before the text, and includes
+   * padding.
+   */
   readonly order?: string;
   readonly style: "name" | "caption" | "event" | "guard" | "internal";
   readonly x: number;
@@ -75,7 +81,10 @@ export interface Decorator {
   line?(line: TextLine): Attributes;
 }
 
-/** Returns the children of the diagram's `<svg class="statechart">` element. `console/web/styles/diagram.css` styles them. */
+/**
+ * Returns the children of the diagram's `<svg class="statechart">` element. `console/web/styles/diagram.css` styles
+ * them.
+ */
 export function drawDiagram<Element>(
   h: CreateElement<Element>,
   { states, arrows, start }: Diagram,
@@ -97,7 +106,8 @@ export function drawDiagram<Element>(
   };
   const path = (points: readonly Point[]) => h("path", { d: roundedPath(points) });
   const tip = (points: readonly Point[]) => h("polygon", { points: arrowhead(points) });
-  // A dot marks where an arrow begins. Without it, an arrow from a parent would look like an arrow that crosses its border.
+  // A dot marks where an arrow begins. Without it, an arrow from a parent would look like an arrow that crosses its
+  // border.
   const dot = ([[cx, cy] = [0, 0]]: readonly Point[], r: number) => h("circle", { cx, cy, r });
   return [
     ...states.map((state) =>
@@ -126,7 +136,10 @@ export function drawDiagram<Element>(
   ];
 }
 
-/** Returns the point at `distance` from `from`, in the direction of `to`. Paths only have horizontal and vertical segments. */
+/**
+ * Returns the point at `distance` from `from`, in the direction of `to`. Paths only have horizontal and vertical
+ * segments.
+ */
 function towards([x, y]: Point, to: Point, distance: number): Point {
   return [x + Math.sign(to[0] - x) * distance, y + Math.sign(to[1] - y) * distance];
 }

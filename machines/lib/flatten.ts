@@ -25,9 +25,9 @@ type Leaves<States> = {
 }[keyof States];
 
 /**
- * Flattens nested states into atomic states that inherit their parents' transitions. A snapshot's value is then a phase, as used
- * by `status.phase` and the CRD rules, and a target is a plain state name. Events keep their order in the source: a parent's
- * events come first if it declares `on` above `states`, and last otherwise.
+ * Flattens nested states into atomic states that inherit their parents' transitions. A snapshot's value is then a
+ * phase, as used by `status.phase` and the CRD rules, and a target is a plain state name. Events keep their order in
+ * the source: a parent's events come first if it declares `on` above `states`, and last otherwise.
  * @throws RangeError if a state and its parent handle the same event, because XState would try both in turn
  */
 export function flatten<const Config extends Node>(

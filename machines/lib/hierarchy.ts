@@ -36,8 +36,10 @@ export interface NestedTransition extends TransitionModel {
 }
 
 /**
- * Rebuilds the nesting that `flatten` removed. If the statechart itself handles events, it becomes the outermost parent.
- * @param ordersEvents false if the machine handles events as they arrive, so that their order in the source has no meaning
+ * Rebuilds the nesting that `flatten` removed. If the statechart itself handles events, it becomes the outermost
+ * parent.
+ * @param ordersEvents false if the machine handles events as they arrive, so that their order in the source has no
+ * meaning
  * @throws RangeError if two states have the same name
  */
 export function nest(machine: AnyStateMachine, ordersEvents = true): NestedStatechart {

@@ -4,8 +4,8 @@ import { timestamp } from "#util/time.ts";
 import type { TakenTransition } from "./settle.ts";
 
 /**
- * Adds the transitions of one reconcile to the history in `status`. The result is stored by the write that changes the phase, so
- * the history and the phase cannot disagree after a crash or a conflict.
+ * Adds the transitions of one reconcile to the history in `status`. The result is stored by the write that changes the
+ * phase, so the history and the phase cannot disagree after a crash or a conflict.
  *
  * @param object the object as it was read, before the transitions
  * @param now the time of the events, in milliseconds since the epoch

@@ -4,8 +4,9 @@ import type { Writer } from "./meta.ts";
 type Facts<Event, Type> = Event extends { readonly type: Type } ? Omit<Event, "type"> : never;
 
 /**
- * The observers of a statechart, one for each event. An observer returns the facts that it sees, or undefined if there is nothing
- * to report. It gets the status without the phase, because the statechart decides what the facts mean in each phase.
+ * The observers of a statechart, one for each event. An observer returns the facts that it sees, or undefined if there
+ * is nothing to report. It gets the status without the phase, because the statechart decides what the facts mean in
+ * each phase.
  */
 export type Observers<M extends AnyStateMachine, Observed> = {
   readonly [Type in EventFromLogic<M>["type"]]?: (
@@ -14,7 +15,9 @@ export type Observers<M extends AnyStateMachine, Observed> = {
   ) => Facts<EventFromLogic<M>, Type> | undefined;
 };
 
-/** Yields the events that a state handles. If several components share a statechart, `writer` selects the events of one. */
+/**
+ * Yields the events that a state handles. If several components share a statechart, `writer` selects the events of one.
+ */
 export function* handledEvents(machine: AnyStateMachine, state: string, writer?: Writer): Generator<string> {
   for (const [type, branches] of machine.states[state]?.transitions ?? []) {
     if (writer === undefined || branches.some(({ meta }) => meta.writer === writer)) yield type;

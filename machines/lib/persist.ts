@@ -3,8 +3,8 @@ import type { Static, TSchema } from "#api/schema/kind.ts";
 import { isObject } from "#util/json.ts";
 
 /**
- * A status has a phase that the statechart does not know. Either a newer version wrote it, or it belongs to a mode that is not
- * implemented. Leave the object alone and upgrade this component.
+ * A status has a phase that the statechart does not know. Either a newer version wrote it, or it belongs to a mode that
+ * is not implemented. Leave the object alone and upgrade this component.
  */
 export class UnknownPhaseError extends Error {
   override readonly name = "UnknownPhaseError";
@@ -21,8 +21,8 @@ export class UnknownPhaseError extends Error {
 }
 
 /**
- * A status has a field of the wrong type. The API server would reject such a status, so it came from another source. Correct the
- * field that `path` names.
+ * A status has a field of the wrong type. The API server would reject such a status, so it came from another source.
+ * Correct the field that `path` names.
  */
 export class MalformedStatusError extends Error {
   override readonly name = "MalformedStatusError";

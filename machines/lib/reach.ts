@@ -1,8 +1,8 @@
 import type { StatechartModel, TransitionModel } from "./describe.ts";
 
 /**
- * Returns every state that is reachable from `from` by transitions that `isAllowed` accepts. It includes `from`, because a status
- * write that keeps the phase needs no transition.
+ * Returns every state that is reachable from `from` by transitions that `isAllowed` accepts. It includes `from`,
+ * because a status write that keeps the phase needs no transition.
  */
 export function reachable(
   model: StatechartModel,

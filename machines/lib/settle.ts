@@ -26,13 +26,15 @@ export interface Settled<M extends AnyStateMachine> {
   readonly effects: readonly EmittedFrom<M>[];
   /** Whether the status differs from the restored status. If `false`, no write is needed. */
   readonly changed: boolean;
-  /** The changes of state, in order. Events that only update the context are listed if their transition has `inHistory`. */
+  /**
+   * The changes of state, in order. Events that only update the context are listed if their transition has `inHistory`.
+   */
   readonly taken: readonly TakenTransition[];
 }
 
 /**
- * An observer kept returning events that change the machine. This is a bug in the observer: it ignores the current state, or two
- * of its rules undo each other.
+ * An observer kept returning events that change the machine. This is a bug in the observer: it ignores the current
+ * state, or two of its rules undo each other.
  */
 export class UnsettledError extends Error {
   override readonly name = "UnsettledError";
@@ -48,7 +50,9 @@ export class UnsettledError extends Error {
   }
 }
 
-/** The maximum number of events in one reconcile of an instance. The longest legitimate sequence, a retry, needs three. */
+/**
+ * The maximum number of events in one reconcile of an instance. The longest legitimate sequence, a retry, needs three.
+ */
 export const maxSteps = 8;
 
 /** Applies one event. Returns the same snapshot reference if the event has no transition or no guard passes. */
@@ -82,8 +86,9 @@ function transitionBetween(
 }
 
 /**
- * Runs `observe -> transition` until the observer has no event or the event changes nothing. The effects of an event that changes
- * nothing are kept, so that a precondition, such as a finalizer or a snapshot object, can be requested before a write.
+ * Runs `observe -> transition` until the observer has no event or the event changes nothing. The effects of an event
+ * that changes nothing are kept, so that a precondition, such as a finalizer or a snapshot object, can be requested
+ * before a write.
  * @param observe a pure, level-based function from the current state to the next event.
  * @throws UnsettledError after {@link maxSteps} events that each changed the snapshot.
  */

@@ -5,9 +5,9 @@ import { type PhaseMap, transitionTable } from "./transition-table.ts";
 import { uniteTables } from "./union.ts";
 
 /**
- * Builds the rule for the `status` of a kind whose schema has `default: {phase: ...}` and `required: [phase]`. Without the
- * default, the required phase and `optionalOldSelf`, a first write, a dropped phase or `status: null` would bypass the rule. A
- * phase that is in the schema but not in the statechart is rejected as both the old and the new phase.
+ * Builds the rule for the `status` of a kind whose schema has `default: {phase: ...}` and `required: [phase]`. Without
+ * the default, the required phase and `optionalOldSelf`, a first write, a dropped phase or `status: null` would bypass
+ * the rule. A phase that is in the schema but not in the statechart is rejected as both the old and the new phase.
  * @param before the transitions that the last release allowed, which remain allowed.
  */
 export function transitionRule(model: StatechartModel, before?: TransitionTable): CelRule {

@@ -11,7 +11,9 @@ export interface TransitionTable {
   readonly initial: string;
   /** The phases that are reachable from each phase without reopening, including the phase itself. */
   readonly moves: PhaseMap;
-  /** The phases that are reachable by one reopening transition, which increments `attempt`. Omits phases that have none. */
+  /**
+   * The phases that are reachable by one reopening transition, which increments `attempt`. Omits phases that have none.
+   */
   readonly reopens: PhaseMap;
 }
 

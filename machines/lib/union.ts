@@ -7,8 +7,8 @@ export interface ReleasedStatechart {
 }
 
 /**
- * Returns the transitions that either of two releases allows. Old agents keep running for hours after an upgrade, and must be
- * able to finish their work.
+ * Returns the transitions that either of two releases allows. Old agents keep running for hours after an upgrade, and
+ * must be able to finish their work.
  * @param before the table of the last release. Undefined if there is no release, or if it did not have this statechart.
  */
 export function uniteTables(now: TransitionTable, before: TransitionTable | undefined): TransitionTable {

@@ -7,15 +7,16 @@ type Writes<Status, Event> = (
 ) => void;
 
 /**
- * Creates the action of a transition that updates the status. `update` is a pure function, defined next to the statechart, that
- * returns the status after the event.
+ * Creates the action of a transition that updates the status. `update` is a pure function, defined next to the
+ * statechart, that returns the status after the event.
  * @param extra fields to add to the event, usually the reason
  */
 export function write<Status extends object, Event extends object, const Extra extends object = Record<never, never>>(
   update: (status: Status, event: Event) => NoInfer<Status>,
   extra?: Extra & Partial<NoInfer<Event>>,
 ): Writes<Status, Omit<Event, keyof Extra>> {
-  // XState types an action by its statechart. This action requires less, so it fits any statechart that has these fields.
+  // XState types an action by its statechart. This action requires less, so it fits any statechart that has these
+  // fields.
   const action: unknown = assign(({ context, event }: { context: { status: Status }; event: AnyEventObject }) => ({
     status: update(context.status, { ...event, ...extra } as object as Event),
   }));

@@ -58,8 +58,8 @@ export const persistentWorkspaceMachine = setup({
   guards: {
     ...saveGuards,
     /**
-     * The Pod is rejected permanently, or a container is misconfigured, has exited twice, has failed to pull its image for a
-     * minute, or is not ready after 5 minutes.
+     * The Pod is rejected permanently, or a container is misconfigured, has exited twice, has failed to pull its image
+     * for a minute, or is not ready after 5 minutes.
      */
     dedicatedPodCannotStart: (_, { problems }: { problems: readonly PodProblem[] }) => problems.some(isFatal),
     /** The Bound condition does not report this yet. */
@@ -79,7 +79,10 @@ export const persistentWorkspaceMachine = setup({
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
     unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: updates.Retention) =>
       hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",
-    /** The workspace has a TTL and an eviction threshold, as after the end of a job, and no Run uses it. Its cleanup policy is not Retain. */
+    /**
+     * The workspace has a TTL and an eviction threshold, as after the end of a job, and no Run uses it. Its cleanup
+     * policy is not Retain.
+     */
     canEvict: (_, { isEvictable, activeRuns }: { isEvictable: boolean; activeRuns: number }) =>
       isEvictable && activeRuns === 0,
     /** The workspace has never had a Pod, so it has no files. */

@@ -1,4 +1,7 @@
-/** The events, guards and status updates that save and restore a workspace. See `api/workspaces/save.ts` for the protocol. */
+/**
+ * The events, guards and status updates that save and restore a workspace. See `api/workspaces/save.ts` for the
+ * protocol.
+ */
 
 import type { WorkspaceSave } from "#api/kinds/persistent-workspace.ts";
 import { findCondition } from "#api/status/conditions.ts";

@@ -1,4 +1,6 @@
-/** The status updates of a PersistentWorkspace's transitions, as pure functions from the old fields to the new fields. */
+/**
+ * The status updates of a PersistentWorkspace's transitions, as pure functions from the old fields to the new fields.
+ */
 
 import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import { type ConditionState, findCondition } from "#api/status/conditions.ts";
@@ -76,7 +78,10 @@ export function failToStart(
   return lose(fields, { reason: "PodStartFailed", message: mostUrgent(problems)?.message ?? "", now });
 }
 
-/** Records that the files are lost. The report of a crashing service is kept, because it explains why the Pod was removed. */
+/**
+ * Records that the files are lost. The report of a crashing service is kept, because it explains why the Pod was
+ * removed.
+ */
 export function lose(
   fields: WorkspaceFields,
   cause: Cause<LoseReason | "PodStartFailed" | "RestoreFailed">,

@@ -40,7 +40,9 @@ export const orEmpty = (path: string, empty: "[]" | "{}"): string => `(has(${pat
 const podName = "authentication.kubernetes.io/pod-name";
 export const podUid = "authentication.kubernetes.io/pod-uid";
 
-/** CEL: whether the requester's token is bound to the Pod with this name and UID. Both arguments are CEL expressions. */
+/**
+ * CEL: whether the requester's token is bound to the Pod with this name and UID. Both arguments are CEL expressions.
+ */
 export const isAgentOf = (name: string, uid: string): string =>
   `has(request.userInfo.extra) && ${quoted(podName)} in request.userInfo.extra && ${quoted(podUid)} in request.userInfo.extra` +
   ` && request.userInfo.extra[${quoted(podName)}] == [${name}] && request.userInfo.extra[${quoted(podUid)}] == [${uid}]`;

@@ -10,8 +10,8 @@ export interface Release {
 }
 
 /**
- * Exempts users who could turn the policy off anyway, such as the user who installs the chart or restores a backup. A custom verb on
- * Leases or ConfigMaps would not work, because many roles have every verb on those resources.
+ * Exempts users who could turn the policy off anyway, such as the user who installs the chart or restores a backup. A
+ * custom verb on Leases or ConfigMaps would not work, because many roles have every verb on those resources.
  */
 const isPolicyAdmin =
   "authorizer.group('admissionregistration.k8s.io').resource('validatingadmissionpolicies').check('patch').allowed()";

@@ -40,13 +40,15 @@ export const overrideVerb = "override";
 const violationAuditKey = "against-the-rules";
 
 /**
- * A verb on {@link markerResource} that only agents have, through their ClusterRole. It permits nothing, and only lets the
- * policies recognize an agent.
+ * A verb on {@link markerResource} that only agents have, through their ClusterRole. It permits nothing, and only lets
+ * the policies recognize an agent.
  */
 export const agentVerb = "act-as-agent";
 const markerResource = "persistentworkspaces";
 
-/** Builds the policies that restrict status writes according to the statecharts, and restrict each agent to its own Pod. */
+/**
+ * Builds the policies that restrict status writes according to the statecharts, and restrict each agent to its own Pod.
+ */
 export function admissionPolicies(identities: Identities): readonly AdmissionPolicy[] {
   return [
     ...kindLifecycles.map((statechart) =>
@@ -108,7 +110,8 @@ function statusPolicy(
       messageExpression,
       reason: "Forbidden",
     })),
-    // Rejected writes are annotated too, because the override check is not available here. The response code distinguishes them.
+    // Rejected writes are annotated too, because the override check is not available here. The response code
+    // distinguishes them.
     auditAnnotations: [
       {
         key: violationAuditKey,
@@ -124,8 +127,8 @@ const kept = (field: string) =>
   `(!has(object.status.${field}) || (has(${oldStatus}.${field}) && object.status.${field} == ${oldStatus}.${field}))`;
 
 /**
- * A stolen or stale token only gives access to one Pod's Runs. An agent can hand a Run back, but cannot assign it to another
- * Pod.
+ * A stolen or stale token only gives access to one Pod's Runs. An agent can hand a Run back, but cannot assign it to
+ * another Pod.
  */
 const runFences: readonly Rule[] = [
   {
@@ -143,8 +146,8 @@ const runFences: readonly Rule[] = [
 ];
 
 /**
- * RBAC cannot filter by field, so agents may patch workspaces. This policy only lets an agent remove the finalizer from a
- * workspace that is bound to its Pod and is being deleted, and report the result of a save or a restore.
+ * RBAC cannot filter by field, so agents may patch workspaces. This policy only lets an agent remove the finalizer from
+ * a workspace that is bound to its Pod and is being deleted, and report the result of a save or a restore.
  */
 function workspacePolicy({ controller }: Identities): AdmissionPolicy {
   const both = (path: string) => [`object.${path}`, `oldObject.${path}`] as const;

@@ -7,8 +7,8 @@ const controllersOf = (object: string, kind: string) =>
   `.filter(o, has(o.controller) && o.controller && o.kind == ${quoted(kind)} && o.apiVersion.startsWith(${quoted(`${group}/`)}))`;
 
 /**
- * The children of a WorkflowRun determine its outcome and have predictable names. This policy prevents other users from creating
- * an object that poses as the next step, job or called workflow.
+ * The children of a WorkflowRun determine its outcome and have predictable names. This policy prevents other users from
+ * creating an object that poses as the next step, job or called workflow.
  * @param mayOverride a CEL expression for whether the requester has the verb `override` on the object
  */
 export function childrenPolicy(controller: string, mayOverride: string): AdmissionPolicy {
@@ -42,7 +42,10 @@ export function childrenPolicy(controller: string, mayOverride: string): Admissi
   };
 }
 
-/** Routers send a Function's calls to every Run that it controls. This policy prevents other users from creating such a Run. */
+/**
+ * Routers send a Function's calls to every Run that it controls. This policy prevents other users from creating such a
+ * Run.
+ */
 export function replicasPolicy(controller: string): AdmissionPolicy {
   return {
     ...ownedRunsPolicy(
@@ -115,7 +118,10 @@ const isLeftOver = [
   `oldObject.metadata.name == 'runtime-' + oldObject.metadata.labels[${quoted(labels.runtime)}]`,
 ].join(" && ");
 
-/** A generated object that has no owner, for example after a restore from a backup (`controllers/runtime-pool/orphans.ts`). */
+/**
+ * A generated object that has no owner, for example after a restore from a backup
+ * (`controllers/runtime-pool/orphans.ts`).
+ */
 const isOrphan = [
   `size(${orEmpty("oldObject.metadata.ownerReferences", "[]")}) == 0`,
   `has(oldObject.metadata.labels) && ${quoted(labels.runtime)} in oldObject.metadata.labels`,

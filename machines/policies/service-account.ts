@@ -7,8 +7,9 @@ const wanted = "object.spec.serviceAccount.annotations";
 const before = "oldObject.spec.serviceAccount.annotations";
 
 /**
- * An annotation of a ServiceAccount can select a cloud role, and the controller copies annotations with its own permissions. This policy
- * prevents privilege escalation: the author of the Runtime must be allowed to set the annotations directly.
+ * An annotation of a ServiceAccount can select a cloud role, and the controller copies annotations with its own
+ * permissions. This policy prevents privilege escalation: the author of the Runtime must be allowed to set the
+ * annotations directly.
  */
 export const serviceAccountPolicy: AdmissionPolicy = {
   name: "runtimes-service-account",

@@ -8,8 +8,8 @@ export interface TransitionCheck {
 }
 
 /**
- * Builds a check of whether the identity in `variables.writer` may make a transition. For unknown phases, the check is false
- * rather than an error. A phase is always present, because the schema requires it and has a default.
+ * Builds a check of whether the identity in `variables.writer` may make a transition. For unknown phases, the check is
+ * false rather than an error. A phase is always present, because the schema requires it and has a default.
  */
 export function transitionCheck(tables: WriterTables): TransitionCheck {
   const entries = Object.entries(tables);

@@ -49,7 +49,9 @@ export type RunEvent =
   | { type: "CHECKPOINT"; chunk: ChunkReport }
   /** Agent: a session or function accepts requests at this endpoint. It is sent again if the endpoint changes. */
   | { type: "SERVE"; endpoint: RunEndpoint; now: number }
-  /** Agent: a drain was requested. The Run accepts no new requests, and ends when the accepted requests have finished. */
+  /**
+   * Agent: a drain was requested. The Run accepts no new requests, and ends when the accepted requests have finished.
+   */
   | { type: "FINALIZE"; message: string; now: number }
   /** Agent: a pause was requested, the session's files are saved, and its processes have exited. */
   | { type: "PAUSE"; snapshot: ArtifactRef; now: number }
@@ -70,7 +72,10 @@ export type RunEvent =
       retry: Retry;
       now: number;
     }
-  /** Scheduler while Pending, controller while Paused, agent otherwise: termination was requested, and nothing is running. */
+  /**
+   * Scheduler while Pending, controller while Paused, agent otherwise: termination was requested, and nothing is
+   * running.
+   */
   | {
       type: "CANCEL";
       message: string;

@@ -77,12 +77,18 @@ export function endInstall(fields: RunFields, { now }: { now: number }): RunFiel
   return { ...withoutWaitReason(fields), installedTime: timestamp(now) };
 }
 
-/** Returns the Run from Scheduled to Pending without using up an attempt. The epoch is kept, so that the next epoch is higher. */
+/**
+ * Returns the Run from Scheduled to Pending without using up an attempt. The epoch is kept, so that the next epoch is
+ * higher.
+ */
 export function unassign(fields: RunFields, { reason, message }: { reason: Reason; message: string }): RunFields {
   return { ...withoutAssignment(fields), reason, message: clip(message) };
 }
 
-/** Returns the Run to Pending. The attempt is added to the history, its outputs are dropped, and the next attempt is delayed. */
+/**
+ * Returns the Run to Pending. The attempt is added to the history, its outputs are dropped, and the next attempt is
+ * delayed.
+ */
 export function retry(fields: RunFields, failure: Failure & { retry: Retry }): RunFields {
   const { now, reason, exitCode } = failure;
   const number = fields.attempt ?? 0;

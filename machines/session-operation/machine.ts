@@ -173,7 +173,9 @@ const statechart = base.createStateConfig({
   },
 });
 
-/** One command or file operation. It has no stored status: after a restart, the executor lists the commands to resume. */
+/**
+ * One command or file operation. It has no stored status: after a restart, the executor lists the commands to resume.
+ */
 export const sessionOperationMachine = base.createMachine({
   id: "session-operation",
   description:

@@ -3,7 +3,10 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { MachineTypes } from "../lib/meta.ts";
 import { remember } from "../lib/write.ts";
 
-/** The agent sends every event. An event is the result of an effect, or an observation of the Run, its clients or the clock. */
+/**
+ * The agent sends every event. An event is the result of an effect, or an observation of the Run, its clients or the
+ * clock.
+ */
 export type SessionEvent =
   /** The Run is Ready: clients can find the session. */
   | { type: "ANNOUNCED" }
@@ -55,8 +58,8 @@ const base = setup({
 });
 
 /**
- * The lifecycle of a session or function while its attempt is Executing. The attempt statechart handles the other ways in which
- * it can end: spec.timeout, cancellation and a lost Pod.
+ * The lifecycle of a session or function while its attempt is Executing. The attempt statechart handles the other ways
+ * in which it can end: spec.timeout, cancellation and a lost Pod.
  */
 export const sessionMachine = base.createMachine({
   id: "session",

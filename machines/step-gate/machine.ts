@@ -29,7 +29,9 @@ export type StepGateEvent =
   | { type: "CANNOT_START"; reason: updates.CannotStartReason; message: string; now: number }
   /** The gate's duration has elapsed. `outputs` are the defaults. If one is missing, `message` names it instead. */
   | { type: "DEADLINE_PASSED"; outputs?: Record<string, string>; message: string; now: number }
-  /** A Resume WorkflowAction selected the gate. `outputs` are its final outputs, and `user` is the verified approver. */
+  /**
+   * A Resume WorkflowAction selected the gate. `outputs` are its final outputs, and `user` is the verified approver.
+   */
   | { type: "RESUME"; outputs?: Record<string, string>; user?: string; now: number }
   /** A Stop WorkflowAction selected the gate. `user` is its creator. */
   | { type: "FAIL"; reason: "GateStopped"; message: string; user?: string; now: number }

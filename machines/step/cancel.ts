@@ -12,9 +12,15 @@ const isCleanupStep = (event: StepCancelFacts): boolean =>
 export const runsAsCleanup = (event: StepCancelFacts): boolean => isCleanupStep(event) && !isPastCleanupDeadline(event);
 
 export const stepCancelGuards = {
-  /** The job or the Action has been stopping for 5 minutes plus the timeouts of its cleanup steps so far, not counting suspensions and moves. */
+  /**
+   * The job or the Action has been stopping for 5 minutes plus the timeouts of its cleanup steps so far, not counting
+   * suspensions and moves.
+   */
   cleanupDeadlinePassed: (_: unknown, event: StepCancelFacts) => isPastCleanupDeadline(event),
-  /** `if` is not true or has no status function, the run is terminating, the files are lost, or the stop allows no cleanup. */
+  /**
+   * `if` is not true or has no status function, the run is terminating, the files are lost, or the stop allows no
+   * cleanup.
+   */
   cannotRunAsCleanup: (_: unknown, event: StepCancelFacts) => !isCleanupStep(event),
 };
 

@@ -30,15 +30,17 @@ const isExcludedFromCleanup = ({ stopping, checksStatus, isGate }: StepStartFact
 export const stepStartGuards = {
   ...ifGuards,
   /**
-   * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, steps are not held if
-   * none of them would run, so that a job that is effectively done keeps its own result.
+   * The job is not running steps, the run is suspended, or the parent is about to end. In the last case, steps are not
+   * held if none of them would run, so that a job that is effectively done keeps its own result.
    */
   jobIsHeldOrEnding: (_: unknown, event: StepStartFacts) =>
     (event.job.phase !== "Running" && event.job.phase !== "Stopping") ||
     (event.stopping.length > 0 && !isCleanupAllowed(event)) ||
     event.isSuspended ||
     (event.isAboutToEnd && (event.value === true || event.hasLaterWork === true) && !isExcludedFromCleanup(event)),
-  /** The job is stopping, and the step is a gate, its `if` has no status function, or its time for cleanup has run out. */
+  /**
+   * The job is stopping, and the step is a gate, its `if` has no status function, or its time for cleanup has run out.
+   */
   isExcludedFromCleanup: (_: unknown, event: StepStartFacts) => isExcludedFromCleanup(event),
   /** An earlier step did not succeed, and `if` has no status function. */
   anEarlierStepFailed: (_: unknown, { failedStep, checksStatus }: StepStartFacts) =>

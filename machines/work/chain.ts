@@ -1,6 +1,6 @@
 /**
- * Shared transitions for a sequence of steps, such as a job or a step that uses an Action. Its phase is derived from the steps'
- * phases.
+ * Shared transitions for a sequence of steps, such as a job or a step that uses an Action. Its phase is derived from
+ * the steps' phases.
  */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import { causeOf, type OutputsFailedReason, type RetryFacts, skipWaiting } from "../job/status.ts";
@@ -11,7 +11,8 @@ import { hasStepToStart, isActive, sumOfSteps } from "./derive.ts";
 import { type Cause, facts, type Update } from "./start.ts";
 
 /**
- * `outputs` contains the sequence's outputs that have a value. `continued` is true if `continue-on-error` tolerates a failure.
+ * `outputs` contains the sequence's outputs that have a value. `continued` is true if `continue-on-error` tolerates a
+ * failure.
  */
 type End = { outputs?: Record<string, string>; continued?: boolean; now: number } & RetryFacts;
 
@@ -39,7 +40,9 @@ export function hasFailed({ steps = [] }: WithSteps, { reason }: StepsFinished):
 export const hasStopped = ({ steps = [] }: WithSteps, event: CleanupFacts): boolean =>
   !steps.some((step) => isActive(step) || (step.phase === "Waiting" && isCleaningUp(event)));
 
-/** Adds the cause of the failure to the event. The cause is the first unsuccessful step, unless an output has failed. */
+/**
+ * Adds the cause of the failure to the event. The cause is the first unsuccessful step, unless an output has failed.
+ */
 export const withCause =
   <Fields extends WithSteps>(update: Update<Fields, Cause>): Update<Fields, StepsFinished> =>
   (fields, end) =>

@@ -1,6 +1,6 @@
 /**
- * Shared transitions for work that creates one child object and follows it until it ends, such as a step's Run or a job's
- * WorkflowRun.
+ * Shared transitions for work that creates one child object and follows it until it ends, such as a step's Run or a
+ * job's WorkflowRun.
  */
 import type { Reason } from "#api/status/reasons.ts";
 import { write } from "../lib/write.ts";

@@ -1,6 +1,6 @@
 /**
- * The state of a job is derived from its steps, and the state of a workflow from its jobs. The derivation produces the event for
- * the parent's statechart, so a parent cannot contradict its members.
+ * The state of a job is derived from its steps, and the state of a workflow from its jobs. The derivation produces the
+ * event for the parent's statechart, so a parent cannot contradict its members.
  */
 import type { JobStatus, StepStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { FailureCause } from "#api/runs/spec.ts";
@@ -26,8 +26,8 @@ const skippedByStop: readonly (string | undefined)[] = [
 ] satisfies Reason[];
 
 /**
- * Whether a job keeps its matrix and its run from succeeding. A job that a stop skipped counts too, because a Retry of other jobs
- * can remove the cause of the stop.
+ * Whether a job keeps its matrix and its run from succeeding. A job that a stop skipped counts too, because a Retry of
+ * other jobs can remove the cause of the stop.
  */
 export function failsRun(job: JobStatus): boolean {
   return isUnsuccessful(job) || (job.phase === "Skipped" && skippedByStop.includes(job.reason));
@@ -37,8 +37,8 @@ export function failsRun(job: JobStatus): boolean {
 export type Sum = "Open" | "Succeeded" | "Failed";
 
 /**
- * Combines the outcomes of steps once all have ended. After a failed step, cleanup steps still run, and the other steps are
- * skipped by their conditions.
+ * Combines the outcomes of steps once all have ended. After a failed step, cleanup steps still run, and the other steps
+ * are skipped by their conditions.
  */
 export function sumOfSteps(steps: readonly StepStatus[]): Sum {
   return sum(steps, isUnsuccessful);
@@ -62,7 +62,10 @@ export function hasStepToStart(steps: readonly StepStatus[]): boolean {
   return !steps.some(isActive) && steps.some((step) => step.phase === "Waiting");
 }
 
-/** Returns whether no step that could have left files has ended. A step that never had a Run, such as a gate, leaves no files. */
+/**
+ * Returns whether no step that could have left files has ended. A step that never had a Run, such as a gate, leaves no
+ * files.
+ */
 export function noStepEnded(steps: readonly Pick<StepStatus, "phase" | "steps" | "runName">[]): boolean {
   return steps.every((step) => (step.runName === undefined || !hasEnded(step.phase)) && noStepEnded(step.steps ?? []));
 }
@@ -76,7 +79,9 @@ const interruptions: readonly (string | undefined)[] = [
   "ChildDeleted",
 ] satisfies Reason[];
 
-/** Whether a job or step, or any work in it, was rejected, stopped or replaced. No `retry` setting repeats such work. */
+/**
+ * Whether a job or step, or any work in it, was rejected, stopped or replaced. No `retry` setting repeats such work.
+ */
 export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" | "noRetry" | "steps">>): boolean {
   const { phase, reason, noRetry = false, steps = [] } = work;
   return (
@@ -87,7 +92,9 @@ export function wasInterrupted(work: Partial<Pick<JobStatus, "phase" | "reason" 
   );
 }
 
-/** Returns the first failure in a job or step. If its steps were only cancelled or skipped, its own reason is the cause. */
+/**
+ * Returns the first failure in a job or step. If its steps were only cancelled or skipped, its own reason is the cause.
+ */
 export function firstFailure({ reason, exitCode, steps = [] }: FailureCause & Pick<JobStatus, "steps">): FailureCause {
   const unsuccessful = steps.find(isUnsuccessful);
   return unsuccessful?.phase === "Failed" ? firstFailure(unsuccessful) : { reason, exitCode };
@@ -102,7 +109,9 @@ export function hasCleanupJobs({ reason, jobs = {} }: StoppingRun): boolean {
   return reason !== "Terminated" && members.some(({ phase }) => !hasEnded(phase) && phase !== "Stopping");
 }
 
-/** Returns whether a stopped run, or a Workflow that it called, can have cleanup jobs. Only a timeout limits their time. */
+/**
+ * Returns whether a stopped run, or a Workflow that it called, can have cleanup jobs. Only a timeout limits their time.
+ */
 export function hasUnlimitedCleanup(run: StoppingRun): boolean {
   const isCalling = ({ phase, workflowRunName }: JobStatus) => phase === "Stopping" && workflowRunName !== undefined;
   return run.reason === "Stopped" && (hasCleanupJobs(run) || Object.values(run.jobs ?? {}).some(isCalling));

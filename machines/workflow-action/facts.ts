@@ -134,7 +134,9 @@ export function whyNameTaken({ name, wantedUid, holder, now }: Archived): string
     : `a different WorkflowRun (UID ${holder.uid}) now has the name ${name}; retry the archived run after that run is deleted`;
 }
 
-/** Returns the problem of the first gate that cannot be opened. A Resume opens either all of its gates or none of them. */
+/**
+ * Returns the problem of the first gate that cannot be opened. A Resume opens either all of its gates or none of them.
+ */
 export function outputsProblem({ gates, freeBytes }: GateOutputs): { message: string; causes?: Cause[] } | undefined {
   let bytes = 0;
   for (const gate of gates) {

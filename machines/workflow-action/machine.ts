@@ -132,7 +132,10 @@ function reject<Facts extends { readonly now: number }>(
 export const workflowActionMachine = setup({
   types: {} as StoredTypes<ActionFields, WorkflowActionEvent>,
   guards: {
-    /** No run has that name, the run has a different UID, or the run is being deleted. A Retry or a Skip with a UID looks in the archive instead. */
+    /**
+     * No run has that name, the run has a different UID, or the run is being deleted. A Retry or a Skip with a UID
+     * looks in the archive instead.
+     */
     runNotFound: (_, target: facts.Target) => facts.whyNotFound(target) !== undefined && !facts.mayBeArchived(target),
     /** The status does not report the outage yet. */
     outageIsNew: ({ context }) => context.status.reason !== "ArchiveUnavailable",
@@ -171,13 +174,22 @@ export const workflowActionMachine = setup({
     anArtifactIsMissing: (_, needed: NeededArtifacts) => findMissingArtifact(needed) !== undefined,
     /** A job that would run may download an artifact of kept work that has expired, or that a user has deleted. */
     anArtifactHasExpired: (_, reused: ReusedArtifacts) => findExpiredArtifact(reused) !== undefined,
-    /** With `fromFailedStep`, an input changes, or both the finished and the remaining work of a job use the attempt number. */
+    /**
+     * With `fromFailedStep`, an input changes, or both the finished and the remaining work of a job use the attempt
+     * number.
+     */
     aValueWouldChange: (_, retry: facts.Retry) => partial.findChangedValue(retry) !== undefined,
     /** With `fromFailedStep`, a job was undone, or its dependency or its whole matrix runs again. */
     keptWorkIsOutdated: (_, retry: facts.Retry) => partial.findOutdatedWork(retry) !== undefined,
-    /** With `fromFailedStep`, a step has run after the failed step. `ignoreCleanup` overrides this rule, except in a GitHub job. */
+    /**
+     * With `fromFailedStep`, a step has run after the failed step. `ignoreCleanup` overrides this rule, except in a
+     * GitHub job.
+     */
     aCleanupStepHasRun: (_, retry: facts.Retry) => partial.findCleanupStep(retry) !== undefined,
-    /** With `fromFailedStep` and without `ignoreCleanup`, a cleanup job that has no `undoes` has run after the failed job. */
+    /**
+     * With `fromFailedStep` and without `ignoreCleanup`, a cleanup job that has no `undoes` has run after the failed
+     * job.
+     */
     aCleanupJobHasRun: (_, retry: facts.Retry) => partial.findCleanupJob(retry) !== undefined,
     /** With `fromFailedStep`, a job was stopped or timed out, and its last finished step has a status function. */
     aConditionIsUncertain: (_, retry: facts.Retry) => partial.findUncertainCondition(retry) !== undefined,
@@ -187,11 +199,16 @@ export const workflowActionMachine = setup({
     noFailedJobSelected: (_, { selected }: skip.Skip) => selected.length === 0,
     /** A selected job needs another selected job, directly or indirectly. */
     selectsADependent: (_, request: skip.Skip) => skip.findSelectedDependent(request) !== undefined,
-    /** A selected job, or a failed job before it, has a gate that was not approved or that has outputs, at any depth. */
+    /**
+     * A selected job, or a failed job before it, has a gate that was not approved or that has outputs, at any depth.
+     */
     wouldPassAGate: (_, request: skip.Skip) => skip.findBlockingGate(request) !== undefined,
     /** A selected job has an approved gate, and a later job would use the supplied values. */
     valuesAreNotApproved: (_, request: skip.Skip) => skip.findUnapprovedValues(request) !== undefined,
-    /** A selected job fetches the source. Or an earlier job runs again, and a selected job is a matrix instance, has `undoes`, or would hide the new result from later jobs. */
+    /**
+     * A selected job fetches the source. Or an earlier job runs again, and a selected job is a matrix instance, has
+     * `undoes`, or would hide the new result from later jobs.
+     */
     aSelectedJobMustRun: (_, request: skip.Skip) => skip.findJobThatMustRun(request) !== undefined,
     /** A supplied output is undeclared or too large, or a job that is not a matrix instance lacks an output. */
     aJobOutputIsInvalid: (_, request: skip.Skip) => skip.findInvalidOutput(request) !== undefined,

@@ -1,4 +1,6 @@
-/** The rules for keeping the finished work of a job that did not succeed. Each rule returns why the work cannot be kept. */
+/**
+ * The rules for keeping the finished work of a job that did not succeed. Each rule returns why the work cannot be kept.
+ */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 
 export interface WorkspaceFacts {
@@ -110,7 +112,10 @@ export function whyNotReusable(workspace: WorkspaceFacts | undefined): string | 
   return workspace.phase === "Bound" || workspace.awaitsFirstRun ? undefined : "its workspace is not bound to a Pod";
 }
 
-/** Decides for a job that may also start over, because the user has not asked to keep any of its work. A cleanup job without `undoes` only causes a warning. */
+/**
+ * Decides for a job that may also start over, because the user has not asked to keep any of its work. A cleanup job
+ * without `undoes` only causes a warning.
+ */
 export const canKeepWork = (job: PartialJob): boolean =>
   [changedValue, outdatedWork, cleanupStep, uncertainCondition, lostWork].every((rule) => rule(job) === undefined);
 

@@ -27,7 +27,10 @@ export interface AfterRepeat {
   readonly undoesJobs: boolean;
   /** The `if` of the selected job reads an output of a job that runs again. */
   readonly conditionUsesOutputs: boolean;
-  /** A dependent whose `if` would be true after the repeated job has failed, only because the selected job counts as successful. */
+  /**
+   * A dependent whose `if` would be true after the repeated job has failed, only because the selected job counts as
+   * successful.
+   */
   readonly unguardedDependent?: string | undefined;
 }
 
@@ -48,7 +51,9 @@ export interface SuppliedOutputs {
 export interface Skip extends LastAttempt, NeededArtifacts, ReusedArtifacts {
   readonly selector: string;
   readonly selected: readonly SelectedJob[];
-  /** The gates of the selected jobs and of the failed jobs before them, at any depth, that no condition has excluded. */
+  /**
+   * The gates of the selected jobs and of the failed jobs before them, at any depth, that no condition has excluded.
+   */
   readonly gates: readonly GateFacts[];
   readonly outputs: SuppliedOutputs;
   /** How much the run's status can still grow. */

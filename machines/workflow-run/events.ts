@@ -55,8 +55,9 @@ export type WorkflowRunEvent =
   /** spec.suspend is not true. */
   | { type: "SPEC_RESUME"; now: number }
   /**
-   * A finished run is retried. `jobs` includes a new attempt of each job that reruns. `inputs` is set if the inputs changed.
-   * `suspend` and `shutdown` are the current values in the spec. `rootAttempt` is set if a child run follows a Retry of its caller.
+   * A finished run is retried. `jobs` includes a new attempt of each job that reruns. `inputs` is set if the inputs
+   * changed. `suspend` and `shutdown` are the current values in the spec. `rootAttempt` is set if a child run follows a
+   * Retry of its caller.
    */
   | {
       type: "RETRY";

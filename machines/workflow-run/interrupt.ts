@@ -1,6 +1,7 @@
 /**
- * Ends the jobs of a run that cannot be observed, because the run or its definition was deleted. Each statechart gets the events
- * of a termination in which all children end immediately. Without a definition, the status shows the kind of a job or step.
+ * Ends the jobs of a run that cannot be observed, because the run or its definition was deleted. Each statechart gets
+ * the events of a termination in which all children end immediately. Without a definition, the status shows the kind of
+ * a job or step.
  */
 import type { AnyStateMachine, EventFromLogic, SnapshotFrom } from "xstate";
 import type { JobStatus, StepStatus } from "#api/kinds/workflow-run.ts";

@@ -27,7 +27,9 @@ const base = setup({
     jobsChanged: ({ context }, members: updates.Members) => updates.jobsChanged(context.status, members),
     /** Every job has ended, and none was cancelled, was skipped by a stop, or failed without continue-on-error. */
     everyJobSucceeded: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Succeeded",
-    /** Every job has ended, and at least one was cancelled, was skipped by a stop, or failed without continue-on-error. */
+    /**
+     * Every job has ended, and at least one was cancelled, was skipped by a stop, or failed without continue-on-error.
+     */
     aJobFailed: ({ context }) => sumOfJobs(Object.values(context.status.jobs ?? {})) === "Failed",
     /** A job is running, waiting at a gate, or stopping. */
     aJobIsActive: ({ context }) => Object.values(context.status.jobs ?? {}).some(isActive),
@@ -396,7 +398,8 @@ const statechart = base.createStateConfig({
       },
     },
   },
-  // In every state, WorkflowActions are recorded with their outcome before their status is updated, and removed afterwards.
+  // In every state, WorkflowActions are recorded with their outcome before their status is updated, and removed
+  // afterwards.
   on: {
     RECORD_ACTIONS: {
       actions: write(updates.record),

@@ -33,7 +33,10 @@ import { WorkspaceTransfers } from "./storage/transfers.ts";
 import { runWorkspaceSweeper } from "./storage/workspace-sweep.ts";
 import { Workspaces } from "./storage/workspaces.ts";
 
-/** Concurrent clones and transfers per Pod: enough to saturate the network, but few enough to leave resources for the programs. */
+/**
+ * Concurrent clones and transfers per Pod: enough to saturate the network, but few enough to leave resources for the
+ * programs.
+ */
 const clones = 4;
 const transfers = 4;
 
@@ -133,7 +136,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     shutdownSignal: shutdown.signal,
     isLeaving: () => draining,
     onWritten: (run, basis) => {
-      // A Run that no longer matches the selector is removed by its watch event. Recording it here would keep it in the cache.
+      // A Run that no longer matches the selector is removed by its watch event. Recording it here would keep it in the
+      // cache.
       if (run.status?.assignedPod === self.pod && !isTerminal(run.status.phase)) runInformer.noteWrite(run, basis);
     },
     createMode: runModes(deps),
@@ -203,8 +207,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   }
 
   /**
-   * Saves, restores or removes the workspace's directory, as requested. If that cannot happen now, a later event triggers it
-   * again.
+   * Saves, restores or removes the workspace's directory, as requested. If that cannot happen now, a later event
+   * triggers it again.
    */
   function syncWorkspace(name: string | undefined): void {
     if (name !== undefined && mayTransfer) workspaceTransfers.sync(name);
@@ -228,8 +232,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   }
 
   /**
-   * Whether the Run has a new assignment to this Pod. A finished assignment means that the watch lags behind the agent's own
-   * write.
+   * Whether the Run has a new assignment to this Pod. A finished assignment means that the watch lags behind the
+   * agent's own write.
    */
   function isNew({ metadata, status }: Run): boolean {
     const isAssignedToPod = status?.assignedPodUID === self.podUid;
@@ -270,7 +274,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
   async function admit(runner: AttemptRunner): Promise<void> {
     // The capacity that the stray programs requested is no longer known.
     if (endingStrays !== undefined) await endingStrays;
-    // `close()` does not wait, so the next session can arrive in another slot while the previous one still holds its ports.
+    // `close()` does not wait, so the next session can arrive in another slot while the previous one still holds its
+    // ports.
     if (runner.mode.isService) await Promise.all(runners.values().map(({ ending }) => ending));
     try {
       // Autoscaling never removes an isolated Pod, or a Pod that has a workspace.
@@ -279,7 +284,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
         return;
       }
       let health = await executor.health(shutdown.signal);
-      // A Run that is handed back would return at once. If the wait lasts, the scheduler takes the Run back and prefers other Pods.
+      // A Run that is handed back would return at once. If the wait lasts, the scheduler takes the Run back and prefers
+      // other Pods.
       while (health.diskPressure && runner.workspace === undefined && runner.waiting && !shutdown.signal.aborted) {
         await sleep(clock, healthIntervalMs, shutdown.signal);
         health = await executor.health(shutdown.signal);
@@ -309,7 +315,8 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     const unowned = new Map(attempts.filter(({ runUid }) => !owned.has(runUid)).map((id) => [executionKey(id), id]));
     const strays = [...unowned.values()].map(endStray);
     keeper?.storeLeftovers(({ runUid, attempt }) => runners.get(runUid)?.id.attempt === attempt, shutdown.signal);
-    // Without its Run, a program's directory is unknown, so no directory is removed until all stray programs have exited.
+    // Without its Run, a program's directory is unknown, so no directory is removed until all stray programs have
+    // exited.
     endingStrays = Promise.all(strays).then(() => {
       endingStrays = undefined;
       if (shutdown.signal.aborted) return;
@@ -387,7 +394,10 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
     }
   }
 
-  /** The agent is ready when the executor is healthy and the first sync is done. An API outage does not affect readiness. */
+  /**
+   * The agent is ready when the executor is healthy and the first sync is done. An API outage does not affect
+   * readiness.
+   */
   async function watchHealth(): Promise<void> {
     let pressure: string | undefined;
     while (!shutdown.signal.aborted) {

@@ -38,7 +38,9 @@ export interface Collections {
   end(id: ExecutionId): Promise<void>;
 }
 
-/** Tracks the only user of an isolated Pod, which is one assignment of a Run or one workspace, across agent restarts. */
+/**
+ * Tracks the only user of an isolated Pod, which is one assignment of a Run or one workspace, across agent restarts.
+ */
 export interface OneRun {
   /** Undefined while the Pod is unused. */
   readonly user: string | undefined;
@@ -88,7 +90,9 @@ export interface AgentDeps extends KubeDeps {
   readonly collections?: Collections;
 }
 
-/** Limits slow work across the Pod, so that many concurrent Runs do not overload it. These limits never delay a claim. */
+/**
+ * Limits slow work across the Pod, so that many concurrent Runs do not overload it. These limits never delay a claim.
+ */
 export interface Pools {
   readonly clone: Semaphore;
   readonly transfer: Semaphore;

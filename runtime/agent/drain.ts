@@ -11,9 +11,9 @@ type DeletionState = "kept" | "deleted" | "namespace-deleted";
 
 export interface Drain {
   /**
-   * Handles the preStop hook of the container `runtime`. It returns immediately if the Pod is not being deleted (only that
-   * container is restarting, or a program called the port). Otherwise, it returns when the agent is idle or the drain times
-   * out. Concurrent callers share one drain.
+   * Handles the preStop hook of the container `runtime`. It returns immediately if the Pod is not being deleted (only
+   * that container is restarting, or a program called the port). Otherwise, it returns when the agent is idle or the
+   * drain times out. Concurrent callers share one drain.
    */
   request(): Promise<string>;
   /** The deletion that {@link request} has confirmed, if any. */
@@ -21,9 +21,9 @@ export interface Drain {
 }
 
 /**
- * Drains a Pod gracefully. A live read confirms that the Pod is being deleted, because any program in the Pod can call the hook
- * and a drain cannot be undone. In a terminating namespace, the drain does not wait: the results are not needed, and waiting
- * would block the namespace's deletion for the drain timeout.
+ * Drains a Pod gracefully. A live read confirms that the Pod is being deleted, because any program in the Pod can call
+ * the hook and a drain cannot be undone. In a terminating namespace, the drain does not wait: the results are not
+ * needed, and waiting would block the namespace's deletion for the drain timeout.
  */
 export function createDrain(
   deps: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,

@@ -10,8 +10,8 @@ import type { AgentAddress } from "./services/agent-address.ts";
 const retryMs = 5000;
 
 /**
- * Resolves with the port (0 for a socket) when the server is listening. If the port is in use, for example by a Run's program,
- * it retries until the port is free. Nothing else in the agent depends on the server.
+ * Resolves with the port (0 for a socket) when the server is listening. If the port is in use, for example by a Run's
+ * program, it retries until the port is free. Nothing else in the agent depends on the server.
  *
  * @throws the last error once `shutdownSignal` is aborted
  */

@@ -163,7 +163,9 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
   void reportConfinement({ ...ports, executor, self: flags.self });
 }
 
-/** A local cluster kills all processes of a Pod when its agent exits, so the agent first gives them their grace period. */
+/**
+ * A local cluster kills all processes of a Pod when its agent exits, so the agent first gives them their grace period.
+ */
 async function drainLocalPod(
   agent: Agent,
   executor: ExecutorClient,
@@ -177,9 +179,9 @@ async function drainLocalPod(
 }
 
 /**
- * On Kubernetes, the drain runs in the preStop hook of the container `runtime`. SIGTERM arrives after that container has
- * exited, so only the results remain to be written. SIGTERM without a drain means that only the agent is restarting: programs
- * keep running, and the next agent process resumes them.
+ * On Kubernetes, the drain runs in the preStop hook of the container `runtime`. SIGTERM arrives after that container
+ * has exited, so only the results remain to be written. SIGTERM without a drain means that only the agent is
+ * restarting: programs keep running, and the next agent process resumes them.
  */
 async function serveKubelet(
   agent: Agent,

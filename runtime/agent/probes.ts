@@ -6,14 +6,14 @@ import type { Agent } from "./agent.ts";
 import type { Drain } from "./drain.ts";
 
 /**
- * How long the readiness probe of a starting Pod waits for the agent. The kubelet probes every 2 seconds, so a probe is almost
- * always waiting, and the Pod is ready as soon as its agent is.
+ * How long the readiness probe of a starting Pod waits for the agent. The kubelet probes every 2 seconds, so a probe is
+ * almost always waiting, and the Pod is ready as soon as its agent is.
  */
 const holdProbeMs = 1800;
 
 /**
- * The routes that the kubelet calls. Programs in the Pod can reach the same port, so these routes reveal no secrets, and they
- * trigger only actions that are due anyway.
+ * The routes that the kubelet calls. Programs in the Pod can reach the same port, so these routes reveal no secrets,
+ * and they trigger only actions that are due anyway.
  */
 export function agentRoutes(
   agent: Pick<Agent, "ready" | "whenStarted" | "activeRuns">,

@@ -7,8 +7,9 @@ import type { AgentDeps } from "./deps.ts";
 const retryDelayMs = 250;
 
 /**
- * Returns a function that reports whether the controller is about to remove this Pod (see `api/runtimes/retirement.ts`). Runs that arrive
- * close together share one read. Like a claim, the read is retried until the API server responds.
+ * Returns a function that reports whether the controller is about to remove this Pod (see
+ * `api/runtimes/retirement.ts`). Runs that arrive close together share one read. Like a claim, the read is retried
+ * until the API server responds.
  */
 export function createRemovalCheck(
   { client, clock, logger, self }: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,

@@ -2,7 +2,9 @@ import { keepPublished } from "#agent-link/agent-lease.ts";
 import { annotations, labels } from "#api/labels.ts";
 import type { AgentDeps } from "./deps.ts";
 
-/** Publishes the executor's confinement in the Pod's Lease, from which the controller derives the Runtime's condition. */
+/**
+ * Publishes the executor's confinement in the Pod's Lease, from which the controller derives the Runtime's condition.
+ */
 export function reportConfinement(
   deps: Pick<AgentDeps, "client" | "clock" | "logger" | "executor" | "self">,
 ): Promise<void> {

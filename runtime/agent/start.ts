@@ -2,8 +2,8 @@
 import { openEarly } from "#process/early-port.ts";
 
 /**
- * Opens the port for probes before it loads the agent. The kubelet probes a new Pod right away, and if that connection is
- * refused, the next probe comes up to a second later.
+ * Opens the port for probes before it loads the agent. The kubelet probes a new Pod right away, and if that connection
+ * is refused, the next probe comes up to a second later.
  */
 export async function start(args: readonly string[]): Promise<void> {
   const port = args.map((arg) => /^--port=(\d+)$/.exec(arg)?.[1]).findLast(Boolean);

@@ -31,8 +31,8 @@ export async function download(
 }
 
 /**
- * Reads to the end even if `consume` does not, as gunzip does with trailing data. If the content is invalid, an error of
- * the source takes precedence, because it is the cause.
+ * Reads to the end even if `consume` does not, as gunzip does with trailing data. If the content is invalid, an error
+ * of the source takes precedence, because it is the cause.
  */
 async function consumeAll(
   source: AsyncGenerator<Uint8Array>,

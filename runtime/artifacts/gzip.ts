@@ -1,6 +1,6 @@
 /**
- * Writes gzip (RFC 1952) without spending time on data that is already compressed, such as images and packages. As in pigz, the
- * chunks are compressed independently, and form one ordinary stream.
+ * Writes gzip (RFC 1952) without spending time on data that is already compressed, such as images and packages. As in
+ * pigz, the chunks are compressed independently, and form one ordinary stream.
  */
 import { promisify } from "node:util";
 import { constants, crc32, deflateRaw, deflateRawSync } from "node:zlib";

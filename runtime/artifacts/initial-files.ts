@@ -18,7 +18,10 @@ export interface UnpackOptions {
   readonly reserve?: ReserveSpace;
 }
 
-/** Downloads and verifies a directory artifact. `directory` must be missing or empty. After an error, the caller removes it. */
+/**
+ * Downloads and verifies a directory artifact. `directory` must be missing or empty. After an error, the caller removes
+ * it.
+ */
 export async function unpackArtifact(
   files: Files,
   store: ArtifactStore,
@@ -37,14 +40,17 @@ export async function unpackArtifact(
 export const unpackDirectory: typeof unpackArtifact = (files, store, ref, directory, options) =>
   unpackArtifact(files, store, ref, directory, { ...options, limits: { ...options.limits, allowsLinks: true } });
 
-/** The record is saved with the workspace, so it follows a move. Without a workspace, every attempt starts with no files. */
+/**
+ * The record is saved with the workspace, so it follows a move. Without a workspace, every attempt starts with no
+ * files.
+ */
 export async function hasInitialFiles(files: Files, layout: RunLayout, { digest }: ArtifactRef): Promise<boolean> {
   return layout.workspace !== undefined && (await stagedBy(files, layout.staged, initialPath, digest));
 }
 
 /**
- * Fills the working directory, unless an earlier Run has done so. It never replaces a file. Each entry arrives complete, and
- * the record is written last, so the next call finishes an interrupted call.
+ * Fills the working directory, unless an earlier Run has done so. It never replaces a file. Each entry arrives
+ * complete, and the record is written last, so the next call finishes an interrupted call.
  *
  * @param scratch a missing directory, which the caller removes
  */

@@ -2,7 +2,8 @@ const mebibyte = 1024 * 1024;
 const gibibyte = 1024 * mebibyte;
 
 /**
- * The limits on an unpacked directory artifact. They also apply when it is packed, so that every stored artifact can be staged.
+ * The limits on an unpacked directory artifact. They also apply when it is packed, so that every stored artifact can be
+ * staged.
  */
 export interface TreeLimits {
   /** Files and directories. */

@@ -1,4 +1,7 @@
-/** Downloads an artifact into a directory of the initial files, without losing anything that a program has written there. */
+/**
+ * Downloads an artifact into a directory of the initial files, without losing anything that a program has written
+ * there.
+ */
 
 import type { Files } from "#files/port.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";

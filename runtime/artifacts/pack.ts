@@ -17,9 +17,9 @@ const fileHeader = ({ path, info }: TreeEntry, size: number, modifiedAt: number)
 const isSmallFile = ({ type, info }: TreeEntry): boolean => type === "File" && info.sizeBytes <= smallFiles.maxBytes;
 
 /**
- * Packs a directory as tar.gz. The same tree always gives the same bytes, because entries are in walk order and have no owners
- * or mode bits other than the executable bit. Files keep their modification times in seconds, because tools such as `make` rely
- * on them.
+ * Packs a directory as tar.gz. The same tree always gives the same bytes, because entries are in walk order and have no
+ * owners or mode bits other than the executable bit. Files keep their modification times in seconds, because tools such
+ * as `make` rely on them.
  */
 export function packDirectory(
   files: Files,

@@ -49,8 +49,8 @@ export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promi
 /**
  * Reads a tar archive strictly, and visits every entry in order with its content. `visit` need not consume the content.
  *
- * It does not use the parser of the `tar` package, which skips data that it does not understand and decodes long names chunk by
- * chunk. Here, every anomaly is an error.
+ * It does not use the parser of the `tar` package, which skips data that it does not understand and decodes long names
+ * chunk by chunk. Here, every anomaly is an error.
  *
  * @throws ArtifactInvalidError for damage, truncation, or data after the end.
  */
@@ -126,8 +126,8 @@ async function readHeader(reader: BlockReader, extended: Pax | undefined): Promi
 }
 
 function entryOf(header: Header, sizeBytes: number, extended: Pax | undefined): TarEntry {
-  // The decoder puts the prefix of the plain header before an extended path, which replaces both. It also parses an extended
-  // value that consists of digits as a number.
+  // The decoder puts the prefix of the plain header before an extended path, which replaces both. It also parses an
+  // extended value that consists of digits as a number.
   const raw = String(extended?.path ?? header.path ?? "");
   const linkPath = String(extended?.linkpath ?? header.linkpath ?? "");
   const isDirectory = header.type === "Directory";

@@ -29,7 +29,10 @@ export async function sameContent(files: Files, path: string, otherPath: string,
   }
 }
 
-/** Returns whether two directories have the same names and contents. A directory that cannot be compared counts as different. */
+/**
+ * Returns whether two directories have the same names and contents. A directory that cannot be compared counts as
+ * different.
+ */
 export async function sameTree(files: Files, path: string, otherPath: string, limits: TreeLimits): Promise<boolean> {
   const areEqualBy = async (fingerprint: Fingerprint): Promise<boolean> => {
     const others = walkTree(files, otherPath, limits, otherPath);

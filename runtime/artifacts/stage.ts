@@ -35,20 +35,22 @@ export interface StageRequest extends UnpackOptions {
   readonly inputs: readonly ArtifactInput[];
   readonly layout: RunLayout;
   /**
-   * Identifies who stages the inputs. A destination that the same owner staged earlier is replaced. It is an opaque string that
-   * is the same for all attempts of a step. For a Run without a workflow, it is the Run's UID.
+   * Identifies who stages the inputs. A destination that the same owner staged earlier is replaced. It is an opaque
+   * string that is the same for all attempts of a step. For a Run without a workflow, it is the Run's UID.
    */
   readonly owner: string;
 }
 
-/** An input cannot be staged, and the message names it. The Run fails permanently with the reason ArtifactInputFailed. */
+/**
+ * An input cannot be staged, and the message names it. The Run fails permanently with the reason ArtifactInputFailed.
+ */
 export class ArtifactInputError extends Error {
   override readonly name = "ArtifactInputError";
 }
 
 /**
- * Stages a Run's artifact inputs in order. Each is downloaded and checked next to the working directory and then renamed into
- * it, so a Run never sees a partial input. It can be called again after a store failure.
+ * Stages a Run's artifact inputs in order. Each is downloaded and checked next to the working directory and then
+ * renamed into it, so a Run never sees a partial input. It can be called again after a store failure.
  *
  * @param store absent if the Runtime has no store, in which case there must be no inputs.
  * @throws ArtifactInputError (not retryable), StoreUnavailableError (retryable), or the signal's reason.

@@ -2,8 +2,9 @@ import { createHash } from "node:crypto";
 import { type Files, isFilesError } from "#files/port.ts";
 
 /**
- * Records which owner staged each destination, in one small file per destination. The records let a later attempt of a step
- * replace only the inputs that an earlier attempt staged. A Run can forge them, but only for paths that it can write anyway.
+ * Records which owner staged each destination, in one small file per destination. The records let a later attempt of a
+ * step replace only the inputs that an earlier attempt staged. A Run can forge them, but only for paths that it can
+ * write anyway.
  */
 
 const maxRecordBytes = 16 * 1024;

@@ -12,9 +12,9 @@ export interface StallOptions {
 }
 
 /**
- * Wraps a store so that a hanging volume does not hang its callers. A call fails with the signal's reason when the signal is
- * aborted, and with a {@link StoreUnavailableError} when it makes no progress. A transfer that is merely slow continues. System
- * calls cannot be cancelled, so work that has started also continues in the background.
+ * Wraps a store so that a hanging volume does not hang its callers. A call fails with the signal's reason when the
+ * signal is aborted, and with a {@link StoreUnavailableError} when it makes no progress. A transfer that is merely slow
+ * continues. System calls cannot be cancelled, so work that has started also continues in the background.
  */
 export function withStallTimeout(store: ArtifactStore, stall: StallOptions): ArtifactStore {
   const { signal, hold } = stall;

@@ -51,12 +51,13 @@ interface Level {
 }
 
 /**
- * Yields everything in a directory, each directory before its contents, with names in byte order. Only the listings of the
- * current entry's ancestors are held in memory, and their entries count against the budget as soon as they are listed.
+ * Yields everything in a directory, each directory before its contents, with names in byte order. Only the listings of
+ * the current entry's ancestors are held in memory, and their entries count against the budget as soon as they are
+ * listed.
  *
  * @param budget shared by trees that have a combined limit; by default, this tree alone has the limit in `limits`
- * @throws ArtifactInvalidError for anything but regular files, directories and allowed links, for names that cannot be restored, and when a
- * limit is exceeded
+ * @throws ArtifactInvalidError for anything but regular files, directories and allowed links, for names that cannot be
+ * restored, and when a limit is exceeded
  */
 export async function* walkTree(
   files: Files,
@@ -107,7 +108,9 @@ export async function* walkTree(
   }
 }
 
-/** Returns the type of an entry that may be stored. Links are rejected, because they can point to files outside the Run. */
+/**
+ * Returns the type of an entry that may be stored. Links are rejected, because they can point to files outside the Run.
+ */
 export function plainKind(entry: Entry, label: string): "File" | "Directory" {
   if (!entry.validName) throw new ArtifactInvalidError(`${label}: the name is not valid UTF-8; rename it`);
   switch (entry.kind) {

@@ -1,4 +1,7 @@
-/** Processes that outlive their execution until their owner is cancelled, such as a server that one Run starts for the next. */
+/**
+ * Processes that outlive their execution until their owner is cancelled, such as a server that one Run starts for the
+ * next.
+ */
 import { type KillDeps, type KillTarget, killAll, membersOf } from "#runtime/executor/kill.ts";
 import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 

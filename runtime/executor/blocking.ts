@@ -1,8 +1,8 @@
 /**
- * Adapter: keeps a program's output blocking. O_NONBLOCK belongs to the open pipe, which all of its processes share (open(2)).
- * Once `node server.js &` or ssh has set it, a concurrent `cat` fails with EAGAIN as soon as the pipe is full. The kernel does
- * not report the change, so the flag is checked on each output, which is when most programs set it, and periodically for silent
- * programs.
+ * Adapter: keeps a program's output blocking. O_NONBLOCK belongs to the open pipe, which all of its processes share
+ * (open(2)). Once `node server.js &` or ssh has set it, a concurrent `cat` fails with EAGAIN as soon as the pipe is
+ * full. The kernel does not report the change, so the flag is checked on each output, which is when most programs set
+ * it, and periodically for silent programs.
  */
 import { closeSync, constants, readFileSync } from "node:fs";
 import { Socket } from "node:net";

@@ -2,8 +2,8 @@
 import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
 
 /**
- * Rejects requests that could not start on any machine. A missing directory or program is not rejected here, because that is
- * the outcome of the execution.
+ * Rejects requests that could not start on any machine. A missing directory or program is not rejected here, because
+ * that is the outcome of the execution.
  *
  * @throws {InvalidExecuteRequestError} naming the first invalid field and how to fix it.
  */

@@ -36,8 +36,8 @@ export const signalNames: ReadonlyMap<number, string> = new Map(
 );
 
 /**
- * The fast path, for a program that starts without complications. {@link forkChild} handles the special cases of execvp(3) and
- * errors, such as a relative directory in PATH, a script without `#!` or a missing program.
+ * The fast path, for a program that starts without complications. {@link forkChild} handles the special cases of
+ * execvp(3) and errors, such as a relative directory in PATH, a script without `#!` or a missing program.
  *
  * @returns undefined if nothing was started
  */

@@ -15,7 +15,8 @@ export async function main(args: readonly string[]): Promise<void> {
 }
 
 /**
- * Parses `--socket=PATH` and either `--interpreter=bash|python|node`, or `--command=WORD` for each word of the command prefix.
+ * Parses `--socket=PATH` and either `--interpreter=bash|python|node`, or `--command=WORD` for each word of the command
+ * prefix.
  *
  * @throws an error that names the invalid flag and its allowed values.
  */

@@ -11,7 +11,9 @@ const attemptName = "KRUNTIME_ATTEMPT";
 const executorName = "KRUNTIME_EXECUTOR";
 const operationName = "KRUNTIME_OPERATION";
 
-/** Merges the container's, the user's and the platform's variables and the marks. Later values override earlier ones. */
+/**
+ * Merges the container's, the user's and the platform's variables and the marks. Later values override earlier ones.
+ */
 export function environmentOf(
   request: ExecuteRequest,
   containerEnv: Readonly<Record<string, string | undefined>>,
@@ -34,7 +36,8 @@ export function environmentOf(
 }
 
 /**
- * Returns the marks in an environment in the format of `/proc/PID/environ`, where each `NAME=value` item ends with a zero byte.
+ * Returns the marks in an environment in the format of `/proc/PID/environ`, where each `NAME=value` item ends with a
+ * zero byte.
  */
 export function marksIn(environ: Buffer): Marks | undefined {
   const runUid = valueIn(environ, runUidName);

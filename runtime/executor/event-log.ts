@@ -1,13 +1,13 @@
 /**
- * The events of one execution, kept until the reader has taken them. It is pure, and used by both the executor and its simulated
- * double.
+ * The events of one execution, kept until the reader has taken them. It is pure, and used by both the executor and its
+ * simulated double.
  */
 import type { ExecutionEvent, ExecutionExit, OutputStream } from "#runtime/executor-client.ts";
 import { eventCost, outputChunkBytes, sharedTimestampMs } from "#runtime/proto/limits.ts";
 
 /**
- * Events in order of arrival, numbered from 1. No event is dropped before it is acknowledged. Instead, the log reports when it
- * is {@link full}, and the producer pauses the program.
+ * Events in order of arrival, numbered from 1. No event is dropped before it is acknowledged. Instead, the log reports
+ * when it is {@link full}, and the producer pauses the program.
  */
 export class EventLog {
   #events: ExecutionEvent[] = [];
@@ -26,7 +26,8 @@ export class EventLog {
   readonly #onCapacity: () => void;
 
   /**
-   * @param limitBytes the number of retained bytes at which the log is full. Each event counts a little more than its output.
+   * @param limitBytes the number of retained bytes at which the log is full. Each event counts a little more than its
+   * output.
    * @param onCapacity called when the log stops being full.
    */
   constructor(limitBytes: number, onCapacity: () => void) {
@@ -103,7 +104,8 @@ export class EventLog {
   }
 
   /**
-   * Returns retained events from `seq` onward, up to a cost of about `maxBytes`. Returns at least one event if any is available.
+   * Returns retained events from `seq` onward, up to a cost of about `maxBytes`. Returns at least one event if any is
+   * available.
    */
   read(seq: number, maxBytes: number): readonly ExecutionEvent[] {
     const start = Math.max(0, seq - this.#firstSeq);

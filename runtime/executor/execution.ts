@@ -58,8 +58,8 @@ const leftoverKillGraceMs = 2000;
 /** How long to wait for the end of the output after all known processes have exited. */
 const residueMs = 200;
 /**
- * More than the kernel can buffer in two pipes or sockets, so the remaining output can be read in one call after all writers
- * have exited.
+ * More than the kernel can buffer in two pipes or sockets, so the remaining output can be read in one call after all
+ * writers have exited.
  */
 const residueBytes = 1024 * 1024;
 /** Less than the deadline of the agent's call, so that calls which the agent has given up do not stay in memory. */
@@ -164,8 +164,8 @@ export class Execution implements ProcessListener {
   }
 
   /**
-   * Kills all processes, and resolves when they have exited and the result is recorded. A second call can shorten the grace
-   * period.
+   * Kills all processes, and resolves when they have exited and the result is recorded. A second call can shorten the
+   * grace period.
    */
   async kill(graceMs: number, cause: EndedBy): Promise<void> {
     await this.start();
@@ -236,7 +236,8 @@ export class Execution implements ProcessListener {
         this.log.started(this.#deps.clock.now(), this.#process.pid);
         return;
       } catch (error) {
-        // The script's writer may have forked in the meantime, and that child keeps the script open until it calls exec.
+        // The script's writer may have forked in the meantime, and that child keeps the script open until it calls
+        // exec.
         const busy = (error as NodeJS.ErrnoException).code === "ETXTBSY" && tries < busyTries;
         if (!busy) {
           this.#fail(startFailure(error, argv, paths));
@@ -247,7 +248,9 @@ export class Execution implements ProcessListener {
     }
   }
 
-  /** Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result. */
+  /**
+   * Runs after the first process exits. Stops the other processes, reads the remaining output, and records the result.
+   */
   async #settle(cause: ExitCause, end: { exitCode: number } | { signal: string }): Promise<void> {
     const outOfMemory = cause === "exited" && this.#memory.wasOomKilled(end);
     if (this.id.operation === undefined) await this.#cleanUp();
@@ -277,8 +280,8 @@ export class Execution implements ProcessListener {
   }
 
   /**
-   * Gives processes that outlive the first process, such as the `tee` of a redirection, time to exit. Time during which their
-   * output is not being read does not count.
+   * Gives processes that outlive the first process, such as the `tee` of a redirection, time to exit. Time during which
+   * their output is not being read does not count.
    */
   async #cleanUp(): Promise<void> {
     const { clock } = this.#deps;
@@ -293,8 +296,8 @@ export class Execution implements ProcessListener {
   }
 
   /**
-   * Whether the output is closed and the process group has exited. A later sweep handles processes that left the group without
-   * output.
+   * Whether the output is closed and the process group has exited. A later sweep handles processes that left the group
+   * without output.
    */
   #isQuiet(): boolean {
     if (this.#process === undefined) return true;
@@ -302,8 +305,8 @@ export class Execution implements ProcessListener {
     const hasGroupExited = !processes.groupExists(this.#process.pid);
     if (hasGroupExited) this.#takeResidue();
     if (!this.#allClosed) return false;
-    // A group of zombies that PID 1 has yet to reap exists but runs nothing. Only a scan can detect this, so it is the last
-    // resort.
+    // A group of zombies that PID 1 has yet to reap exists but runs nothing. Only a scan can detect this, so it is the
+    // last resort.
     return hasGroupExited || !anyLeft(this.#target(), processes);
   }
 
@@ -316,8 +319,8 @@ export class Execution implements ProcessListener {
   }
 
   /**
-   * Reads the remaining output without waiting for a reader. It is bounded because all writers have exited, and it must precede
-   * the exit event.
+   * Reads the remaining output without waiting for a reader. It is bounded because all writers have exited, and it must
+   * precede the exit event.
    */
   #takeResidue(): void {
     this.#residueLeft ??= residueBytes;

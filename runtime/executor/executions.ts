@@ -43,7 +43,8 @@ export class Executions {
   }
 
   /**
-   * Kills the processes that an earlier executor on the same socket left behind, because lost executions must not keep running.
+   * Kills the processes that an earlier executor on the same socket left behind, because lost executions must not keep
+   * running.
    */
   async clearPredecessors(): Promise<number> {
     return await killAll({ owns: (marks) => marks.executor === this.#deps.executor }, { due: 0 }, this.#deps);

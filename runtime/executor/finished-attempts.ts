@@ -4,9 +4,10 @@ import { type ExecutionId, executionKey } from "#runtime/executor-client.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 
 /**
- * Remembers which attempts have ended. A Run's attempt numbers only increase, so one number per Run is enough. This covers the
- * cases that a table of live executions misses: a start that arrives after the attempt was forgotten, or after its own
- * cancellation. Session operations have unordered names, so the most recent ones are remembered individually.
+ * Remembers which attempts have ended. A Run's attempt numbers only increase, so one number per Run is enough. This
+ * covers the cases that a table of live executions misses: a start that arrives after the attempt was forgotten, or
+ * after its own cancellation. Session operations have unordered names, so the most recent ones are remembered
+ * individually.
  */
 export class FinishedAttempts {
   readonly #highest: BoundedMap<string, number>;
@@ -14,8 +15,8 @@ export class FinishedAttempts {
   readonly #limit: number;
 
   /**
-   * @param limit how many Runs, and operations of each attempt, are remembered. The oldest are dropped first. A start cannot
-   * arrive later than its RPC deadline.
+   * @param limit how many Runs, and operations of each attempt, are remembered. The oldest are dropped first. A start
+   * cannot arrive later than its RPC deadline.
    */
   constructor(limit = 10_000) {
     this.#limit = limit;

@@ -1,4 +1,6 @@
-/** Adapter that determines which program runs a script, and whether it can be started. It only reads the file system. */
+/**
+ * Adapter that determines which program runs a script, and whether it can be started. It only reads the file system.
+ */
 import { accessSync, closeSync, constants, openSync, readSync, type Stats, statSync } from "node:fs";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { errorMessage } from "#util/error-message.ts";

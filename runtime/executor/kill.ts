@@ -18,7 +18,9 @@ export interface KillTarget {
   readonly owns: (marks: Marks) => boolean;
 }
 
-/** When SIGKILL is due, on the monotonic clock. A caller may move the deadline earlier while the kill is in progress. */
+/**
+ * When SIGKILL is due, on the monotonic clock. A caller may move the deadline earlier while the kill is in progress.
+ */
 export interface Grace {
   due: number;
 }
@@ -32,9 +34,9 @@ const firstPollMs = 2;
 const maxPollMs = 100;
 
 /**
- * Sends SIGTERM once to all existing processes, and SIGKILL to those that remain after the grace period. It stops when two
- * consecutive scans find nothing, because a process in the middle of an exec briefly shows no environment. Only processes that
- * existed at the start get SIGTERM, so that a program's cleanup commands can run.
+ * Sends SIGTERM once to all existing processes, and SIGKILL to those that remain after the grace period. It stops when
+ * two consecutive scans find nothing, because a process in the middle of an exec briefly shows no environment. Only
+ * processes that existed at the start get SIGTERM, so that a program's cleanup commands can run.
  *
  * @returns the number of processes found.
  */
@@ -86,8 +88,8 @@ function signalAll(
 }
 
 /**
- * Selects the marked processes, the processes in the leader's group and session (`timeout` creates a new group, but stays in
- * the session), and all their descendants (some overwrite or drop their environment).
+ * Selects the marked processes, the processes in the leader's group and session (`timeout` creates a new group, but
+ * stays in the session), and all their descendants (some overwrite or drop their environment).
  */
 export function membersOf(target: KillTarget, processes: readonly ProcessEntry[]): readonly ProcessEntry[] {
   const owned = new Set<ProcessEntry>();
@@ -105,7 +107,10 @@ export function membersOf(target: KillTarget, processes: readonly ProcessEntry[]
   return [...owned];
 }
 
-/** The PID of a leader that has exited may have been reused by an unrelated process, which does not have the executor's mark. */
+/**
+ * The PID of a leader that has exited may have been reused by an unrelated process, which does not have the executor's
+ * mark.
+ */
 function leaderNumber({ leader, owns }: KillTarget, processes: readonly ProcessEntry[]): number | undefined {
   if (leader === undefined || !leader.exited.aborted) return leader?.pid;
   const holder = processes.find((entry) => entry.pid === leader.pid);

@@ -6,8 +6,9 @@ import { systemClock } from "#system/clock.ts";
 import type { Clock } from "#system/ports.ts";
 
 /**
- * Kills all processes that the executor on this socket started, and resolves with their number once they have exited. In a Pod,
- * the container's exit does this. A local node has no containers, so it calls this function after an executor has exited.
+ * Kills all processes that the executor on this socket started, and resolves with their number once they have exited.
+ * In a Pod, the container's exit does this. A local node has no containers, so it calls this function after an executor
+ * has exited.
  */
 export function killExecutorProcesses(socketPath: string, clock: Clock = systemClock): Promise<number> {
   const executor = resolve(socketPath);

@@ -1,7 +1,7 @@
 /**
- * Adapter: the C library calls that start a process without copying the executor. Node.js forks, so the kernel copies all of
- * the executor's page tables, discards them immediately, and takes a page fault on each later write. posix_spawn(3) avoids all
- * of that. The other calls here are ones that Node.js does not offer.
+ * Adapter: the C library calls that start a process without copying the executor. Node.js forks, so the kernel copies
+ * all of the executor's page tables, discards them immediately, and takes a page fault on each later write.
+ * posix_spawn(3) avoids all of that. The other calls here are ones that Node.js does not offer.
  */
 import { constants } from "node:fs";
 import { isMainThread } from "node:worker_threads";
@@ -16,7 +16,10 @@ export interface Launch {
   /** `NAME=value` */
   readonly environment: readonly string[];
   readonly workingDir: string;
-  /** Descriptors above 2. Without `input`, standard input is /dev/null. A string is the path of the controlling terminal. */
+  /**
+   * Descriptors above 2. Without `input`, standard input is /dev/null. A string is the path of the controlling
+   * terminal.
+   */
   readonly stdio: { readonly input: number | undefined; readonly stdout: number; readonly stderr: number } | string;
   /** Replaces the plain call. Its exceptions reach the caller. */
   readonly spawn?: PosixSpawn;
@@ -36,7 +39,10 @@ export interface ResourceUsage {
 }
 
 export interface Libc {
-  /** Returns the usage of a process while its `exited` callback runs. Undefined if {@link spawn} did not start the process. */
+  /**
+   * Returns the usage of a process while its `exited` callback runs. Undefined if {@link spawn} did not start the
+   * process.
+   */
   usageOf(pid: number): ResourceUsage | undefined;
   /**
    * Creates a pipe that is closed in every program that is not given it.
@@ -57,7 +63,8 @@ export interface Libc {
   closeOnExec(fd: number): void;
   readonly withTag: WithTag;
   /**
-   * Creates a timer that sends SIGKILL to this process, even while the process is stopped. Time in system suspend does not count.
+   * Creates a timer that sends SIGKILL to this process, even while the process is stopped. Time in system suspend does
+   * not count.
    * @returns a function that sets the timer, where 0 disarms it; undefined if the kernel denies the timer
    */
   createKillTimer(): ((ms: number) => void) | undefined;
@@ -85,7 +92,9 @@ const opaqueBytes = 1024;
 
 let loaded: Promise<Libc> | undefined;
 
-/** @throws if the library is unavailable, either on another system or in an installation without Koffi's native module. */
+/**
+ * @throws if the library is unavailable, either on another system or in an installation without Koffi's native module.
+ */
 export function loadLibc(): Promise<Libc> {
   loaded ??= load();
   return loaded;

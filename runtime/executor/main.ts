@@ -194,12 +194,12 @@ export async function startExecutor(options: ExecutorOptions): Promise<RunningEx
 }
 
 /**
- * Runs an executor until the process receives SIGTERM or SIGINT. Reaping orphans is left to PID 1, which is tini. The process
- * exits with 128 plus the signal number, as if it had not handled the signal: a server never completes, and the kubelet forgets
- * that it evicted a Pod whose containers all exited with 0.
+ * Runs an executor until the process receives SIGTERM or SIGINT. Reaping orphans is left to PID 1, which is tini. The
+ * process exits with 128 plus the signal number, as if it had not handled the signal: a server never completes, and the
+ * kubelet forgets that it evicted a Pod whose containers all exited with 0.
  *
- * After SIGKILL, the executor's processes keep running until the container ends, or until `killExecutorProcesses` or the next
- * executor on the same socket finds them.
+ * After SIGKILL, the executor's processes keep running until the container ends, or until `killExecutorProcesses` or
+ * the next executor on the same socket finds them.
  */
 export async function runExecutor(options: ExecutorOptions): Promise<void> {
   const starter = process.ppid;
@@ -212,7 +212,10 @@ export async function runExecutor(options: ExecutorOptions): Promise<void> {
   await executor.stop(options.gracePeriodMs ?? stopGraceMs);
 }
 
-/** Resolves with an exit code when no process is left that could stop the executor. Node.js has no event for a parent's exit. */
+/**
+ * Resolves with an exit code when no process is left that could stop the executor. Node.js has no event for a parent's
+ * exit.
+ */
 function abandoned(socketPath: string, starter: number): Promise<number> {
   // A mounted directory stays at its path when it is removed, but has no links.
   const isOrphaned = () => process.ppid !== starter || !statSync(dirname(socketPath), { throwIfNoEntry: false })?.nlink;

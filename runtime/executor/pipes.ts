@@ -1,6 +1,7 @@
 /**
- * Adapter that provides pipes for process output. Node.js gives children sockets instead of pipes. Unlike pipes, sockets cannot
- * be opened by name, so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No such device or address".
+ * Adapter that provides pipes for process output. Node.js gives children sockets instead of pipes. Unlike pipes,
+ * sockets cannot be opened by name, so `echo oops > /dev/stderr` or `tee /dev/stdout` in a script would fail with "No
+ * such device or address".
  */
 import { spawn } from "node:child_process";
 import { closeSync, constants, mkdirSync, openSync, readSync, rmSync, unlinkSync, writeSync } from "node:fs";
@@ -16,7 +17,8 @@ export interface Pipe {
 
 export interface PipeSource {
   /**
-   * Returns one pipe for each output stream. Returns undefined if this machine has no `mkfifo`, in which case sockets are used.
+   * Returns one pipe for each output stream. Returns undefined if this machine has no `mkfifo`, in which case sockets
+   * are used.
    */
   take(): Promise<readonly [stdout: Pipe, stderr: Pipe] | undefined>;
   /** Removes what is left on disk. */
@@ -43,8 +45,9 @@ const batch = 64;
 const refillBelow = 16;
 
 /**
- * A fallback for when the C library is unavailable. It creates named pipes in advance, because Node.js cannot create them and
- * each `mkfifo` call takes as long as starting a program. Each pipe is used once, and is unlinked as soon as it is open.
+ * A fallback for when the C library is unavailable. It creates named pipes in advance, because Node.js cannot create
+ * them and each `mkfifo` call takes as long as starting a program. Each pipe is used once, and is unlinked as soon as
+ * it is open.
  *
  * @param directory a private directory, which is removed and recreated.
  * @param path the search path for `mkfifo`.
@@ -134,7 +137,8 @@ export function closePipe(pipe: Pipe): void {
 const maxFlushBytes = 1024 * 1024;
 
 /**
- * Emits the output that a stream has buffered, and then the output that the kernel holds for it, even if the stream is paused.
+ * Emits the output that a stream has buffered, and then the output that the kernel holds for it, even if the stream is
+ * paused.
  * @param fd the non-blocking descriptor of the stream, if it is known
  */
 export function flushOutput(stream: Readable, fd: number | undefined): void {

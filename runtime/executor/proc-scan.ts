@@ -12,7 +12,10 @@ export interface ProcessEntry {
   readonly session: number;
   /** Absent when it has none, has overwritten its environment, or belongs to another user. */
   readonly marks: Marks | undefined;
-  /** The soft RLIMIT_LOCKS, or else RLIMIT_RSS (see `tags.ts`). Absent if both are unlimited, or if the process belongs to another user. */
+  /**
+   * The soft RLIMIT_LOCKS, or else RLIMIT_RSS (see `tags.ts`). Absent if both are unlimited, or if the process belongs
+   * to another user.
+   */
   readonly tag?: bigint | undefined;
   /** Whether the process has {@link helperVariable}. */
   readonly isHelper?: boolean;
@@ -66,8 +69,8 @@ const kernelThreadFlag = 0x200000;
 export function statFields(pid: number): string[] | undefined {
   const stat = readProcFile(pid, "stat");
   if (stat === undefined) return undefined;
-  // The format is "pid (name) state ppid pgrp session ...". The name can contain spaces and parentheses, so use the last
-  // parenthesis.
+  // The format is "pid (name) state ppid pgrp session ...". The name can contain spaces and parentheses, so use the
+  // last parenthesis.
   return stat
     .toString("latin1")
     .slice(stat.lastIndexOf(")") + 2)
@@ -75,8 +78,9 @@ export function statFields(pid: number): string[] | undefined {
 }
 
 /**
- * The processes that are older than this process and have no marks and no tag, by PID and start time. They cannot become part of an
- * execution. On a local cluster they are all other programs of the machine, so reading them again would dominate each scan.
+ * The processes that are older than this process and have no marks and no tag, by PID and start time. They cannot
+ * become part of an execution. On a local cluster they are all other programs of the machine, so reading them again
+ * would dominate each scan.
  */
 const unrelated = new Set<string>();
 const startTimeField = 19;

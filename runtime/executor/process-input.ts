@@ -15,7 +15,9 @@ export class ProcessInput {
   #ended = false;
   /** Serializes the writes, so that the offset of each is known. */
   #last: Promise<unknown> = Promise.resolve();
-  /** A repeated call joins the pending one, so that a program that reads nothing does not pile up copies of its input. */
+  /**
+   * A repeated call joins the pending one, so that a program that reads nothing does not pile up copies of its input.
+   */
   readonly #pending = new Map<string, Promise<number>>();
 
   constructor(sink: InputSink, resize?: (size: TerminalSize) => void) {

@@ -21,7 +21,9 @@ export interface RunningProcess {
   /** Stops reading output. A process that fills its pipe then blocks. */
   pause(): void;
   resume(): void;
-  /** Reports the output written so far, and discards the rest. Background processes can keep printing without SIGPIPE. */
+  /**
+   * Reports the output written so far, and discards the rest. Background processes can keep printing without SIGPIPE.
+   */
   abandonOutput(): void;
   /** Absent where standard input is /dev/null. */
   readonly input?: ProcessInput;

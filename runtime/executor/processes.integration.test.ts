@@ -298,8 +298,8 @@ test.concurrent("an unread program pauses at the output limit, and resumes when 
     env: { OUT: `${directory}/progress` },
   });
   await until("it stands still", () => isStalled(id));
-  // 256 KiB retained, plus the contents of the pipe, one read and one write. That is far less than the 4 MiB that it wants to
-  // write.
+  // 256 KiB retained, plus the contents of the pipe, one read and one write. That is far less than the 4 MiB that it
+  // wants to write.
   expect(Number(await readFile(`${directory}/progress`, "utf8"))).toBeLessThan(40);
   const { stdout, exitCode } = await outcome(id);
   expect([stdout.length, exitCode]).toEqual([4 * 1024 * 1024, 0]);

@@ -6,8 +6,8 @@ const readMs = 1;
 const busyBytes = 32 * 1024;
 
 /**
- * Rests between reads of a program that prints many small pieces. Each read wakes up the executor, which takes more time than a
- * short command does. During a rest, the pieces collect in the pipe instead.
+ * Rests between reads of a program that prints many small pieces. Each read wakes up the executor, which takes more
+ * time than a short command does. During a rest, the pieces collect in the pipe instead.
  */
 export class ReadPacer {
   readonly #clock: Clock;

@@ -14,7 +14,9 @@ export interface ServerOptions extends ServiceOptions {
   readonly socketPath: string;
   /** Whether to serve on an abstract socket too. Default: only if other containers cannot see the socket files. */
   readonly abstractSocket?: boolean | undefined;
-  /** Whether to serve only on the abstract socket. Confined programs can connect to any socket, but cannot read the key. */
+  /**
+   * Whether to serve only on the abstract socket. Confined programs can connect to any socket, but cannot read the key.
+   */
   readonly requiresKey?: boolean;
 }
 
@@ -24,8 +26,8 @@ export interface ExecutorServer {
 }
 
 /**
- * Serves gRPC on the socket, and the same calls on a second socket for the built-in agent, until closed. A socket left by an
- * earlier server is replaced, because each path has one executor.
+ * Serves gRPC on the socket, and the same calls on a second socket for the built-in agent, until closed. A socket left
+ * by an earlier server is replaced, because each path has one executor.
  *
  * @throws if the path is too long, is used by something that is not a socket, or cannot be bound.
  */

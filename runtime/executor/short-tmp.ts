@@ -1,6 +1,7 @@
 /**
- * Keeps TMPDIR short enough for Unix sockets, whose paths are limited to 107 bytes. Python's multiprocessing adds 32 bytes to it.
- * On Kubernetes, TMPDIR is always short enough. On a local cluster, a link in /tmp replaces the path of the Pod's volume.
+ * Keeps TMPDIR short enough for Unix sockets, whose paths are limited to 107 bytes. Python's multiprocessing adds 32
+ * bytes to it. On Kubernetes, TMPDIR is always short enough. On a local cluster, a link in /tmp replaces the path of
+ * the Pod's volume.
  */
 import { posix } from "node:path";
 
@@ -12,11 +13,16 @@ export interface Links {
   read(link: string): string;
 }
 
-/** TMPDIR ends with `/RUN_UID/ATTEMPT/tmp` or `/WORKSPACE_HASH/tmp`, so Runs can share a link to the directory above that. */
+/**
+ * TMPDIR ends with `/RUN_UID/ATTEMPT/tmp` or `/WORKSPACE_HASH/tmp`, so Runs can share a link to the directory above
+ * that.
+ */
 const ownSuffix = /(?<=\/runs)\/[^/]+\/\d+\/tmp$|(?<=\/\.kruntimes\/tmp)\/[0-9a-f]+\/tmp$/;
 const linkTarget = (tmp: string): string => tmp.replace(ownSuffix, "");
 
-/** Returns a function that returns a short path for the same directory, or the original path if it cannot create a link. */
+/**
+ * Returns a function that returns a short path for the same directory, or the original path if it cannot create a link.
+ */
 export function tmpShortener(links: Links): (tmp: string) => string {
   const known = new Map<string, string>();
   function linkTo(target: string): string {

@@ -1,6 +1,6 @@
 /**
- * Adapter that logs JSON lines to stderr in the format of `lib/system/adapters.ts`. It avoids that module's library, which would cost
- * the executor 7 MB.
+ * Adapter that logs JSON lines to stderr in the format of `lib/system/adapters.ts`. It avoids that module's library,
+ * which would cost the executor 7 MB.
  */
 import type { Logger } from "#system/ports.ts";
 

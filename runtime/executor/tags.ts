@@ -1,10 +1,10 @@
 /**
  * Identifies the processes of an execution after they have lost the marks in their environment.
  *
- * Daemons such as nginx and Redis leave their session, outlive their parent, and overwrite their environment with a process
- * title. They keep their resource limits, however. Linux does not enforce RLIMIT_LOCKS, so each execution starts with a unique
- * value of that limit, its tag. The upper half of a tag identifies the executor, and the lower half is a serial number.
- * Under gVisor, the tag is in RLIMIT_RSS, which is not enforced either.
+ * Daemons such as nginx and Redis leave their session, outlive their parent, and overwrite their environment with a
+ * process title. They keep their resource limits, however. Linux does not enforce RLIMIT_LOCKS, so each execution
+ * starts with a unique value of that limit, its tag. The upper half of a tag identifies the executor, and the lower
+ * half is a serial number. Under gVisor, the tag is in RLIMIT_RSS, which is not enforced either.
  */
 import { hash } from "node:crypto";
 import type { Marks } from "#runtime/executor/environment.ts";
@@ -45,7 +45,10 @@ export class ProcessTags {
     return { ...processes, scan: () => processes.scan().map((entry) => ({ ...entry, marks: this.marksOf(entry) })) };
   }
 
-  /** Call this after each sweep. It drops the tags that no process has had for two sweeps, because one scan can miss a fork. */
+  /**
+   * Call this after each sweep. It drops the tags that no process has had for two sweeps, because one scan can miss a
+   * fork.
+   */
   prune(isRunning: (id: ExecutionId) => boolean): void {
     for (const [tag, owner] of this.#owners) {
       if (!isRunning(owner.marks) && ++owner.missedSweeps > 2) this.#owners.delete(tag);

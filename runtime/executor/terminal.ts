@@ -1,8 +1,8 @@
 /**
  * Adapter: starts a process on a dedicated terminal.
  *
- * Only the native module of node-pty is used. Its JavaScript wrapper writes through a TTY stream, which spins on the event loop
- * while the terminal is full, and it discards unread output 200 ms after the process exits.
+ * Only the native module of node-pty is used. Its JavaScript wrapper writes through a TTY stream, which spins on the
+ * event loop while the terminal is full, and it discards unread output 200 ms after the process exits.
  */
 import { closeSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -51,11 +51,11 @@ const missingLibrary = (name: string, options?: ErrorOptions): Error =>
   );
 
 /**
- * Starts a process that leads a new session and process group, with the terminal as its controlling terminal. All of its output
- * is stdout.
+ * Starts a process that leads a new session and process group, with the terminal as its controlling terminal. All of
+ * its output is stdout.
  *
- * @throws when no terminal can be opened, or a confined program cannot be started. Any other program that cannot be started
- * reports that on its terminal, with exit code 1.
+ * @throws when no terminal can be opened, or a confined program cannot be started. Any other program that cannot be
+ * started reports that on its terminal, with exit code 1.
  */
 export function startOnTerminal(
   command: Command,
@@ -69,7 +69,8 @@ export function startOnTerminal(
   let hasExited = false;
   const exited: ExitListener = (...end) => {
     hasExited = true;
-    // As with SSH, background processes that still hold the terminal do not delay the end. `abandonOutput` reads the rest.
+    // As with SSH, background processes that still hold the terminal do not delay the end. `abandonOutput` reads the
+    // rest.
     listener.closed();
     listener.exited(...end);
   };
@@ -81,8 +82,8 @@ export function startOnTerminal(
   const stream = new ReadStream(master.fd);
   stream.on("data", (bytes: Buffer) => listener.output("stdout", bytes));
   stream.on("error", () => {}); // EIO is how a terminal reports that no process has it open
-  // Without this, the stream would close as soon as the program closes the terminal: Node would drop the unread output, and a
-  // program that is still running would get SIGHUP.
+  // Without this, the stream would close as soon as the program closes the terminal: Node would drop the unread output,
+  // and a program that is still running would get SIGHUP.
   const release = holdOpen(master.pty);
   // After the stream is closed, the number of its descriptor may belong to another file.
   const isOpen = () => !hasExited && !stream.destroyed;
@@ -128,10 +129,15 @@ function spawnOnTerminal(libc: Libc, command: Command, { columns, rows }: Termin
 
 /** Ctrl-D, which ends the input of a terminal. */
 const endOfInput = Buffer.of(4);
-/** Node cannot wait for a terminal to become writable, so a full terminal is polled with a backoff up to this interval. */
+/**
+ * Node cannot wait for a terminal to become writable, so a full terminal is polled with a backoff up to this interval.
+ */
 const maxRetryMs = 50;
 
-/** Writes without blocking. A write completes when the terminal has accepted all of its bytes, or the program has exited. */
+/**
+ * Writes without blocking. A write completes when the terminal has accepted all of its bytes, or the program has
+ * exited.
+ */
 function terminalInput(fd: number, isOpen: () => boolean, clock: Clock): InputSink {
   async function type(data: Uint8Array): Promise<void> {
     for (let offset = 0, retryMs = 1; offset < data.byteLength && isOpen(); ) {

@@ -23,12 +23,15 @@ export type WatchEnd = "complete" | "gone" | "overtaken";
 /** Events are batched into messages of up to about this size, because a reader prints each batch in one write. */
 const messageBytes = retainedBytes;
 /**
- * Without batching, a program with a lot of output would cost one message per chunk. Chunks are batched for this long after a
- * message, or after a chunk that filled the pipe, unless a message is full or the execution ends. The delay is too short to
- * notice when following a log.
+ * Without batching, a program with a lot of output would cost one message per chunk. Chunks are batched for this long
+ * after a message, or after a chunk that filled the pipe, unless a message is full or the execution ends. The delay is
+ * too short to notice when following a log.
  */
 const gatherMs = 5;
-/** Someone waits for the response to input, such as the echo of a key, so this many messages after input are not delayed. */
+/**
+ * Someone waits for the response to input, such as the echo of a key, so this many messages after input are not
+ * delayed.
+ */
 const responseMessages = 6;
 
 /** @param known returns whether the execution is still in the table. It is checked after each wait. */

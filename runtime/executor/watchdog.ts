@@ -1,8 +1,9 @@
 /**
  * Ends an executor whose event loop is stuck, so that the kubelet or the local node restarts it.
  *
- * A kernel timer sends SIGKILL unless the executor keeps postponing it. Unlike a liveness probe, the timer starts no process in
- * the user's container, leaves the probes of the Pod template to the user, and works the same way on a local cluster.
+ * A kernel timer sends SIGKILL unless the executor keeps postponing it. Unlike a liveness probe, the timer starts no
+ * process in the user's container, leaves the probes of the Pod template to the user, and works the same way on a local
+ * cluster.
  */
 import type { Cancel, Clock } from "#system/ports.ts";
 

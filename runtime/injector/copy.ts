@@ -29,8 +29,8 @@ export const incompleteMarker = ".incomplete";
 export const unusedList = "unused-by-executor.txt";
 
 /**
- * Copies the launcher, and returns whether the rest has to be copied. This runs whenever the agent starts, possibly while the
- * executor is running, so a complete copy is kept.
+ * Copies the launcher, and returns whether the rest has to be copied. This runs whenever the agent starts, possibly
+ * while the executor is running, so a complete copy is kept.
  *
  * @throws UsageError with advice if the source is incomplete or cannot be copied to the target
  */

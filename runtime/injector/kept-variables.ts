@@ -1,6 +1,6 @@
 /**
- * Container variables that would affect how the executor's Node.js starts inside the user's image. The launcher renames them
- * before it starts Node.js, and the executor restores them for the programs that it starts. This module is pure.
+ * Container variables that would affect how the executor's Node.js starts inside the user's image. The launcher renames
+ * them before it starts Node.js, and the executor restores them for the programs that it starts. This module is pure.
  */
 export const keptVariables: readonly string[] = [
   // These would make the executor's loader load libraries built for another libc, or write to stderr.

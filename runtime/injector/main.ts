@@ -11,7 +11,10 @@ const programs = dirname(import.meta.dirname);
 
 const retryMs = 5000;
 
-/** With `--part=rest`, the launcher has already copied itself, and this process runs in the background (see images/launcher.c). */
+/**
+ * With `--part=rest`, the launcher has already copied itself, and this process runs in the background (see
+ * images/launcher.c).
+ */
 export async function main(args: readonly string[]): Promise<void> {
   const flags = parseStrings(component, ["target", "part"], args);
   const target = neededFlag(component, "target", flags.target);
@@ -25,7 +28,9 @@ export async function main(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Nothing restarts the background process, so it retries. Meanwhile, the launcher reports that the copy is incomplete. */
+/**
+ * Nothing restarts the background process, so it retries. Meanwhile, the launcher reports that the copy is incomplete.
+ */
 async function copyWithRetries(target: string): Promise<void> {
   for (;;) {
     try {

@@ -1,10 +1,11 @@
 /**
  * Adapter: sockets between the containers of a Pod that runs in gVisor.
  *
- * gVisor shares a volume's files between containers, but keeps a socket visible only to the container that created it. Abstract
- * sockets belong to the Pod's network, so they work. They have no file permissions, however: any process in the Pod can connect
- * to a name, or take a name that is free. The executor therefore writes a random key to a file next to its socket, and both ends
- * prove that they can read the file. As a result, the same processes have access as with an ordinary socket.
+ * gVisor shares a volume's files between containers, but keeps a socket visible only to the container that created it.
+ * Abstract sockets belong to the Pod's network, so they work. They have no file permissions, however: any process in
+ * the Pod can connect to a name, or take a name that is free. The executor therefore writes a random key to a file next
+ * to its socket, and both ends prove that they can read the file. As a result, the same processes have access as with
+ * an ordinary socket.
  */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { chmodSync, constants, rmSync, statfsSync, writeFileSync } from "node:fs";
@@ -22,8 +23,8 @@ const proofMs = 5000;
 export const hidesSockets = (directory: string): boolean => statfsSync(directory).type === V9FS_MAGIC;
 
 /**
- * Returns the name of an abstract socket. The name fills `sockaddr_un`, because some versions of Node.js pad shorter names with
- * zero bytes and others do not.
+ * Returns the name of an abstract socket. The name fills `sockaddr_un`, because some versions of Node.js pad shorter
+ * names with zero bytes and others do not.
  */
 export const abstractName = (id = randomBytes(keyBytes)): string => `kruntimes-${id.toString("hex")}`.padEnd(107, "-");
 
@@ -64,7 +65,10 @@ export function keyedSocket(socketPath: string, clock: Clock): KeyedSocket {
   };
 }
 
-/** Connects to the executor's abstract socket. Returns undefined if there is none, or if the server does not have the key. */
+/**
+ * Connects to the executor's abstract socket. Returns undefined if there is none, or if the server does not have the
+ * key.
+ */
 export async function connectWithKey(socketPath: string, clock: Clock): Promise<Socket | undefined> {
   const key = await readKey(keyPath(socketPath)).catch(() => undefined);
   if (key === undefined) return undefined;

@@ -1,4 +1,6 @@
-/** Tests the agent's side against absent, slow and hostile servers. `executor/contract.test.ts` covers a working server. */
+/**
+ * Tests the agent's side against absent, slow and hostile servers. `executor/contract.test.ts` covers a working server.
+ */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createConnection, createServer, type Socket } from "node:net";

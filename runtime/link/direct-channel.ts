@@ -1,11 +1,11 @@
 /**
- * Adapter that sends the contract's calls as frames, on a socket that only the built-in executor has. Each gRPC call is an
- * HTTP/2 stream, and the four calls of a short Run took a quarter of the agent's time for that Run.
+ * Adapter that sends the contract's calls as frames, on a socket that only the built-in executor has. Each gRPC call is
+ * an HTTP/2 stream, and the four calls of a short Run took a quarter of the agent's time for that Run.
  *
- * Bodies are `runtime.proto` messages. From the client, the head `{call, path}` starts a call and `{call}` cancels it. From the
- * server, `{call}` is a stream message, and `{call, code, details}` ends the call, with the response if there is one. Both ends
- * come from the same image, so this format is not a contract. Unlike HTTP/2, it has no flow control window, because the executor
- * sends little more than it retains until acknowledged.
+ * Bodies are `runtime.proto` messages. From the client, the head `{call, path}` starts a call and `{call}` cancels it.
+ * From the server, `{call}` is a stream message, and `{call, code, details}` ends the call, with the response if there
+ * is one. Both ends come from the same image, so this format is not a contract. Unlike HTTP/2, it has no flow control
+ * window, because the executor sends little more than it retains until acknowledged.
  */
 import { createConnection, type Socket } from "node:net";
 import { status } from "@grpc/grpc-js";
@@ -17,8 +17,8 @@ import { messageBytes } from "#runtime/proto/limits.ts";
 import type { Clock } from "#system/ports.ts";
 
 /**
- * The limit on bytes buffered for a stream's reader. An executor retains 256 KiB for a running program, and 1 MiB more when it
- * exits.
+ * The limit on bytes buffered for a stream's reader. An executor retains 256 KiB for a running program, and 1 MiB more
+ * when it exits.
  */
 const maxWaitingBytes = 4 * 1024 * 1024;
 /** The limit on bytes buffered for a server that is not reading. Aborted calls still count towards it. */

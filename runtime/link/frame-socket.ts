@@ -11,8 +11,8 @@ const copiedBytes = 4096;
 export type Send = (head: object, body?: Uint8Array) => boolean;
 
 /**
- * Sends and receives frames on a socket. A malformed frame, or an error from `receive`, closes the connection. Frames that are
- * sent together use one write.
+ * Sends and receives frames on a socket. A malformed frame, or an error from `receive`, closes the connection. Frames
+ * that are sent together use one write.
  */
 export function carryFrames(socket: Duplex, receive: (frame: Frame) => void): Send {
   const reader = new FrameReader(messageBytes);

@@ -1,7 +1,7 @@
 import { isObject, jsonProblem, parseJson } from "#util/json.ts";
 /**
- * The message format between the agent and the executor or a function's workers. A frame has two 4-byte big-endian lengths, a
- * JSON head, and the raw body.
+ * The message format between the agent and the executor or a function's workers. A frame has two 4-byte big-endian
+ * lengths, a JSON head, and the raw body.
  */
 
 /** Largest head in bytes. */

@@ -1,7 +1,9 @@
 /** The encoded forms in which programs commonly print a secret. */
 import { minSecretBytes } from "./masker.ts";
 
-/** The ways in which error messages quote a value: as it is, as JSON, as Python and Node.js print strings, and in a URL. */
+/**
+ * The ways in which error messages quote a value: as it is, as JSON, as Python and Node.js print strings, and in a URL.
+ */
 export function spellingsOf(line: string): string[] {
   const json = JSON.stringify(line).slice(1, -1);
   const printed = json.replaceAll('\\"', '"');
@@ -17,7 +19,8 @@ const minBase64Length = 6;
 
 /** Returns the base64 of a value, both alone and as a part of a longer string such as `user:password`. */
 function base64Of(value: Buffer): string[] {
-  // The encoding depends on the value's offset modulo 3. Characters at either end also contain bits of the adjacent bytes.
+  // The encoding depends on the value's offset modulo 3. Characters at either end also contain bits of the adjacent
+  // bytes.
   const forms = [0, 1, 2].flatMap((offset) => {
     const encoded = Buffer.concat([Buffer.alloc(offset), value]).toString("base64");
     const start = Math.ceil((offset * 4) / 3);

@@ -7,8 +7,8 @@ const newline = 10;
 const maxLineBytes = 64 * 1024;
 
 /**
- * Finds the GitHub Actions `::add-mask::VALUE` lines in one output stream. Such a line is held back until it is complete,
- * because its value must be known before any of it is shown.
+ * Finds the GitHub Actions `::add-mask::VALUE` lines in one output stream. Such a line is held back until it is
+ * complete, because its value must be known before any of it is shown.
  */
 export class MaskCommands {
   #held: Buffer = Buffer.alloc(0);

@@ -9,8 +9,8 @@ export const minSecretBytes = minPatternBytes;
 const maskBytes = Buffer.from(mask);
 
 /**
- * Returns the distinct lines of the secret values, longest first. Lines are used because output is read line by line, so a key
- * that is printed with a prefix on each line is still found.
+ * Returns the distinct lines of the secret values, longest first. Lines are used because output is read line by line,
+ * so a key that is printed with a prefix on each line is still found.
  */
 export function secretPatterns(values: Iterable<string | Uint8Array>): readonly Buffer[] {
   const patterns = new Map<string, Buffer>();
@@ -31,9 +31,9 @@ interface Span {
 }
 
 /**
- * Replaces secrets in one output stream, even if they span chunks or overlap. The end of a chunk that may be the start of a
- * secret is held back until the next chunk or the end of the stream. Patterns contain no newline, so complete lines are never
- * held back.
+ * Replaces secrets in one output stream, even if they span chunks or overlap. The end of a chunk that may be the start
+ * of a secret is held back until the next chunk or the end of the stream. Patterns contain no newline, so complete
+ * lines are never held back.
  */
 export class Masker {
   readonly #currentPatterns: () => readonly Buffer[];
@@ -49,7 +49,8 @@ export class Masker {
 
   /**
    * @param patterns the patterns, or a function that returns a new array whenever they have changed
-   * @param onMask called after each mask, with the number of bytes emitted and the number of input bytes that they represent
+   * @param onMask called after each mask, with the number of bytes emitted and the number of input bytes that they
+   * represent
    */
   constructor(
     patterns: readonly Buffer[] | (() => readonly Buffer[]),

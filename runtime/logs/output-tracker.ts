@@ -9,8 +9,8 @@ const maxWaitingBytes = retainedBytes - outputChunkBytes;
 type Output = ExecutionEvent & { readonly kind: "output" };
 
 /**
- * Writes the events of one execution to its log, and tracks which events are permanently written. An open line is not permanent,
- * because its beginning must be replayed if the agent dies.
+ * Writes the events of one execution to its log, and tracks which events are permanently written. An open line is not
+ * permanent, because its beginning must be replayed if the agent dies.
  */
 export class OutputTracker {
   readonly #log: RunLog;
@@ -20,8 +20,8 @@ export class OutputTracker {
   /** The last event that went into the log. */
   #lastSeq = 0;
   /**
-   * The following events, which have the same stream and time. They are written together, so that they complete the lines that
-   * they share.
+   * The following events, which have the same stream and time. They are written together, so that they complete the
+   * lines that they share.
    */
   #batch: Output[] = [];
   /** The events after {@link upTo}. */

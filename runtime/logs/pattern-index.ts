@@ -6,8 +6,8 @@ const startOf = (data: Buffer, at: number) =>
   ((data[at] as number) << 16) | ((data[at + 1] as number) << 8) | (data[at + 2] as number);
 
 /**
- * Indexes patterns by their first bytes, so that search time does not grow with their number. One Secret, such as a certificate
- * bundle, can have thousands of lines.
+ * Indexes patterns by their first bytes, so that search time does not grow with their number. One Secret, such as a
+ * certificate bundle, can have thousands of lines.
  */
 export class PatternIndex {
   readonly maxLength: number;
@@ -45,7 +45,10 @@ export class PatternIndex {
     }
   }
 
-  /** Returns the first offset at which a pattern begins that extends past the end of the data, or the end if there is none. */
+  /**
+   * Returns the first offset at which a pattern begins that extends past the end of the data, or the end if there is
+   * none.
+   */
   openFrom(data: Buffer): number {
     for (let at = Math.max(0, data.length - this.maxLength + 1); at < data.length; at++) {
       if (this.#firstBytes[data[at] as number] === 0) continue;

@@ -1,6 +1,6 @@
 /**
- * Maps offsets in the masked stream to offsets in the program's output. They differ because a mask is not as long as its
- * secret.
+ * Maps offsets in the masked stream to offsets in the program's output. They differ because a mask is not as long as
+ * its secret.
  */
 export class Positions {
   /** Pairs of an emitted offset and the corresponding offset in the program's output, in order. */
@@ -8,7 +8,9 @@ export class Positions {
   #base: number | undefined;
   #emitted = 0;
 
-  /** Sets how many bytes the program had written before the first byte emitted here. Only the first call has an effect. */
+  /**
+   * Sets how many bytes the program had written before the first byte emitted here. Only the first call has an effect.
+   */
   begin(offset: number): void {
     this.#base ??= offset;
   }

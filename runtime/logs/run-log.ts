@@ -19,8 +19,8 @@ export interface RunLogOptions {
   /** From `secretPatterns`. */
   readonly secrets: readonly Buffer[];
   /**
-   * Receives the values of `::add-mask::`, and returns all patterns to mask from then on. It returns undefined if there are too
-   * many, and the rest of the output is then hidden. Without this callback, such lines have no effect.
+   * Receives the values of `::add-mask::`, and returns all patterns to mask from then on. It returns undefined if there
+   * are too many, and the rest of the output is then hidden. Without this callback, such lines have no effect.
    */
   readonly onMasks?: (values: readonly string[]) => Promise<readonly Buffer[] | undefined>;
 }
@@ -38,8 +38,9 @@ interface Stream {
 }
 
 /**
- * The log of one attempt. It receives output as it arrives, and writes records to the sink in order across both streams. The
- * caller awaits each write before it reads more output, which applies the sink's backpressure to the program.
+ * The log of one attempt. It receives output as it arrives, and writes records to the sink in order across both
+ * streams. The caller awaits each write before it reads more output, which applies the sink's backpressure to the
+ * program.
  */
 export class RunLog {
   readonly #options: RunLogOptions;
@@ -80,7 +81,8 @@ export class RunLog {
    *
    * @param bytes a chunk, or several consecutive chunks
    * @param time when it was written, in milliseconds since the epoch. Default: now.
-   * @param offset its offset in the stream. It is only used for the first output, because the rest follows without gaps.
+   * @param offset its offset in the stream. It is only used for the first output, because the rest follows without
+   * gaps.
    */
   async write(
     stream: "stdout" | "stderr",
@@ -104,7 +106,8 @@ export class RunLog {
   }
 
   /**
-   * Returns the number of accepted bytes that are in no record yet, because they belong to an open line or may start a secret.
+   * Returns the number of accepted bytes that are in no record yet, because they belong to an open line or may start a
+   * secret.
    */
   openBytes(stream: "stdout" | "stderr"): number {
     const { commands, masker, splitter } = this.#streams[stream];
@@ -154,8 +157,8 @@ export class RunLog {
   }
 
   /**
-   * Creates a masker for a writer that shares this log, because output from other writers may arrive between the two halves of a
-   * Secret.
+   * Creates a masker for a writer that shares this log, because output from other writers may arrive between the two
+   * halves of a Secret.
    */
   createMasker(): Masker {
     return new Masker(() => this.#patterns);
@@ -240,8 +243,8 @@ export class RunLog {
   }
 
   /**
-   * The executor drops output once it is acknowledged, so the output must first be somewhere that survives a crash of this
-   * process.
+   * The executor drops output once it is acknowledged, so the output must first be somewhere that survives a crash of
+   * this process.
    */
   async #emit(records: readonly Printable[]): Promise<void> {
     if (records.length === 0) return;

@@ -28,11 +28,11 @@ export function splitLines(piece: Piece): Piece[] {
 }
 
 /**
- * Splits one output stream into lines, and lines into pieces that fit a record. Nothing is lost or added. Joining the pieces,
- * with a newline after each piece that is not partial, gives the input regardless of how it was chunked.
+ * Splits one output stream into lines, and lines into pieces that fit a record. Nothing is lost or added. Joining the
+ * pieces, with a newline after each piece that is not partial, gives the input regardless of how it was chunked.
  *
- * A piece of UTF-8 text is as long as its JSON encoding allows, and ends at a character boundary. Binary pieces are shorter, to
- * allow for base64.
+ * A piece of UTF-8 text is as long as its JSON encoding allows, and ends at a character boundary. Binary pieces are
+ * shorter, to allow for base64.
  */
 export class LineSplitter {
   #pending: Buffer = Buffer.alloc(0);
@@ -81,8 +81,8 @@ export class LineSplitter {
   }
 
   /**
-   * Emits the pending bytes, for a prompt or progress output that has no newline. An incomplete character is held back until the
-   * rest arrives.
+   * Emits the pending bytes, for a prompt or progress output that has no newline. An incomplete character is held back
+   * until the rest arrives.
    */
   flush(): Piece[] {
     const cut = characterStart(this.#pending, 0, this.#pending.length);
@@ -102,7 +102,9 @@ export class LineSplitter {
   }
 }
 
-/** Moves the full pieces of `data[start, end)` to `pieces`. Returns the start of the remainder, which fits in one piece. */
+/**
+ * Moves the full pieces of `data[start, end)` to `pieces`. Returns the start of the remainder, which fits in one piece.
+ */
 function cutFull(data: Buffer, start: number, end: number, pieces: Piece[]): number {
   for (let at = start; ; ) {
     const length = pieceLength(data, at, end);
@@ -129,7 +131,8 @@ function pieceLength(data: Buffer, start: number, end: number): number {
   const textEnd = at === end ? end : betweenCharacters(data, start, at);
   if (isUtf8(data.subarray(start, textEnd))) return textEnd - start;
   const binary = Math.floor(maxMessageBytes / 4) * 3;
-  // Cut at a character boundary here too if possible, so that one bad byte does not turn the rest of a long line into base64.
+  // Cut at a character boundary here too if possible, so that one bad byte does not turn the rest of a long line into
+  // base64.
   return end - start <= binary ? end - start : betweenCharacters(data, start, start + binary) - start;
 }
 

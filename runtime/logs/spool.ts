@@ -1,5 +1,6 @@
 /**
- * Adapter that keeps a copy of each attempt's log on disk. Its directory is private to the agent and survives a restart.
+ * Adapter that keeps a copy of each attempt's log on disk. Its directory is private to the agent and survives a
+ * restart.
  */
 import {
   appendFileSync,
@@ -40,7 +41,10 @@ interface Part {
 
 export const logKey = ({ runUid, attempt }: LogTarget): string => `${runUid}.${attempt}`;
 
-/** Writes are synchronous and go to the page cache, so the spool has everything that was printed, whenever the agent dies. */
+/**
+ * Writes are synchronous and go to the page cache, so the spool has everything that was printed, whenever the agent
+ * dies.
+ */
 export class LogSpool {
   readonly #directory: string;
   readonly #limits: SpoolLimits;

@@ -3,8 +3,8 @@ import { encodeRecords, type Printable } from "#api/logs/lines.ts";
 import type { LogSink } from "#runtime/logs/sink.ts";
 
 /**
- * A sink that writes lines to a stream, usually `process.stdout`. On a pipe, it queues what does not fit, and reports when the
- * pipe has drained. Queued data is lost when the process exits, so await the writes first.
+ * A sink that writes lines to a stream, usually `process.stdout`. On a pipe, it queues what does not fit, and reports
+ * when the pipe has drained. Queued data is lost when the process exits, so await the writes first.
  *
  * @param copy receives everything that is written
  */

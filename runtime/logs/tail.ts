@@ -7,7 +7,10 @@ export const tailBytes = 1024;
 /** Bytes of stderr in which the final error is searched. Node.js and Go print a long stack trace after the error. */
 export const searchedBytes = 32 * 1024;
 
-/** Returns the end of stderr for a failure message. If that is too short to contain the final error, returns the error instead. */
+/**
+ * Returns the end of stderr for a failure message. If that is too short to contain the final error, returns the error
+ * instead.
+ */
 export function quoteStderr(stderr: string): string {
   if (Buffer.byteLength(stderr) <= tailBytes) return stderr;
   const tail = new Tail();
@@ -48,7 +51,9 @@ export class Tail {
     return kept;
   }
 
-  /** The end as text of at most `maxBytes` bytes, without white space around it. Bytes that are not UTF-8 are replaced. */
+  /**
+   * The end as text of at most `maxBytes` bytes, without white space around it. Bytes that are not UTF-8 are replaced.
+   */
   text(): string {
     const kept = this.#compact();
     const isCut = this.#totalBytes > this.#maxBytes;

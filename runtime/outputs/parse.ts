@@ -1,10 +1,10 @@
 /**
  * The format of the outputs file:
  *
- * - `KEY=VALUE`: the value is everything after the first `=`, including spaces. A trailing carriage return is part of the line
- * ending, not of the value.
- * - `KEY<<DELIM`: the value is the following lines up to a line that is exactly `DELIM`, joined unchanged (including carriage
- * returns). The first operator wins, so a `<<` after a `=` is part of a value.
+ * - `KEY=VALUE`: the value is everything after the first `=`, including spaces. A trailing carriage return is part of
+ *   the line ending, not of the value.
+ * - `KEY<<DELIM`: the value is the following lines up to a line that is exactly `DELIM`, joined unchanged (including
+ *   carriage returns). The first operator wins, so a `<<` after a `=` is part of a value.
  * - Blank lines are skipped. There are no comments or escapes. If a key appears several times, the last value wins.
  * - The file is UTF-8. A leading byte order mark is skipped.
  */

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes protobuf messages with the generated tables. The tests compare it with protobufjs. docs/development/dependencies.md
- * explains why kruntimes does not use a protobuf library.
+ * Encodes and decodes protobuf messages with the generated tables. The tests compare it with protobufjs.
+ * docs/development/dependencies.md explains why kruntimes does not use a protobuf library.
  */
 
 import type { Field, Schema } from "#runtime/proto/field.ts";
@@ -13,8 +13,8 @@ export interface Codec<Messages> {
   /** As proto3 specifies, zero values are omitted unless the field belongs to a oneof. */
   encode<Name extends keyof Messages & string>(name: Name, message: Messages[Name]): Buffer;
   /**
-   * Absent fields get their zero value, except for oneof fields and messages, which stay absent. Unknown fields are skipped. `bytes`
-   * fields share memory with the given buffer.
+   * Absent fields get their zero value, except for oneof fields and messages, which stay absent. Unknown fields are
+   * skipped. `bytes` fields share memory with the given buffer.
    *
    * @throws {MalformedMessageError}
    */

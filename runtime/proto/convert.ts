@@ -1,4 +1,7 @@
-/** Converts between the messages of runtime.proto and the types of ExecutorClient. Both the server and the client use it. */
+/**
+ * Converts between the messages of runtime.proto and the types of ExecutorClient. Both the server and the client use
+ * it.
+ */
 
 import { limitReasons } from "#api/runs/limits.ts";
 import type {

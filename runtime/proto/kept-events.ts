@@ -1,7 +1,10 @@
 import type { ExecutionEvent } from "#runtime/executor-client.ts";
 import { eventCost } from "#runtime/proto/limits.ts";
 
-/** Tracks the unacknowledged events on the reader's side. The server pauses the program when their total cost is too high. */
+/**
+ * Tracks the unacknowledged events on the reader's side. The server pauses the program when their total cost is too
+ * high.
+ */
 export class KeptEvents {
   readonly #events: { readonly seq: number; readonly cost: number }[] = [];
   #cost = 0;

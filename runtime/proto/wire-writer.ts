@@ -1,6 +1,7 @@
 /**
- * Writes the protobuf wire format from the end of a message to its start. A nested message is prefixed with its length, which is known
- * once its content has been written. Nested messages therefore need no separate buffers, and output is copied only once.
+ * Writes the protobuf wire format from the end of a message to its start. A nested message is prefixed with its length,
+ * which is known once its content has been written. Nested messages therefore need no separate buffers, and output is
+ * copied only once.
  */
 
 const two32 = 2 ** 32;

@@ -11,7 +11,9 @@ export interface ProgramEnvironment {
   readonly secrets: readonly string[];
 }
 
-/** Maximum size of a variable, including its name, `=` and the terminating NUL (MAX_ARG_STRLEN in Linux, see execve(2)). */
+/**
+ * Maximum size of a variable, including its name, `=` and the terminating NUL (MAX_ARG_STRLEN in Linux, see execve(2)).
+ */
 const maxVariableBytes = 128 * 1024;
 
 /**
@@ -61,8 +63,8 @@ function textOf(bytes: Uint8Array, name: string, kind: ReferenceKind, ref: { nam
 }
 
 /**
- * Returns the current values of the Secrets that a program may have. An agent that restarted while the program was running uses
- * these, because it cannot know the original values.
+ * Returns the current values of the Secrets that a program may have. An agent that restarted while the program was
+ * running uses these, because it cannot know the original values.
  */
 export async function secretsNow(
   { env = [] }: Pick<RunSpec, "env">,

@@ -4,8 +4,9 @@ import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
 export type ReferenceData = ReadonlyMap<string, Uint8Array>;
 
 /**
- * The Secrets and ConfigMaps that the Runtime lists. They are mounted into the agent, which has no permission to read them
- * through the API. Each read is a consistent snapshot, and may lag the API server by the kubelet's sync delay (a minute or two).
+ * The Secrets and ConfigMaps that the Runtime lists. They are mounted into the agent, which has no permission to read
+ * them through the API. Each read is a consistent snapshot, and may lag the API server by the kubelet's sync delay (a
+ * minute or two).
  */
 export interface References {
   /** Returns all values of an object, or undefined if the Runtime does not list it. */

@@ -1,7 +1,7 @@
 /**
- * The stored format of a snapshot: an uncompressed tar archive with the directories `work`, `home` and `artifacts`, and the file
- * `outputs`. Compression would take several times as long as the transfer. An optional comment in a global header
- * lists the original paths of the directories (see `relocate.ts`).
+ * The stored format of a snapshot: an uncompressed tar archive with the directories `work`, `home` and `artifacts`, and
+ * the file `outputs`. Compression would take several times as long as the transfer. An optional comment in a global
+ * header lists the original paths of the directories (see `relocate.ts`).
  */
 import type { RunLayout } from "#files/layout.ts";
 import type { Files } from "#files/port.ts";
@@ -27,8 +27,8 @@ export interface SessionFiles {
 }
 
 /**
- * Returns the saved directories by their names in the archive. If the working directory is also the home directory, the name
- * `home` is free for `/workspace`. Agents of earlier releases would reject a new name.
+ * Returns the saved directories by their names in the archive. If the working directory is also the home directory, the
+ * name `home` is free for `/workspace`. Agents of earlier releases would reject a new name.
  */
 export const savedDirectories = ({
   workingDirectory,
@@ -41,8 +41,8 @@ export const savedDirectories = ({
 export const outputsName = "outputs";
 
 /**
- * The directories of each session have different paths. In an archive, an absolute link into a saved directory therefore starts
- * with this prefix and the directory's name.
+ * The directories of each session have different paths. In an archive, an absolute link into a saved directory
+ * therefore starts with this prefix and the directory's name.
  */
 export const linkPrefix = "/.kruntimes-snapshot/";
 
@@ -51,8 +51,8 @@ export const rebase = (path: string, from: string, to: string): string | undefin
   path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : undefined;
 
 /**
- * Anyone can supply a snapshot, so its programs get no setuid or setgid bit. The setgid and sticky bits of a directory grant no
- * privileges, and a volume's `fsGroup` depends on the setgid bit.
+ * Anyone can supply a snapshot, so its programs get no setuid or setgid bit. The setgid and sticky bits of a directory
+ * grant no privileges, and a volume's `fsGroup` depends on the setgid bit.
  */
 export const snapshotMode = (kind: TreeEntry["kind"], mode: number): number =>
   mode & (kind === "Directory" ? 0o3777 : 0o777);

@@ -1,6 +1,6 @@
 /**
- * Virtual environments, editable installs and Git worktrees record absolute paths. Unless those paths are rewritten, a copy of a
- * session uses and modifies the files of its original.
+ * Virtual environments, editable installs and Git worktrees record absolute paths. Unless those paths are rewritten, a
+ * copy of a session uses and modifies the files of its original.
  */
 import { maxPathBytes } from "#api/validation/paths.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";

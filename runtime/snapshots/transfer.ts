@@ -28,7 +28,8 @@ export async function storeSnapshot(
 }
 
 /**
- * Unpacks a snapshot while it downloads. The digest is only known at the end, so after an error, the files must not be used.
+ * Unpacks a snapshot while it downloads. The digest is only known at the end, so after an error, the files must not be
+ * used.
  *
  * @throws ArtifactInvalidError, ArtifactMissingError, FilesError, StoreUnavailableError
  */
@@ -46,7 +47,10 @@ export async function loadSnapshot(
   );
 }
 
-/** The agent's directory takes the place of the home directory. It contains HOME, the shared variables and the masked values. */
+/**
+ * The agent's directory takes the place of the home directory. It contains HOME, the shared variables and the masked
+ * values.
+ */
 export const workspaceFiles = (
   { files, trees }: Omit<SessionFiles, "layout">,
   { directory, reserved, tmp }: WorkspaceLayout,

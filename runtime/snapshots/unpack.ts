@@ -25,8 +25,8 @@ const kinds = new Map<string, TreeEntry["kind"]>([
 ]);
 
 /**
- * Replaces the files of a session with the files of a snapshot. A user can make a SessionSnapshot refer to any artifact, so the
- * archive is not trusted.
+ * Replaces the files of a session with the files of a snapshot. A user can make a SessionSnapshot refer to any
+ * artifact, so the archive is not trusted.
  *
  * @throws ArtifactInvalidError, FilesError. Errors of the source pass through unchanged.
  */

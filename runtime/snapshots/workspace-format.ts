@@ -1,5 +1,6 @@
 /**
- * Version 2 of a saved workspace. Version 1 is a snapshot (`format.ts`), which has no hard links, holes or fractions of seconds.
+ * Version 2 of a saved workspace. Version 1 is a snapshot (`format.ts`), which has no hard links, holes or fractions of
+ * seconds.
  *
  *     archive = signature, record(origin), { record(entry), [content] }, 0
  *     record  = length, JSON
@@ -7,8 +8,9 @@
  *
  * Numbers have six bytes, big-endian. Only a `File` has content, and whatever its pieces leave out is a hole.
  *
- * It is not a tar archive, because tar identifies the target of a hard link by a path. The agent would have to keep those paths in
- * memory to save them, and to resolve untrusted paths to restore them. Here, the names of one file share a number.
+ * It is not a tar archive, because tar identifies the target of a hard link by a path. The agent would have to keep
+ * those paths in memory to save them, and to resolve untrusted paths to restore them. Here, the names of one file share
+ * a number.
  */
 import { tarHeader } from "#files/tar-header.ts";
 import type { TreeEntry } from "#files/trees.ts";

@@ -1,4 +1,6 @@
-/** Unpacks a source that is a folder. The archive comes from a user, so it gets the same checks as a directory artifact. */
+/**
+ * Unpacks a source that is a folder. The archive comes from a user, so it gets the same checks as a directory artifact.
+ */
 
 import type { UploadRef } from "#api/artifacts/upload-api.ts";
 import { sourceLimits } from "#api/sources/folder.ts";

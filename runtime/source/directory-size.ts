@@ -5,7 +5,10 @@ import type { Cancel, Clock } from "#system/ports.ts";
 /** How often the size is checked during a fetch. At 1 Gbit/s, about 25 MB arrive between checks. */
 const intervalMs = 200;
 
-/** Returns the total size in bytes of the files under a directory. Tolerates concurrent changes and does not follow symlinks. */
+/**
+ * Returns the total size in bytes of the files under a directory. Tolerates concurrent changes and does not follow
+ * symlinks.
+ */
 export async function directorySize(path: string, limit: number): Promise<number> {
   let total = 0;
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);

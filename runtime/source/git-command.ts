@@ -3,7 +3,9 @@ import type { GitCredentials } from "#runtime/source/port.ts";
 
 /** Describes how git is invoked. System and user configuration is ignored, and prompts are disabled. */
 
-/** The agent's environment variables that are passed to git, for finding programs, proxies and certificate authorities. */
+/**
+ * The agent's environment variables that are passed to git, for finding programs, proxies and certificate authorities.
+ */
 const inheritedVariables = [
   "PATH",
   "http_proxy",
@@ -41,7 +43,10 @@ export function secretFiles(credentials: GitCredentials | undefined): Readonly<R
   };
 }
 
-/** The environment of every git process. There is no askpass program and no terminal, so a missing credential fails immediately. */
+/**
+ * The environment of every git process. There is no askpass program and no terminal, so a missing credential fails
+ * immediately.
+ */
 export function gitEnvironment(
   agent: Readonly<Record<string, string | undefined>>,
   { home, url, credentials }: GitEnvironment,
@@ -88,8 +93,8 @@ export function gitOptions({ url, credentials }: GitEnvironment): string[] {
 }
 
 /**
- * Reads the credentials from the private directory when git asks, so that they never appear in an argument or a variable. It
- * uses only shell builtins, because the image has few programs.
+ * Reads the credentials from the private directory when git asks, so that they never appear in an argument or a
+ * variable. It uses only shell builtins, because the image has few programs.
  */
 const credentialHelper =
   '!f() { test "$1" = get || exit 0; ' +

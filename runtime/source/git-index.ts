@@ -16,9 +16,9 @@ const checksumBytes = 20;
 const second = 1_000_000_000n;
 
 /**
- * The index of a checkout whose files were copied elsewhere. Commands that compare only stat data (`git diff-index`) would
- * report every copy as changed, so the stat data of the copies is written to the index. The format is gitformat-index(5)
- * version 2, which git writes by default. An index with another version is left unchanged.
+ * The index of a checkout whose files were copied elsewhere. Commands that compare only stat data (`git diff-index`)
+ * would report every copy as changed, so the stat data of the copies is written to the index. The format is
+ * gitformat-index(5) version 2, which git writes by default. An index with another version is left unchanged.
  */
 export class GitIndex {
   readonly #bytes: Buffer;
@@ -32,7 +32,9 @@ export class GitIndex {
     this.#left = isKnown ? bytes.readUInt32BE(8) : 0;
   }
 
-  /** Records a copied file. Paths must arrive in byte order, with directories sorted as if their names ended in a slash. */
+  /**
+   * Records a copied file. Paths must arrive in byte order, with directories sorted as if their names ended in a slash.
+   */
   note(path: Buffer, stats: IndexStats): void {
     while (this.#left > 0) {
       const start = this.#at + fixedBytes;

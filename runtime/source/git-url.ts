@@ -7,7 +7,10 @@ export interface GitUrl {
 }
 
 const advice = "use https://host/path, ssh://user@host/path or user@host:path";
-/** Matches `user@host:path` as git parses it. The host cannot start with a dash, because ssh would treat it as an option. */
+/**
+ * Matches `user@host:path` as git parses it. The host cannot start with a dash, because ssh would treat it as an
+ * option.
+ */
 const scpForm = /^[A-Za-z0-9_][A-Za-z0-9._-]*@([A-Za-z0-9][A-Za-z0-9.-]*):([^/].*|\/[^/].*)$/;
 
 /**

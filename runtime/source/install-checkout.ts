@@ -1,6 +1,6 @@
 /**
- * Adapter that copies a finished checkout to where the Pod's programs can use it. Until then, only the agent can access the
- * checkout, so programs cannot change the configuration of the agent's git. The agent never runs git on the copy.
+ * Adapter that copies a finished checkout to where the Pod's programs can use it. Until then, only the agent can access
+ * the checkout, so programs cannot change the configuration of the agent's git. The agent never runs git on the copy.
  */
 
 import { createHash } from "node:crypto";
@@ -14,8 +14,8 @@ import { GitIndex } from "./git-index.ts";
 const concurrency = 8;
 
 /**
- * A larger index is copied unchanged to save memory, and git then reads the files again. About 100,000 files produce half this
- * size.
+ * A larger index is copied unchanged to save memory, and git then reads the files again. About 100,000 files produce
+ * half this size.
  */
 const maxIndexBytes = 32 * 1024 * 1024;
 
@@ -31,8 +31,8 @@ interface Level {
 }
 
 /**
- * Copies a checkout, including `.git`, into an empty directory. An entry that another program creates there in the meantime
- * causes an error (EEXIST), and is never followed or written to.
+ * Copies a checkout, including `.git`, into an empty directory. An entry that another program creates there in the
+ * meantime causes an error (EEXIST), and is never followed or written to.
  *
  * @param to the open directory. Names are resolved relative to this handle instead of its path.
  */
@@ -93,7 +93,8 @@ async function installFile({ from, to }: Level, { name, isLink }: TreeEntry): Pr
   const source = join(from, name);
   const target = join(to, name);
   if (isLink) await symlink(await readlink(source, { encoding: "buffer" }), target);
-  else await copyFile(source, target, constants.COPYFILE_EXCL); // creates a new file, so a symlink at the target is never followed
+  // creates a new file, so a symlink at the target is never followed
+  else await copyFile(source, target, constants.COPYFILE_EXCL);
   return lstat(target, { bigint: true });
 }
 

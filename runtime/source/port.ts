@@ -1,9 +1,12 @@
-/** Fetches git sources. The agent chooses the destination and the time limit, and the adapter decides how to run git. */
+/**
+ * Fetches git sources. The agent chooses the destination and the time limit, and the adapter decides how to run git.
+ */
 export interface GitFetcher {
   /**
    * Fetches exactly one ref, without history, and checks it out into `directory`, which must exist and be empty.
    *
-   * @throws SourceFailedError if the repository cannot be fetched as requested. Aborting rejects with the signal's reason.
+   * @throws SourceFailedError if the repository cannot be fetched as requested. Aborting rejects with the signal's
+   * reason.
    */
   fetch(request: GitRequest, signal?: AbortSignal): Promise<GitResult>;
 }
@@ -23,7 +26,9 @@ export interface GitResult {
   readonly commit: string;
 }
 
-/** The source cannot be prepared. The message explains why and what to do. The Run fails with the reason SourceFailed. */
+/**
+ * The source cannot be prepared. The message explains why and what to do. The Run fails with the reason SourceFailed.
+ */
 export class SourceFailedError extends Error {
   override readonly name = "SourceFailedError";
 }

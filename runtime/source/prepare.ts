@@ -8,8 +8,8 @@ import { type GitFetcher, type GitResult, SourceFailedError } from "#runtime/sou
 export const maxInlineBytes = 256 * 1024;
 
 /**
- * Writes inline source to a dedicated file, and returns its absolute path. The file is executable, so that a `#!` line takes
- * effect.
+ * Writes inline source to a dedicated file, and returns its absolute path. The file is executable, so that a `#!` line
+ * takes effect.
  *
  * @throws SourceFailedError if the source cannot be written unchanged.
  */
@@ -37,13 +37,16 @@ export interface GitSource {
   readonly url: string;
   readonly ref?: string;
   readonly credentials?: GitCredentials;
-  /** Script inside the repository. Defaults to `script`. Set to false to fetch the repository without selecting a script. */
+  /**
+   * Script inside the repository. Defaults to `script`. Set to false to fetch the repository without selecting a
+   * script.
+   */
   readonly entrypoint?: string | false;
 }
 
 /**
- * Fetches a git source and returns the absolute path of the entrypoint. The clone is placed in the working directory or, if the
- * Run has a workspace, next to it, so that it never mixes with files that Runs share.
+ * Fetches a git source and returns the absolute path of the entrypoint. The clone is placed in the working directory
+ * or, if the Run has a workspace, next to it, so that it never mixes with files that Runs share.
  *
  * @throws SourceFailedError if the repository or its entrypoint is unavailable
  */

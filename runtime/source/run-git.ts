@@ -29,7 +29,9 @@ export interface GitExit {
 const ulimitBlockBytes = 512;
 const stderrBytes = 2048;
 
-/** Runs git to completion. If the signal is aborted, kills git and its child processes and throws the signal's reason. */
+/**
+ * Runs git to completion. If the signal is aborted, kills git and its child processes and throws the signal's reason.
+ */
 export async function runGit(command: GitProcess): Promise<GitExit> {
   const { args, cwd, env, maxFileBytes, timeoutMs, clock, signal, secrets = [], onOutput } = command;
   signal.throwIfAborted();

@@ -147,8 +147,8 @@ async function fakeSsh(body: string): Promise<{ environment: NodeJS.ProcessEnv; 
 }
 
 /**
- * Simulates a program in the Pod that waits for a clone to appear, then adds a filter, hooks, a monitor and included settings
- * that each run a command.
+ * Simulates a program in the Pod that waits for a clone to appear, then adds a filter, hooks, a monitor and included
+ * settings that each run a command.
  */
 const takeover = (git: string, command: string) => `
 mkdir -p ${git}/info ${git}/hooks

@@ -25,8 +25,8 @@ export interface SystemGitOptions {
   /** The file system that receives finished checkouts. */
   readonly files: Pick<SystemFiles, "hold">;
   /**
-   * Git's working directory, which programs in Runs cannot access. It needs space for twice `maxBytes`. Default: the temporary
-   * directory.
+   * Git's working directory, which programs in Runs cannot access. It needs space for twice `maxBytes`. Default: the
+   * temporary directory.
    */
   readonly privateRoot?: string;
   /** The agent's environment. Only a few variables are passed to git. */
@@ -50,9 +50,9 @@ const defaults = {
 const maxFiles = 100_000;
 
 /**
- * Creates a fetcher that runs git only in a private directory. Programs in Runs cannot write to git's configuration, hooks,
- * attributes or objects, which would let them run commands as the agent. Only the finished checkout is copied to the
- * destination.
+ * Creates a fetcher that runs git only in a private directory. Programs in Runs cannot write to git's configuration,
+ * hooks, attributes or objects, which would let them run commands as the agent. Only the finished checkout is copied to
+ * the destination.
  */
 export function createSystemGit(options: SystemGitOptions): GitFetcher {
   const settings = { ...defaults, privateRoot: tmpdir(), ...options };
@@ -66,7 +66,10 @@ type Settings = SystemGitOptions & typeof defaults;
 /** Prefix of the names of private directories. */
 const homePrefix = "kruntimes-git-";
 
-/** Removes clones left by an agent that exited during a fetch. Call this only for a private root that no other agent uses. */
+/**
+ * Removes clones left by an agent that exited during a fetch. Call this only for a private root that no other agent
+ * uses.
+ */
 export async function removeLeftClones(privateRoot = tmpdir()): Promise<void> {
   for (const name of await readdir(privateRoot)) {
     if (name.startsWith(homePrefix)) await rm(join(privateRoot, name), { recursive: true, force: true });

@@ -4,7 +4,10 @@ import type { SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 /** A server under test. */
 export interface Subject {
   readonly client: ExecutorClient;
-  /** Builds a request for this program with the server's current boot id. Each call uses a new Run unless an id is given. */
+  /**
+   * Builds a request for this program with the server's current boot id. Each call uses a new Run unless an id is
+   * given.
+   */
   request(program: SimulatedProgram, id?: Partial<ExecutionId>): Promise<ExecuteRequest>;
 }
 

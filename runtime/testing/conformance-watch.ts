@@ -9,7 +9,9 @@ import { sleep } from "#system/ports.ts";
 
 const mebibyte = 1024 * 1024;
 
-/** Generates bytes of every value, with no line ending, so that no part can be mistaken for text or for another part. */
+/**
+ * Generates bytes of every value, with no line ending, so that no part can be mistaken for text or for another part.
+ */
 function noise(size: number): Buffer {
   const bytes = Buffer.alloc(size);
   let state = 1;

@@ -28,7 +28,8 @@ const checkDeadlineMs = 20_000;
 /**
  * Runs the checks sequentially.
  *
- * @param directory where programs are written. The server must see it at the same path, and its container needs `sh` and `cat`.
+ * @param directory where programs are written. The server must see it at the same path, and its container needs `sh`
+ * and `cat`.
  * @param wanted selects the checks to run. Defaults to all.
  */
 export async function runConformance(

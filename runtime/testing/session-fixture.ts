@@ -21,7 +21,8 @@ export const commandOf = (program: SimulatedProgram, more: SessionOperation["com
 });
 
 /**
- * The executor and the files of a Pod in virtual time. They outlive the sessions that use them, just as they outlive an agent.
+ * The executor and the files of a Pod in virtual time. They outlive the sessions that use them, just as they outlive an
+ * agent.
  */
 export class SessionFixture {
   readonly clock = new VirtualClock();

@@ -1,13 +1,13 @@
 /**
- * Adapter that converts simulated programs to POSIX shell scripts, so that one description runs on both simulated and real
- * executors.
+ * Adapter that converts simulated programs to POSIX shell scripts, so that one description runs on both simulated and
+ * real executors.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { type SimulatedProgram, stepsOf } from "#runtime/testing/simulated-program.ts";
 
 /**
- * Writes the script and its data under `directory` and returns the script's path. Scripts cannot simulate start failures. For
- * those, the caller specifies a command that does not exist.
+ * Writes the script and its data under `directory` and returns the script's path. Scripts cannot simulate start
+ * failures. For those, the caller specifies a command that does not exist.
  */
 export function writeShellProgram(directory: string, program: SimulatedProgram): string {
   mkdirSync(directory, { recursive: true });
@@ -35,8 +35,8 @@ export function writeShellProgram(directory: string, program: SimulatedProgram):
 const sliceMs = 100;
 
 /**
- * Sleeps in short intervals, for scripts that handle signals. If a signal arrives just before the shell starts a program, the
- * shell handles it only after that program exits, and the program itself may miss the signal.
+ * Sleeps in short intervals, for scripts that handle signals. If a signal arrives just before the shell starts a
+ * program, the shell handles it only after that program exits, and the program itself may miss the signal.
  */
 function slicedSleep(ms: number): string {
   const slices = Math.floor(ms / sliceMs);

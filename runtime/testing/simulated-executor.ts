@@ -1,5 +1,6 @@
 /**
- * An executor that runs simulated programs on a Clock instead of starting processes. Used by the simulation and by agent tests.
+ * An executor that runs simulated programs on a Clock instead of starting processes. Used by the simulation and by
+ * agent tests.
  */
 
 import { checkRequest } from "#runtime/executor/check-request.ts";
@@ -45,8 +46,8 @@ export interface SimulatedExecutorOptions {
 }
 
 /**
- * Implements the contract of {@link ExecutorClient} and passes the same tests as the real executor. It adds {@link crash},
- * {@link boot}, configurable health, and a start count that survives crashes.
+ * Implements the contract of {@link ExecutorClient} and passes the same tests as the real executor. It adds
+ * {@link crash}, {@link boot}, configurable health, and a start count that survives crashes.
  */
 export class SimulatedExecutor implements ExecutorClient {
   readonly #options: SimulatedExecutorOptions;
@@ -64,7 +65,10 @@ export class SimulatedExecutor implements ExecutorClient {
     this.#bootTime = options.clock.now();
   }
 
-  /** The number of starts of each attempt across all boots, by {@link executionKey}. A count above 1 violates the guarantee. */
+  /**
+   * The number of starts of each attempt across all boots, by {@link executionKey}. A count above 1 violates the
+   * guarantee.
+   */
   get starts(): ReadonlyMap<string, number> {
     return this.#starts;
   }

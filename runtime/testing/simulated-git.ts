@@ -6,7 +6,9 @@ export type SimulatedRepositories = Readonly<
   Record<string, Readonly<Record<string, Readonly<Record<string, string>>>>>
 >;
 
-/** Creates a {@link GitFetcher} for the simulation that writes the given files. The commit id is the name of the ref. */
+/**
+ * Creates a {@link GitFetcher} for the simulation that writes the given files. The commit id is the name of the ref.
+ */
 export function createSimulatedGit(files: Files, repositories: SimulatedRepositories): GitFetcher {
   return {
     async fetch({ url, ref = "HEAD", directory }, signal) {

@@ -38,8 +38,8 @@ export type SimulatedStep =
   | { readonly atMs: number; readonly kind: "file"; readonly path: string; readonly content: Uint8Array };
 
 /**
- * Returns the program's steps in chronological order. At equal times, files come before output, so that a file exists when it is
- * announced.
+ * Returns the program's steps in chronological order. At equal times, files come before output, so that a file exists
+ * when it is announced.
  */
 export function stepsOf(program: SimulatedProgram): readonly SimulatedStep[] {
   const files = (program.writesFiles ?? []).map(

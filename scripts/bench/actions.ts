@@ -1,7 +1,7 @@
 /**
- * `npm run bench -- actions` measures the time from a WorkflowAction's creation to its result, with 1, 100 and 1,000 running
- * WorkflowRuns. The unit is a bare status write to the same API server. It uses the embedded cluster or, if KUBECONFIG is set,
- * that cluster and its installed controllers.
+ * `npm run bench -- actions` measures the time from a WorkflowAction's creation to its result, with 1, 100 and 1,000
+ * running WorkflowRuns. The unit is a bare status write to the same API server. It uses the embedded cluster or, if
+ * KUBECONFIG is set, that cluster and its installed controllers.
  */
 import type { Command } from "commander";
 import { TestCluster } from "#test/integration/support/cluster.ts";

@@ -1,4 +1,6 @@
-/** `npm run bench -- archive` measures searches in a large PostgreSQL archive, and the cost of archiving for workflows. */
+/**
+ * `npm run bench -- archive` measures searches in a large PostgreSQL archive, and the cost of archiving for workflows.
+ */
 import { type Command, Option } from "commander";
 import { workflowRuns } from "#api/resources.ts";
 import type { Archive, ArchiveQuery } from "#archive/port.ts";
@@ -81,7 +83,10 @@ const queries: Record<string, Partial<ArchiveQuery>> = {
   "phase and an input that no run has": { inputs: { region: "none" }, phase: "Succeeded" },
 };
 
-/** Stores sample runs, and multiplies them in SQL. The copies have no body, and only the index entries of the filtered fields. */
+/**
+ * Stores sample runs, and multiplies them in SQL. The copies have no body, and only the index entries of the filtered
+ * fields.
+ */
 async function populatedArchive(cleanup: AsyncDisposableStack, size: number): Promise<Archive> {
   const { postgres, archive } = await openDatabase(cleanup);
   const terms: Buffer[] = [];

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- argo` runs the same workflows with kruntimes and with Argo Workflows, and measures what each engine costs while it
- * is idle. The cluster in KUBECONFIG needs the two-command installation, and an Argo controller that watches the same namespace.
+ * `npm run bench -- argo` runs the same workflows with kruntimes and with Argo Workflows, and measures what each engine
+ * costs while it is idle. The cluster in KUBECONFIG needs the two-command installation, and an Argo controller that
+ * watches the same namespace.
  */
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";
@@ -18,10 +19,10 @@ import { compareProject, projectRows } from "./argo/project.ts";
 import { compareShortSteps, shortStepRows } from "./argo/short-steps.ts";
 import { compareSleepingJobs, sleepingJobRows } from "./argo/sleeping-jobs.ts";
 import { type ArgoSettings, argoWorkflows, dataSharingJobs, withContainerSets } from "./argo/workflows.ts";
+import { componentOf } from "./context.ts";
 import { countCpu, largestMemory } from "./cpu.ts";
 import { readInstalledRuntime, type Target } from "./jobs/pools.ts";
 import { connectTo } from "./setup.ts";
-import { componentOf } from "./context.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
 
@@ -43,7 +44,10 @@ export const addOptions = (command: Command): Command =>
     .option("--project-image <image>", "an image for Argo with Python and the packages of examples/revenue")
     .option("--no-pod-per-step", "skip the slow samples in which Argo starts a Pod for each step");
 
-/** Gives the Pods of Argo the image and the artifact store of the Runtime `bash`, and the permission to report their results. */
+/**
+ * Gives the Pods of Argo the image and the artifact store of the Runtime `bash`, and the permission to report their
+ * results.
+ */
 async function prepareArgo({ client, namespace }: Target, cleanup: AsyncDisposableStack): Promise<ArgoSettings> {
   const name = `argo-benchmark-${process.pid}`;
   async function create<T extends KubeObject>(resource: ResourceType<T>, fields: object): Promise<void> {

@@ -1,7 +1,9 @@
 /**
- * Runs one Batch and reads all its results. It is a separate process, so that its peak memory belongs to this Batch alone.
+ * Runs one Batch and reads all its results. It is a separate process, so that its peak memory belongs to this Batch
+ * alone.
  *
- * Usage: node batch-client.ts REQUEST, where REQUEST is a {@link ClientRequest} as JSON. It prints a {@link ClientReport}.
+ * Usage: node batch-client.ts REQUEST, where REQUEST is a {@link ClientRequest} as JSON. It prints a
+ * {@link ClientReport}.
  */
 import { type BatchWork, connect } from "#sdk/index.ts";
 import { ownPeakMB } from "./cpu.ts";

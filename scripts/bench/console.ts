@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- console` measures how quickly the console renders large amounts of data in the local Chromium. On a busy
- * machine, rely on CPU time, because wall-clock time reflects the load.
+ * `npm run bench -- console` measures how quickly the console renders large amounts of data in the local Chromium. On a
+ * busy machine, rely on CPU time, because wall-clock time reflects the load.
  */
 import type { Command } from "commander";
 import type { Browser } from "playwright-core";

@@ -1,4 +1,7 @@
-/** Measures what limits and confinement cost. The two Runtimes take turns in short rounds, so that noise affects both alike. */
+/**
+ * Measures what limits and confinement cost. The two Runtimes take turns in short rounds, so that noise affects both
+ * alike.
+ */
 import { dirname } from "node:path";
 import type { Command } from "commander";
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";

@@ -1,4 +1,6 @@
-/** The cluster under measurement, with a dedicated namespace, and the same API server without kruntimes as a baseline. */
+/**
+ * The cluster under measurement, with a dedicated namespace, and the same API server without kruntimes as a baseline.
+ */
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- e2b` measures what the E2B-compatible API adds to a command, on a temporary local cluster. Its floor is the same
- * command from the kruntimes SDK through the gateway. The clients take turns, so that changes in the machine's load affect all of them.
+ * `npm run bench -- e2b` measures what the E2B-compatible API adds to a command, on a temporary local cluster. Its
+ * floor is the same command from the kruntimes SDK through the gateway. The clients take turns, so that changes in the
+ * machine's load affect all of them.
  */
 import { Sandbox } from "e2b";
 import { Client } from "undici";

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- functions` measures warm calls on a temporary local cluster. With `--kubernetes`, it measures cold calls on the
- * cluster of the current kubeconfig instead.
+ * `npm run bench -- functions` measures warm calls on a temporary local cluster. With `--kubernetes`, it measures cold
+ * calls on the cluster of the current kubeconfig instead.
  */
 import type { Command } from "commander";
 import { measureColdCalls } from "./functions/cold.ts";

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- interpreter` measures a warm `runCode("1+1")` on a temporary local cluster. Its floors are the cheapest operation
- * over the same connection, and a bare Python process that evaluates a line from a pipe.
+ * `npm run bench -- interpreter` measures a warm `runCode("1+1")` on a temporary local cluster. Its floors are the
+ * cheapest operation over the same connection, and a bare Python process that evaluates a line from a pipe.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- jobs` compares jobs that take time with their ideal schedule, and with Kubernetes Jobs of the same parallelism.
- * The cluster in KUBECONFIG needs the two-command installation. The jobs run on temporary copies of its Runtime `bash`.
+ * `npm run bench -- jobs` compares jobs that take time with their ideal schedule, and with Kubernetes Jobs of the same
+ * parallelism. The cluster in KUBECONFIG needs the two-command installation. The jobs run on temporary copies of its
+ * Runtime `bash`.
  */
 import type { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
@@ -36,7 +37,8 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
   const context = { client, namespace, image };
   const measureWorkflows = await startWorkloadPool(context, cleanup);
 
-  // The engines take turns, and each one's objects are deleted first, because the nodes of a test cluster share their cores.
+  // The engines take turns, and each one's objects are deleted first, because the nodes of a test cluster share their
+  // cores.
   async function measureKubernetesJobs(workload: Workload): Promise<number | undefined> {
     await using created = cleanup.use(new AsyncDisposableStack());
     return options.kubernetesJobs ? await runAsKubernetesJobs(context, workload, created) : undefined;

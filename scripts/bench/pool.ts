@@ -63,8 +63,8 @@ export async function createTracker<T extends PhasedObject>(
   setMaxListeners(0, abort.signal);
   const informer = createInformer(client, resource, { clock, random, logger, namespace });
   const waiting = new Map<string, (object: T) => void>();
-  // The limit exceeds the client's connection count. A call's deadline starts when the call is made, so without a limit the last
-  // of 1,000 calls would time out.
+  // The limit exceeds the client's connection count. A call's deadline starts when the call is made, so without a limit
+  // the last of 1,000 calls would time out.
   const creations = new Semaphore(64);
   informer.onChange((_, next) => next && waiting.get(next.metadata.name)?.(next));
   informer.start(abort.signal);

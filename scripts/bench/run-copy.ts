@@ -30,7 +30,10 @@ const forCopy = (object: object): object =>
       .replace(/(?<=["'])runs(?=["'/])/g, copy.plural),
   );
 
-/** Installs the Run CustomResourceDefinition in another group, with all admission policies and webhooks that select Runs. */
+/**
+ * Installs the Run CustomResourceDefinition in another group, with all admission policies and webhooks that select
+ * Runs.
+ */
 export async function copyOfRuns(client: Client, cleanup: AsyncDisposableStack): Promise<ResourceClient<Run>> {
   const { transport } = client;
   const { group, plural, kind } = copy;

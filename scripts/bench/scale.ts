@@ -1,4 +1,7 @@
-/** `npm run bench -- scale` measures the real scheduler and controller in a large simulated cluster. See docs/reference/benchmarks.md. */
+/**
+ * `npm run bench -- scale` measures the real scheduler and controller in a large simulated cluster. See
+ * docs/reference/benchmarks.md.
+ */
 import { setMaxListeners } from "node:events";
 import { setTimeout } from "node:timers/promises";
 import type { Command } from "commander";

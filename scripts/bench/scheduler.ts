@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- scheduler` measures scheduling decisions in memory, with 10,000 Pending Runs and 1,000 Pods. The budget is a
- * median of 1 ms. `controllers/scheduler/engine.effort.integration.test.ts` limits the work that determines this time.
+ * `npm run bench -- scheduler` measures scheduling decisions in memory, with 10,000 Pending Runs and 1,000 Pods. The
+ * budget is a median of 1 ms. `controllers/scheduler/engine.effort.integration.test.ts` limits the work that determines
+ * this time.
  */
 
 import { setImmediate } from "node:timers/promises";

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- snapshots` saves 100 MB in 5,000 files to a volume store and restores them, with the code that the agent runs. The
- * floor is `tar`, plus a durable copy of the archive into the store and a copy back. Set TMPDIR to measure another disk.
+ * `npm run bench -- snapshots` saves 100 MB in 5,000 files to a volume store and restores them, with the code that the
+ * agent runs. The floor is `tar`, plus a durable copy of the archive into the store and a copy back. Set TMPDIR to
+ * measure another disk.
  */
 import { execFileSync } from "node:child_process";
 import { randomBytes, randomUUID } from "node:crypto";

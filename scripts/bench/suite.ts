@@ -1,12 +1,13 @@
 /**
- * `npm run bench` prints the figures of docs/operations/performance.md as one table, each next to its budget and a baseline measured at
- * about the same time.
+ * `npm run bench` prints the figures of docs/operations/performance.md as one table, each next to its budget and a
+ * baseline measured at about the same time.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Command } from "commander";
 import { namesOf, wholeNumber } from "../options.ts";
 import { actions } from "./action-latency.ts";
+import { type BenchContext, openBenchContext } from "./context.ts";
 import { bursts, coldStart } from "./parts/autoscaling.ts";
 import { batches } from "./parts/batches.ts";
 import { krtStartup } from "./parts/krt.ts";
@@ -16,7 +17,6 @@ import { firstCommand, sessions } from "./parts/sessions.ts";
 import { stepRunner } from "./parts/step-runner.ts";
 import { hugeRun, isolatedJob, matrices, stepLatency } from "./parts/steps.ts";
 import { scheduler } from "./scheduler.ts";
-import { type BenchContext, openBenchContext } from "./context.ts";
 import type { Table } from "./table.ts";
 import { repeat, timed } from "./timing.ts";
 

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- workspace-move` saves a workspace of 1 GiB in 50,000 files to versitygw, the included store, and restores it with
- * the code that the agent runs. The floor is `tar`, with an upload and a download by `curl`. It needs about 5 GiB in TMPDIR.
+ * `npm run bench -- workspace-move` saves a workspace of 1 GiB in 50,000 files to versitygw, the included store, and
+ * restores it with the code that the agent runs. The floor is `tar`, with an upload and a download by `curl`. It needs
+ * about 5 GiB in TMPDIR.
  */
 import { execFile } from "node:child_process";
 import { randomFillSync } from "node:crypto";

@@ -22,10 +22,16 @@ const programs = {
   index: "sdk/typescript/index.ts",
 };
 
-/** This package contains a native library, which cannot be bundled. It is either installed or placed next to the programs. */
+/**
+ * This package contains a native library, which cannot be bundled. It is either installed or placed next to the
+ * programs.
+ */
 export const terminalPackage = "@lydell/node-pty";
 
-/** A named import that an older Node lacks, such as `hash` from node:crypto, is a SyntaxError. Each line keeps its number. */
+/**
+ * A named import that an older Node lacks, such as `hash` from node:crypto, is a SyntaxError. Each line keeps its
+ * number.
+ */
 const builtInNamespaces: Plugin = {
   name: "built-in-namespaces",
   renderChunk: (code) => ({
@@ -44,9 +50,9 @@ function rewriteImport(_: string, defaultName: string | undefined, names: string
 }
 
 /**
- * Writes an entry point for each program, and shared chunks. Chunks keep the programs that start processes small. After startup,
- * the executor used 34 MB of private memory as one file, and 21 MB in chunks. The code is not minified, so that stack traces
- * stay readable.
+ * Writes an entry point for each program, and shared chunks. Chunks keep the programs that start processes small. After
+ * startup, the executor used 34 MB of private memory as one file, and 21 MB in chunks. The code is not minified, so
+ * that stack traces stay readable.
  *
  * Also writes the licences of the bundled packages and the bill of materials.
  *

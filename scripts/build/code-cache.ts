@@ -1,4 +1,7 @@
-/** `node code-cache.ts FILE...` writes the V8 bytecode of CommonJS files. It changes V8's flags, so it runs as a separate process. */
+/**
+ * `node code-cache.ts FILE...` writes the V8 bytecode of CommonJS files. It changes V8's flags, so it runs as a
+ * separate process.
+ */
 import { writeFileSync } from "node:fs";
 import { setFlagsFromString } from "node:v8";
 import { cachePath, compile } from "#workflows/github/runner/system/code-cache.ts";

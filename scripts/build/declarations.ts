@@ -7,8 +7,8 @@ import { promisify } from "node:util";
 const entry = "sdk/typescript/index.d.ts";
 
 /**
- * Writes the declarations of `sdk/typescript/index.ts` and of everything they reference, in the same layout as the sources. An
- * accompanying `package.json` resolves imports such as `#api/meta.ts`.
+ * Writes the declarations of `sdk/typescript/index.ts` and of everything they reference, in the same layout as the
+ * sources. An accompanying `package.json` resolves imports such as `#api/meta.ts`.
  */
 export async function buildDeclarations(root: string, directory: string): Promise<void> {
   await rm(directory, { recursive: true, force: true });

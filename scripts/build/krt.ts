@@ -56,7 +56,9 @@ const lazyWrappers: Plugin = {
   renderChunk: (code) => code.replace(/^var require_\S+ = .*?\(\((?=\(exports)/gm, "$&0, "),
 };
 
-/** undici's entry point also initializes fetch, WebSockets, caches, mocks and HTTP/2, which the API clients do not use. */
+/**
+ * undici's entry point also initializes fetch, WebSockets, caches, mocks and HTTP/2, which the API clients do not use.
+ */
 function connectionPoolOnly(): Plugin {
   const id = join(root, "node_modules/undici/connection-pool.mjs");
   const code = `import request from "./lib/api/api-request.js";

@@ -1,6 +1,6 @@
 /**
- * Embeds the declarations of the built-in kinds in the compiled program. Otherwise, the local cluster reads them from a 65 MB
- * library.
+ * Embeds the declarations of the built-in kinds in the compiled program. Otherwise, the local cluster reads them from a
+ * 65 MB library.
  */
 import type { Plugin } from "rolldown";
 import { builtinKinds } from "#apiserver/kinds/builtin.ts";

@@ -1,4 +1,7 @@
-/** Bills of materials (CycloneDX 1.5), generated from the lock file. `npm sbom` does the same, but some npm versions lack it. */
+/**
+ * Bills of materials (CycloneDX 1.5), generated from the lock file. `npm sbom` does the same, but some npm versions
+ * lack it.
+ */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 

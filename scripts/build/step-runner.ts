@@ -14,7 +14,8 @@ export async function buildStepRunner(directory: string): Promise<void> {
   const files = chunks
     .filter(({ isEntry, moduleIds }) => isEntry || moduleIds.some((id) => id.includes("/node_modules/yaml/")))
     .map(({ fileName }) => fileName);
-  // A fixed seed and relative paths make the bytecode reproducible. NODE_OPTIONS could set V8 flags that a step does not have.
+  // A fixed seed and relative paths make the bytecode reproducible. NODE_OPTIONS could set V8 flags that a step does
+  // not have.
   const args = ["--random-seed=1", join(import.meta.dirname, "code-cache.ts"), ...files];
   await promisify(execFile)(process.execPath, args, { cwd: directory, env: {} });
 }

@@ -1,6 +1,6 @@
 /**
- * Prints `PASSED FAILED SKIPPED` for a Vitest JSON report, and lists the tests that did not pass on standard error. A run that
- * fails without a failed test, such as a file that does not load or an unhandled error, counts as one failure.
+ * Prints `PASSED FAILED SKIPPED` for a Vitest JSON report, and lists the tests that did not pass on standard error. A
+ * run that fails without a failed test, such as a file that does not load or an unhandled error, counts as one failure.
  */
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";

@@ -1,4 +1,7 @@
-/** The suites of `.ci/full`. Prints all of their names, or with a Git ref, the suites that the changes since that ref affect. */
+/**
+ * The suites of `.ci/full`. Prints all of their names, or with a Git ref, the suites that the changes since that ref
+ * affect.
+ */
 import { execFileSync } from "node:child_process";
 import { matchesGlob } from "node:path";
 
@@ -9,7 +12,10 @@ const cluster = [
 ];
 const long = (name: string): string[] => [...cluster, `test/extended/cluster/${name}*`];
 
-/** After an upgrade, Pods keep their older agent, which must still understand the objects and requests of the other components. */
+/**
+ * After an upgrade, Pods keep their older agent, which must still understand the objects and requests of the other
+ * components.
+ */
 const agentProtocol = [
   "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/github/runner}/**",
   "controllers/{scheduler,run-recovery,workflow-run}/**",

@@ -1,4 +1,7 @@
-/** minikube and k3d need Docker, so these scripts replace them. Like the real tools, they exit with 0 after a failed import. */
+/**
+ * minikube and k3d need Docker, so these scripts replace them. Like the real tools, they exit with 0 after a failed
+ * import.
+ */
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

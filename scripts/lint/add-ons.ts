@@ -1,6 +1,6 @@
 /**
- * Enforces that the core does not import an add-on. The core is every file of a layer that no add-on lists. `api/` is the
- * shared contract, so it belongs to no add-on. Add-ons may import the core and each other.
+ * Enforces that the core does not import an add-on. The core is every file of a layer that no add-on lists. `api/` is
+ * the shared contract, so it belongs to no add-on. Add-ons may import the core and each other.
  */
 import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };

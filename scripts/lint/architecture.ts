@@ -1,6 +1,6 @@
 /**
- * Enforces two architecture rules. Dependencies point in one direction, and only adapters have side effects (clock, randomness,
- * timers, files, sockets, processes).
+ * Enforces two architecture rules. Dependencies point in one direction, and only adapters have side effects (clock,
+ * randomness, timers, files, sockets, processes).
  */
 import { posix } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
@@ -8,7 +8,9 @@ import manifest from "../../package.json" with { type: "json" };
 /** The layers that the cluster's components and the SDK build on. */
 const libraries = ["api", "machines", "system", "kube", "process", "tls", "files", "stores", "workflows"];
 
-/** What each layer may import from, besides itself and `util`. A layer is a folder that has an alias in package.json. */
+/**
+ * What each layer may import from, besides itself and `util`. A layer is a folder that has an alias in package.json.
+ */
 export const layers: Readonly<Record<string, readonly string[]>> = {
   util: [],
   api: [],

@@ -1,4 +1,7 @@
-/** `toMatchObject({ message: /text/ })` accepts any string, because it treats the regular expression as an object without keys. */
+/**
+ * `toMatchObject({ message: /text/ })` accepts any string, because it treats the regular expression as an object
+ * without keys.
+ */
 import { type ESTree, parseSync, Visitor } from "rolldown/utils";
 import type { Finding } from "./architecture.ts";
 

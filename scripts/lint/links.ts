@@ -1,6 +1,7 @@
 /**
- * Checks the relative links, pictures and anchors of all Markdown files as GitHub resolves them, and the paths of manual pages that
- * any file mentions. `npm run lint` includes this check, and `node scripts/lint/links.ts` runs it alone.
+ * Checks the relative links, pictures and anchors of all Markdown files as GitHub resolves them, and the paths of
+ * manual pages that any file mentions. `npm run lint` includes this check, and `node scripts/lint/links.ts` runs it
+ * alone.
  */
 import { posix } from "node:path";
 import { marked, type Token } from "marked";

@@ -37,7 +37,9 @@ export interface CodeMutationOptions {
   readonly resume?: string;
 }
 
-/** Samples mutants from the code, applies those in the selected areas one at a time, and runs the tests that cover them. */
+/**
+ * Samples mutants from the code, applies those in the selected areas one at a time, and runs the tests that cover them.
+ */
 export async function* testCodeMutants(
   chosen: ReadonlySet<Area>,
   { faults, seed, resume }: CodeMutationOptions,

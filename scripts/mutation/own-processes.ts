@@ -15,8 +15,8 @@ function relativesOf(pid: number) {
 }
 
 /**
- * Reports whether a signal would reach only processes that this process started: its descendants, and orphans with the marker in
- * their environment.
+ * Reports whether a signal would reach only processes that this process started: its descendants, and orphans with the
+ * marker in their environment.
  *
  * @param target a process ID, or a negative process group ID, as in kill(2)
  */

@@ -8,14 +8,17 @@ export interface MutationSite {
   /** `line:column-line:column`; lines count from 1, columns from 0. */
   readonly range: string;
   readonly lines: readonly [first: number, last: number];
-  /** The site's source, and the text before it on its line. It does not change when lines are added or removed elsewhere. */
+  /**
+   * The site's source, and the text before it on its line. It does not change when lines are added or removed
+   * elsewhere.
+   */
   readonly text: string;
   readonly faults: number;
 }
 
 /**
- * Mutation types that are skipped. The type checker catches most of them (an object without its members, a function without its
- * result, a member of a possibly missing value), and strings are meant for people.
+ * Mutation types that are skipped. The type checker catches most of them (an object without its members, a function
+ * without its result, a member of a possibly missing value), and strings are meant for people.
  */
 export const excludedMutations = ["StringLiteral", "ObjectLiteral", "ArrowFunction", "OptionalChaining"];
 
@@ -85,8 +88,8 @@ const between = (lines: readonly string[], start: Point, end: Point): string =>
 const maxColumns = 10_000;
 
 /**
- * Samples sites until they have the requested number of mutations. Each site's rank depends only on the seed and the site's
- * text, so a code change does not affect the rest of the sample.
+ * Samples sites until they have the requested number of mutations. Each site's rank depends only on the seed and the
+ * site's text, so a code change does not affect the rest of the sample.
  */
 export function sample(sites: readonly MutationSite[], faults: number, seed: number): MutationSite[] {
   const ranked = sites.map((site) => ({ site, rank: hash("sha256", `${seed}\0${site.file}\0${site.text}`) }));

@@ -6,9 +6,9 @@ import { type Finder, type Tally, testAllMutants } from "#test/model/mutation.ts
 export const statechartNames = modelled.map(({ name }) => name);
 
 /**
- * Mutates the statecharts in memory, one mutation at a time, and runs the generated tests against each mutant. It deletes each
- * transition, redirects each transition to every other state, negates each guard, and makes each guard always true. Prints how
- * many of its mutants each replay killed, and which mutants were missed or survived.
+ * Mutates the statecharts in memory, one mutation at a time, and runs the generated tests against each mutant. It
+ * deletes each transition, redirects each transition to every other state, negates each guard, and makes each guard
+ * always true. Prints how many of its mutants each replay killed, and which mutants were missed or survived.
  *
  * @returns true if no mutant was missed or survived
  */

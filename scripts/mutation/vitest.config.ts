@@ -1,6 +1,9 @@
 import { defineConfig } from "vitest/config";
 
-/** Tests as Stryker needs them: in one project. Those that count on many thousand steps are left out, since each fault runs them. */
+/**
+ * Tests as Stryker needs them: in one project. Those that count on many thousand steps are left out, since each fault
+ * runs them.
+ */
 export default defineConfig({
   test: {
     include: ["**/*.test.ts"],

@@ -11,8 +11,8 @@ export function pageName({ resource }: KindEntry): string {
 }
 
 /**
- * Renders a kind's page. It lists every field with its type, bounds, default and description, followed by rules, columns and
- * conditions.
+ * Renders a kind's page. It lists every field with its type, bounds, default and description, followed by rules,
+ * columns and conditions.
  */
 export function kindPage(entry: KindEntry): string {
   const crd = customResourceDefinition(entry);

@@ -1,6 +1,6 @@
 /**
- * Renders the reference of the Python SDK. It reads the source by indentation, so that `npm run generate` does not need Python. This
- * works because the SDK is formatted consistently.
+ * Renders the reference of the Python SDK. It reads the source by indentation, so that `npm run generate` does not need
+ * Python. This works because the SDK is formatted consistently.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { anchor, codeBlock, escapeTags, paragraph } from "../markdown.ts";

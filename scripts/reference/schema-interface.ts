@@ -1,4 +1,7 @@
-/** Presents a type that is derived from a schema of the contract as an interface, so that the reference can list its fields. */
+/**
+ * Presents a type that is derived from a schema of the contract as an interface, so that the reference can list its
+ * fields.
+ */
 import type { TSchema } from "@sinclair/typebox";
 import { exportedSchemas, fieldsOf } from "../contract.ts";
 import { type Declared, findDeclaration, parseModule } from "./typescript-module.ts";

@@ -1,4 +1,7 @@
-/** Compares the public names of the clients, as the reference pages list them. The scenarios in test/clients compare their behavior. */
+/**
+ * Compares the public names of the clients, as the reference pages list them. The scenarios in test/clients compare
+ * their behavior.
+ */
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { pythonSdkPage } from "./python-sdk.ts";

@@ -1,4 +1,7 @@
-/** Finds declarations and their doc comments in the TypeScript sources. It only parses them, which is much faster than `tsc`. */
+/**
+ * Finds declarations and their doc comments in the TypeScript sources. It only parses them, which is much faster than
+ * `tsc`.
+ */
 import { readFileSync } from "node:fs";
 import { type ESTree, parseSync } from "rolldown/utils";
 
@@ -27,7 +30,9 @@ export function exportedNames({ body }: Module): string[] {
   );
 }
 
-/** Finds the declaration of a name, following imports and re-exports. A type wins over a schema that has the same name. */
+/**
+ * Finds the declaration of a name, following imports and re-exports. A type wins over a schema that has the same name.
+ */
 export function findDeclaration(module: Module, name: string): Declared | undefined {
   const found = module.body.flatMap((statement) => {
     const node = statement.type === "ExportNamedDeclaration" ? statement.declaration : statement;

@@ -83,7 +83,8 @@ function signatureOf(name: string, { module, node }: Declared): string {
       const arrow = arrowFunctionOf(node);
       if (arrow !== undefined)
         return `function ${name}${source(module, arrow.start, arrow.body.start).replace(/\s*=>$/, "")}`;
-      // The resource constants have no type annotation. Their type follows from the type argument of the call that creates them.
+      // The resource constants have no type annotation. Their type follows from the type argument of the call that
+      // creates them.
       const init = node.declarations[0]?.init;
       const kind = module.url.endsWith("/api/resources.ts") && init?.type === "CallExpression" && init.typeArguments;
       if (kind) return `const ${name}: ResourceType${source(module, kind.start, kind.end)}`;
@@ -105,7 +106,10 @@ interface Member {
   readonly doc: string;
 }
 
-/** The public members of an interface or class, including those that it inherits from a type that has no section on the page. */
+/**
+ * The public members of an interface or class, including those that it inherits from a type that has no section on the
+ * page.
+ */
 function membersOf({ module, node }: Declared, exported: readonly string[]): Member[] {
   if (node.type !== "TSInterfaceDeclaration" && node.type !== "ClassDeclaration") return [];
   const bases =

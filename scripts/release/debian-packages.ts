@@ -1,6 +1,8 @@
 import type { Component } from "../build/sbom.ts";
 
-/** Returns the packages that a dpkg status file lists as installed. The format is deb822 (paragraphs of `Field: value`). */
+/**
+ * Returns the packages that a dpkg status file lists as installed. The format is deb822 (paragraphs of `Field: value`).
+ */
 export function debianPackages(status: string, release: string): readonly Component[] {
   return status.split(/\n\n+/).flatMap((paragraph) => {
     const field = (name: string) => new RegExp(`^${name}: (.*)$`, "m").exec(paragraph)?.[1];

@@ -8,7 +8,10 @@ import { promisify } from "node:util";
 import { create, extract } from "tar";
 import { parsePage, resolveLink } from "../lint/links.ts";
 
-/** Runs `npm pack`, and removes the manual's links to files that only the repository has. Returns the path of the package. */
+/**
+ * Runs `npm pack`, and removes the manual's links to files that only the repository has. Returns the path of the
+ * package.
+ */
 export async function packNpmPackage(root: string, directory: string): Promise<string> {
   const { stdout } = await promisify(execFile)("npm", ["pack", "--silent", "--pack-destination", directory], {
     cwd: root,

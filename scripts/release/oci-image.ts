@@ -1,4 +1,7 @@
-/** Reads an image that a builder has written as an OCI archive: `buildah push IMAGE oci-archive:FILE`, `docker buildx build --output type=oci,dest=FILE`. */
+/**
+ * Reads an image that a builder has written as an OCI archive: `buildah push IMAGE oci-archive:FILE`,
+ * `docker buildx build --output type=oci,dest=FILE`.
+ */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Readable } from "node:stream";

@@ -6,8 +6,8 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 
 /**
- * Builds the wheel of the Python SDK into `directory`. The same sources give the same bytes, because pyproject.toml pins Hatchling,
- * which writes fixed timestamps.
+ * Builds the wheel of the Python SDK into `directory`. The same sources give the same bytes, because pyproject.toml
+ * pins Hatchling, which writes fixed timestamps.
  */
 export async function buildWheel(root: string, scratch: string, directory: string): Promise<void> {
   // The SDK is copied so that the wheel can include the license, which is outside the SDK's folder.

@@ -2,7 +2,8 @@ import { appendFileSync, readFileSync } from "node:fs";
 import { unlessErrno } from "#util/fallback.ts";
 
 /**
- * Records the seeds that passed, one per line, so that a run can be resumed. Failed seeds are not recorded, so they run again.
+ * Records the seeds that passed, one per line, so that a run can be resumed. Failed seeds are not recorded, so they run
+ * again.
  */
 export class Ledger {
   readonly #path: string | undefined;

@@ -58,7 +58,9 @@ export function siteConfig({ directory, pages, sidebar }: Site): object {
   };
 }
 
-/** VitePress sends the source code of these functions to the browser, so they cannot use anything outside themselves. */
+/**
+ * VitePress sends the source code of these functions to the browser, so they cannot use anything outside themselves.
+ */
 const miniSearch = {
   options: {
     // Without the filler words, a whole question finds the same pages as its keywords.

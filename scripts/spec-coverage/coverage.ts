@@ -30,8 +30,8 @@ const row = /^\| ([A-Z]+-[A-Z]?\d+) (.+?) \| (.+) \|$/;
 const named = /^`([^`]+)`: (.+)$/;
 
 /**
- * Parses the rules of a coverage page. Rows have the form `| ID sentence | tests |`, where tests are `` `file`: title `` joined
- * by `<br>`. Reports malformed rows, rules without tests, and duplicate ids.
+ * Parses the rules of a coverage page. Rows have the form `| ID sentence | tests |`, where tests are
+ * `` `file`: title `` joined by `<br>`. Reports malformed rows, rules without tests, and duplicate ids.
  */
 export function parseCoverage(page: string): { rules: Rule[]; findings: Finding[] } {
   const rules: Rule[] = [];
@@ -64,7 +64,10 @@ function declared(text: string): string[] {
   );
 }
 
-/** Explains why a title is ambiguous. With such a title, a rule would still appear covered after its only test was removed. */
+/**
+ * Explains why a title is ambiguous. With such a title, a rule would still appear covered after its only test was
+ * removed.
+ */
 function tooWide(title: string, text: string): string | undefined {
   if (!/\p{L}{3}/u.test(title)) return `"${title}" matches every test: name those that would fail`;
   if (!title.includes("…")) return undefined;
@@ -73,8 +76,8 @@ function tooWide(title: string, text: string): string | undefined {
 }
 
 /**
- * Finds tests that do not exist and titles that match more than one test. Each part of a title between `…` is searched for
- * separately, because the values of table-driven tests appear elsewhere in the file.
+ * Finds tests that do not exist and titles that match more than one test. Each part of a title between `…` is searched
+ * for separately, because the values of table-driven tests appear elsewhere in the file.
  *
  * @param read returns a file's contents, or undefined if it does not exist
  */

@@ -5,7 +5,10 @@ import type { RanTest } from "./coverage.ts";
 /** The pages that list rules together with the tests that cover them. */
 export const coveragePages = ["docs/development/spec-coverage.md", "docs/development/security-tests.md"] as const;
 
-/** Returns the contents of a repository file, together with the case tables and simulations from which it generates tests. */
+/**
+ * Returns the contents of a repository file, together with the case tables and simulations from which it generates
+ * tests.
+ */
 export function existingFile(file: string): string | undefined {
   if (!existsSync(file)) return undefined;
   const text = readFileSync(file, "utf8");

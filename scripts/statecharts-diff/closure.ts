@@ -1,12 +1,16 @@
 /**
- * Reads where a function is defined and which variables it can see, in the same way as a debugger. JavaScript has no other way
- * to find out what `write(moves.fail, { reason })` has captured, and older commits cannot be changed to report it.
+ * Reads where a function is defined and which variables it can see, in the same way as a debugger. JavaScript has no
+ * other way to find out what `write(moves.fail, { reason })` has captured, and older commits cannot be changed to
+ * report it.
  */
 import { Session } from "node:inspector";
 import { fileURLToPath } from "node:url";
 
 export interface Scope {
-  /** The name of the enclosing function that owns these variables. Absent for a module, a block or an anonymous function. */
+  /**
+   * The name of the enclosing function that owns these variables. Absent for a module, a block or an anonymous
+   * function.
+   */
   readonly owner: string | undefined;
   readonly variables: Readonly<Record<string, unknown>>;
 }

@@ -1,4 +1,7 @@
-/** Turns a guard or an action into a graph of the functions and constants that it uses, so that two revisions can be compared. */
+/**
+ * Turns a guard or an action into a graph of the functions and constants that it uses, so that two revisions can be
+ * compared.
+ */
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { inspect } from "node:util";
@@ -37,7 +40,9 @@ const xstateInternals = new Set(["type", "resolve", "execute", "check"]);
 /** A longer value is printed with one entry on each line, so that a line diff can show which entry changed. */
 const maxValueWidth = 100;
 
-/** Reads the code of one revision. Use it before the machines run, because a module's caches would look like constants. */
+/**
+ * Reads the code of one revision. Use it before the machines run, because a module's caches would look like constants.
+ */
 export class CodeReader {
   readonly #directory: string;
   readonly #functions = new WeakMap<object, Code>();

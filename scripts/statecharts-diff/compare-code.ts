@@ -11,8 +11,8 @@ export interface CodeChange {
 }
 
 /**
- * Walks both versions together. It pairs code by the name that refers to it, so moving a function to another file is not a
- * change, but importing a different function under the same name is.
+ * Walks both versions together. It pairs code by the name that refers to it, so moving a function to another file is
+ * not a change, but importing a different function under the same name is.
  * @param labelIsReported whether the caller already reports the labels, in which case what they show is not repeated
  */
 export function compareCode(root: CodeChange, labelIsReported: boolean): CodeChange[] {
@@ -45,7 +45,8 @@ function partnerIn({ uses }: Code, reference: string, { name }: Code): Code | un
 }
 
 /**
- * Whether two versions differ at most in the names of variables. A new name must refer to the same code as the old name.
+ * Whether two versions differ at most in the names of variables. A new name must refer to the same code as the old
+ * name.
  * @param assumed the pairs that are being compared, because functions can be recursive
  */
 function isRenamed(before: Code, after: Code, assumed = new Map<Code, Code>()): boolean {

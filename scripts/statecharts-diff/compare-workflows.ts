@@ -104,7 +104,10 @@ const play = (runner: Runner, scenario: Scenario): Promise<AttemptOutcome[]> =>
 const isValid = (outcomes: readonly AttemptOutcome[]) =>
   outcomes.every(({ phase, reason }) => phase !== "Stuck" && reason !== "InvalidWorkflow" && reason !== "NotPlayed");
 
-/** Runs a scenario on the newer revision. One more API request can change who wins a race, so `changed` omits such facts. */
+/**
+ * Runs a scenario on the newer revision. One more API request can change who wins a race, so `changed` omits such
+ * facts.
+ */
 async function compareWith(
   oldOutcomes: readonly AttemptOutcome[],
   scenario: Scenario,

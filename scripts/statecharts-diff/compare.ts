@@ -195,8 +195,8 @@ function transitionFields(transition: Transition): Fields {
 }
 
 /**
- * Describes the position of a branch among the branches of its event. For a branch that exists in both revisions, only such
- * branches count, so that adding one branch does not report all the others as reordered.
+ * Describes the position of a branch among the branches of its event. For a branch that exists in both revisions, only
+ * such branches count, so that adding one branch does not report all the others as reordered.
  */
 function orderOf(pair: TransitionPair, side: keyof TransitionPair, pairs: readonly TransitionPair[]): string[] {
   const { from, event } = latest(pair);

@@ -1,4 +1,7 @@
-/** Finds out which code the generated workflows executed, from V8's block coverage. Type stripping preserves the offsets. */
+/**
+ * Finds out which code the generated workflows executed, from V8's block coverage. Type stripping preserves the
+ * offsets.
+ */
 import { Session } from "node:inspector/promises";
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";

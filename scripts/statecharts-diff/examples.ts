@@ -82,8 +82,8 @@ function explains({ kind, name, transitions, code }: Change, { before, after, ke
 }
 
 /**
- * Yields the differences in a breadth-first search, and returns the number of sequences that it tried. It first explores
- * everything that the revisions agree on, so that one change does not obscure the example of another.
+ * Yields the differences in a breadth-first search, and returns the number of sequences that it tried. It first
+ * explores everything that the revisions agree on, so that one change does not obscure the example of another.
  */
 export function* differences(before: Statechart, after: Statechart): Generator<Difference, number> {
   // The old samples only fill gaps, because the new code may not understand the old shape of an event.
@@ -168,8 +168,8 @@ function advance(before: Statechart, after: Statechart, from: Position, event: A
 }
 
 /**
- * Selects the keys that differ because of an event, and not because of an earlier difference. To tell them apart, it sends the
- * event to both revisions in the same snapshot.
+ * Selects the keys that differ because of an event, and not because of an earlier difference. To tell them apart, it
+ * sends the event to both revisions in the same snapshot.
  */
 function causedBy(
   event: AnyEventObject,

@@ -4,7 +4,10 @@ import { type Change, isRewording, latest, type StatechartDiff } from "./compare
 
 type Mark = Change["type"] | "unchanged";
 
-/** Each mark has a color that is visible on light and dark backgrounds, and a sign for readers who cannot tell colors apart. */
+/**
+ * Each mark has a color that is visible on light and dark backgrounds, and a sign for readers who cannot tell colors
+ * apart.
+ */
 const styles: Readonly<Record<Mark, { color: string; arrow: string; sign: string }>> = {
   added: { color: "#1a7f37", arrow: "==>", sign: "+ " },
   removed: { color: "#cf222e", arrow: "-.->", sign: "− " },
@@ -43,7 +46,9 @@ export function picture(diff: StatechartDiff): string | undefined {
   return lines.join("\n");
 }
 
-/** Selects the changed transitions, the other branches of their events, and the transitions that lead to their states. */
+/**
+ * Selects the changed transitions, the other branches of their events, and the transitions that lead to their states.
+ */
 function markTransitions(diff: StatechartDiff, changes: readonly Change[]): (readonly [TransitionModel, Mark])[] {
   const changed = new Set(changes.flatMap(({ transitions }) => transitions));
   const marked = [...changed].flatMap(({ before, after }): (readonly [TransitionModel, Mark])[] => {

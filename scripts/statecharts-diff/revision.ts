@@ -63,7 +63,10 @@ export function resolveCommit(root: string, ref: string): string {
   return commit;
 }
 
-/** Returns the commit at which this branch left the main branch. On the main branch, returns the previous commit, if any. */
+/**
+ * Returns the commit at which this branch left the main branch. On the main branch, returns the previous commit, if
+ * any.
+ */
 export function mergeBase(root: string): string | undefined {
   const head = git(root, "rev-parse", "HEAD");
   for (const main of ["origin/HEAD", "origin/main", "main"]) {
@@ -143,8 +146,9 @@ function extractCommit(root: string, commit: string, directory: string, wanted: 
 }
 
 /**
- * Adds its own location to each transition, which is an object literal with a `description`, and with `meta` or a spread. The
- * location is inserted beside the description, so that it replaces the location of a spread transition. No line moves.
+ * Adds its own location to each transition, which is an object literal with a `description`, and with `meta` or a
+ * spread. The location is inserted beside the description, so that it replaces the location of a spread transition. No
+ * line moves.
  */
 function markTransitions(file: string, source: string): string {
   const marks: { readonly offset: number; readonly line: number }[] = [];

@@ -1,10 +1,15 @@
-/** Everything that is known about one statechart of one revision: its machine, its model and the code of its transitions. */
+/**
+ * Everything that is known about one statechart of one revision: its machine, its model and the code of its
+ * transitions.
+ */
 import type { AnyEventObject, AnyMachineSnapshot, AnyStateMachine, AnyTransitionDefinition } from "xstate";
 import { describe, type StatechartModel, type TransitionModel } from "#machines/lib/describe.ts";
 import { declaredGuard } from "#machines/lib/substates.ts";
 import { type Code, type CodeReader, oneLine, type SourceLocation } from "./code.ts";
 
-/** The key under which a loaded revision records the location of each transition. XState copies it to the definition. */
+/**
+ * The key under which a loaded revision records the location of each transition. XState copies it to the definition.
+ */
 export const sourceKey = "kruntimes.source";
 
 /** A guard or an action, as one transition uses it. */
@@ -26,7 +31,10 @@ export interface Samples {
   /** The first is the initial snapshot. The others are hard to reach, such as a counter at its limit. */
   readonly starts: readonly AnyMachineSnapshot[];
   readonly events: readonly AnyEventObject[];
-  /** Returns what distinguishes a snapshot from others. It ignores counters and times, which would make a search endless. */
+  /**
+   * Returns what distinguishes a snapshot from others. It ignores counters and times, which would make a search
+   * endless.
+   */
   essence(snapshot: AnyMachineSnapshot): unknown;
 }
 
@@ -37,7 +45,9 @@ export interface Statechart extends Samples {
   readonly transitions: readonly Transition[];
   /** Where each transition is written, by its ID. */
   readonly sources: Readonly<Record<string, SourceLocation>>;
-  /** The initial values, and the guards and actions that no transition names directly, such as the operands of `and`. */
+  /**
+   * The initial values, and the guards and actions that no transition names directly, such as the operands of `and`.
+   */
   readonly otherCode: ReadonlyMap<string, Code>;
 }
 

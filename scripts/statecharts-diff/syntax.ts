@@ -4,7 +4,9 @@ import { type ESTree, minifySync, parseSync } from "rolldown/utils";
 export interface FunctionSyntax {
   /** The source in a standard layout and without comments. */
   readonly normalized: string;
-  /** The outer variables that it reads, each with the properties that follow it: `moves.fail` is `["moves", "fail"]`. */
+  /**
+   * The outer variables that it reads, each with the properties that follow it: `moves.fail` is `["moves", "fail"]`.
+   */
   readonly references: readonly (readonly [variable: string, ...properties: string[]])[];
 }
 
@@ -30,7 +32,9 @@ export function analyzeFunction(source: string): FunctionSyntax {
   throw new SyntaxError(`cannot parse the function ${source}`);
 }
 
-/** Returns the same text for functions that differ only in the names of their local variables and of `outerVariables`. */
+/**
+ * Returns the same text for functions that differ only in the names of their local variables and of `outerVariables`.
+ */
 export function withoutNames(normalized: string, outerVariables: readonly string[]): string {
   const module = `export default (${outerVariables}) => (${normalized}\n)`;
   const { code, errors } = minifySync("function.js", module, { compress: false, mangle: true });

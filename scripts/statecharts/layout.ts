@@ -63,7 +63,9 @@ export async function layOut(graph: Graph, widened: readonly string[] = []): Pro
   return { ...size, states, arrows, start: routes.get(startId) ?? [] };
 }
 
-/** Labels are nodes, so that ELK keeps everything else away from them, and so that several states can share one label. */
+/**
+ * Labels are nodes, so that ELK keeps everything else away from them, and so that several states can share one label.
+ */
 function elkGraph({ states, arrows, initial }: Graph, widened: readonly string[]): ElkNode {
   const stateNode = ({ name, lines }: GraphState): ElkNode => {
     const { width, height } = sizeOf(lines);
@@ -87,7 +89,8 @@ function elkGraph({ states, arrows, initial }: Graph, widened: readonly string[]
     sources: [isBackward ? to : from],
     targets: [isBackward ? from : to],
   });
-  // Backward arrows are reversed for ELK. The graph then has no cycles, and the states appear in the order of the source.
+  // Backward arrows are reversed for ELK. The graph then has no cycles, and the states appear in the order of the
+  // source.
   const edges = arrows.flatMap(({ sources, to, isBackward }, index) => [
     ...sources.map(({ name }) => edge(`${name} ${labelId(index)}`, name, labelId(index), isBackward)),
     edge(labelId(index), labelId(index), to, isBackward),

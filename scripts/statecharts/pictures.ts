@@ -23,8 +23,8 @@ export interface Picture {
 }
 
 /**
- * Returns one picture if the whole statechart is legible at the page width. Otherwise, returns an overview followed by as few
- * detail pictures as possible. Each transition appears in exactly one detail picture.
+ * Returns one picture if the whole statechart is legible at the page width. Otherwise, returns an overview followed by
+ * as few detail pictures as possible. Each transition appears in exactly one detail picture.
  * @param whole the layout of the whole statechart
  * @throws RangeError if even the overview or a single arrow is too wide
  */
@@ -71,7 +71,9 @@ export async function picturesOf(statechart: NestedStatechart, whole: Diagram): 
   return pictures;
 }
 
-/** Renders a standalone SVG file. It has an opaque background, so it is also legible on a page with the opposite theme. */
+/**
+ * Renders a standalone SVG file. It has an opaque background, so it is also legible on a page with the opposite theme.
+ */
 export function svgOf({ title, diagram }: Picture): string {
   const { width, height } = diagram;
   const root = { xmlns: "http://www.w3.org/2000/svg", class: "statechart", role: "img", width, height };

@@ -1,4 +1,6 @@
-/** Exports a statechart as an XState machine definition in JSON, which Stately's editor and `createMachine` both read. */
+/**
+ * Exports a statechart as an XState machine definition in JSON, which Stately's editor and `createMachine` both read.
+ */
 import type { NestedState, NestedStatechart, NestedTransition } from "#machines/lib/hierarchy.ts";
 
 export interface StatelyTransition {
@@ -19,8 +21,8 @@ export interface StatelyState {
 }
 
 /**
- * JSON cannot contain code, so guards and actions are exported by name. Terminal states get a tag instead of the type `final`,
- * because some of them still handle events.
+ * JSON cannot contain code, so guards and actions are exported by name. Terminal states get a tag instead of the type
+ * `final`, because some of them still handle events.
  * @param actionsOf returns the names of a transition's actions
  */
 export function statelyDefinition(
@@ -47,7 +49,8 @@ export function statelyDefinition(
     const children = statechart.states.filter(
       (state) => !isRoot(state) && (state.parents.at(-1) ?? statechart.name) === name,
     );
-    // XState requires an initial child. JSON cannot derive a substate from the status, so a phase begins in its first one.
+    // XState requires an initial child. JSON cannot derive a substate from the status, so a phase begins in its first
+    // one.
     const initial = children.find((child) => initialPath.includes(child.name)) ?? children[0];
     const own = statechart.transitions.filter(({ from }) => from === name);
     const events = [...Map.groupBy(own, ({ event }) => event)];

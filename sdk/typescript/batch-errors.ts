@@ -99,7 +99,8 @@ export class ErrorGrouper {
 }
 
 /**
- * Groups the items that have failed so far. It stops after 10,000 items or when the signal aborts, and counts the rest as `others`.
+ * Groups the items that have failed so far. It stops after 10,000 items or when the signal aborts, and counts the rest
+ * as `others`.
  *
  * @throws StatusError if the results cannot be read, for example because the Runtime has no artifact store
  */

@@ -9,8 +9,8 @@ import { type TaskClient, taskClient } from "./tasks/client.ts";
 import { type WorkflowClient, workflowClient } from "./workflows/client.ts";
 
 /**
- * The methods that both {@link connect} and {@link connectGateway} provide. Use this type in code that should work with either
- * client. The Python SDK has the same methods in snake_case.
+ * The methods that both {@link connect} and {@link connectGateway} provide. Use this type in code that should work with
+ * either client. The Python SDK has the same methods in snake_case.
  */
 export interface KruntimesClient
   extends TaskClient,

@@ -1,4 +1,6 @@
-/** Durations in the options of the SDK. They are in seconds, and some options also have an older name in milliseconds. */
+/**
+ * Durations in the options of the SDK. They are in seconds, and some options also have an older name in milliseconds.
+ */
 import { maxDurationMs } from "#util/duration.ts";
 
 type Durations<Name extends string> = { readonly [K in `${Name}Seconds` | `${Name}Ms`]?: number | undefined };

@@ -20,7 +20,8 @@ export function paint(text: string, style: Paint): string {
 }
 
 /**
- * Escapes terminal control characters, so that values from programs cannot move the cursor, change colors or hide other lines.
+ * Escapes terminal control characters, so that values from programs cannot move the cursor, change colors or hide other
+ * lines.
  */
 export function printable(text: string): string {
   return text.replace(controlCharacters, escapeCharacter);

@@ -50,8 +50,8 @@ export const thisMachine = (directory: string): Machine => ({
 let installing: Promise<string> | undefined;
 
 /**
- * Returns a directory with the packages that the Python SDK requires. They are installed once for each `pyproject.toml`, unless
- * `KRT_PYTHON_PACKAGES` names a directory that already has them.
+ * Returns a directory with the packages that the Python SDK requires. They are installed once for each
+ * `pyproject.toml`, unless `KRT_PYTHON_PACKAGES` names a directory that already has them.
  */
 export async function pythonDependencies(): Promise<string> {
   if (process.env.KRT_PYTHON_PACKAGES) return process.env.KRT_PYTHON_PACKAGES;

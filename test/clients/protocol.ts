@@ -1,6 +1,6 @@
 /**
- * The messages between a scenario and a driver, one JSON object per line. A driver is a process that makes calls to one SDK.
- * `drivers/driver.py` implements the same messages.
+ * The messages between a scenario and a driver, one JSON object per line. A driver is a process that makes calls to one
+ * SDK. `drivers/driver.py` implements the same messages.
  */
 
 /** How a driver connects. Without `gateway`, it uses `kubeconfig` or, in a Pod, the service account. */

@@ -28,7 +28,9 @@ export interface ScenarioContext {
   readonly admin: Cluster;
   /** Whether the client uses only the gateway. */
   readonly usesGateway: boolean;
-  /** Whether the option `signal` works. The asynchronous Python client cancels its task, and the synchronous one cannot. */
+  /**
+   * Whether the option `signal` works. The asynchronous Python client cancels its task, and the synchronous one cannot.
+   */
   readonly canAbort: boolean;
   /** Python takes the other fields of a task's spec in `spec`, and TypeScript takes them directly. */
   specFields<T extends object>(fields: T): T | { readonly spec: T };

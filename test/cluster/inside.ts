@@ -10,11 +10,16 @@ export interface PodRef {
   readonly name: string;
 }
 
-/** Runs a shell script in the runtime container, where the workspaces are under `/workspace`, and returns its output. */
+/**
+ * Runs a shell script in the runtime container, where the workspaces are under `/workspace`, and returns its output.
+ */
 export const inPod = ({ namespace, name }: PodRef, script: string): Promise<string> =>
   kubectl(["exec", "-n", namespace, name, "-c", "runtime", "--", "bash", "-ceu", script]);
 
-/** Runs a Node program in the agent's container, which has no shell. The program can use `fs`, and the agent's PID as `agent`. */
+/**
+ * Runs a Node program in the agent's container, which has no shell. The program can use `fs`, and the agent's PID as
+ * `agent`.
+ */
 export const besideAgent = ({ namespace, name }: PodRef, program: string): Promise<Outcome> => {
   const agent = 'const fs = require("fs"), agent = +fs.readFileSync("/proc/1/task/1/children", "utf8").split(" ")[0];';
   const node = ["/usr/lib/kruntimes/node", "-e", `${agent} ${program}`];

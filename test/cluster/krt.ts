@@ -20,7 +20,10 @@ export class KrtUser implements AsyncDisposable {
     this.kubeconfig = join(directory, "kubeconfig");
   }
 
-  /** @param user returns a kubeconfig user (token, client certificate or exec plug-in), and may store files in `directory` */
+  /**
+   * @param user returns a kubeconfig user (token, client certificate or exec plug-in), and may store files in
+   * `directory`
+   */
   static async make(user: (directory: string) => Promise<object> | object): Promise<KrtUser> {
     const directory = await mkdtemp(join(tmpdir(), "krt-user-"));
     const krt = new KrtUser(directory);

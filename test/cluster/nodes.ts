@@ -1,4 +1,7 @@
-/** Extends this machine's cluster to three nodes that enforce NetworkPolicies. Only the tests in `test/extended/cluster/` may do that. */
+/**
+ * Extends this machine's cluster to three nodes that enforce NetworkPolicies. Only the tests in
+ * `test/extended/cluster/` may do that.
+ */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";

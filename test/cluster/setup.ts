@@ -15,7 +15,8 @@ declare module "vitest" {
 }
 
 /**
- * Starts the cluster and builds the images if needed. Both are kept for the next run. `npm run cluster:down` stops the cluster.
+ * Starts the cluster and builds the images if needed. Both are kept for the next run. `npm run cluster:down` stops the
+ * cluster.
  */
 export default async function setup({ vitest }: TestProject): Promise<(() => void) | undefined> {
   // Vitest calls this function once for each project. All of them inherit the values of the root project.
@@ -35,8 +36,8 @@ export default async function setup({ vitest }: TestProject): Promise<(() => voi
 }
 
 /**
- * Waits until no other checkout is testing on this machine's cluster or changing its images. Returns a function that releases
- * the lock.
+ * Waits until no other checkout is testing on this machine's cluster or changing its images. Returns a function that
+ * releases the lock.
  */
 async function claimCluster(): Promise<() => void> {
   const holder = spawn(fileURLToPath(new URL("hold.sh", import.meta.url)), { stdio: ["pipe", "pipe", "inherit"] });

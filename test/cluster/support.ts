@@ -22,8 +22,8 @@ export function adminClient(): Client {
 }
 
 /**
- * Returns an image that `npm run cluster:images` builds. With `imagePullPolicy: IfNotPresent`, this machine's cluster never
- * pulls it.
+ * Returns an image that `npm run cluster:images` builds. With `imagePullPolicy: IfNotPresent`, this machine's cluster
+ * never pulls it.
  */
 export function image(name: "kruntimes" | "kruntimes-bash" | "kruntimes-python" | "kruntimes-ci"): string {
   return `${inject("imagePrefix")}/${name}:test`;
@@ -93,7 +93,8 @@ export interface TestNamespace extends AsyncDisposable {
 const testLabel = { "kruntimes.io/test": "true" };
 
 /**
- * Creates a dedicated namespace for a test, and deletes it in the background afterwards. Pod Security defaults to `restricted`.
+ * Creates a dedicated namespace for a test, and deletes it in the background afterwards. Pod Security defaults to
+ * `restricted`.
  */
 export async function testNamespace(purpose: string, labels: Readonly<Record<string, string>> = {}) {
   const name = `kruntimes-test-${purpose}-${randomBytes(3).toString("hex")}`;

@@ -37,8 +37,8 @@ export async function tokenWith(namespace: string, name: string, rules: readonly
 }
 
 /**
- * Issues a client certificate for a user. It uses the CA of this machine's cluster, or the Kubernetes certificates API on an
- * external cluster.
+ * Issues a client certificate for a user. It uses the CA of this machine's cluster, or the Kubernetes certificates API
+ * on an external cluster.
  */
 export async function certificate(directory: string, user: string): Promise<{ cert: string; key: string }> {
   const openssl = (...args: string[]) => execFileSync("openssl", args, { stdio: ["ignore", "pipe", "ignore"] });

@@ -1,6 +1,7 @@
 /**
- * `npm exec -- node test/conformance/record.ts` re-records the API requests of kubectl and the kruntimes components. kubectl uses an otherwise idle server,
- * so that its recordings depend only on the commands. The components process Runs and a workflow.
+ * `npm exec -- node test/conformance/record.ts` re-records the API requests of kubectl and the kruntimes components.
+ * kubectl uses an otherwise idle server, so that its recordings depend only on the commands. The components process
+ * Runs and a workflow.
  */
 
 import { execFileSync, spawn } from "node:child_process";

@@ -1,9 +1,9 @@
 import { isObject } from "#util/json.ts";
 
 /**
- * Recordings contain no values that vary between servers or days. UIDs, versions, generated names and tokens become symbols
- * (`{uid-1}`), and times and ages become `{time}` and `{age}`. A symbol always represents the same value, so a replay can track
- * a value from one response to a later request.
+ * Recordings contain no values that vary between servers or days. UIDs, versions, generated names and tokens become
+ * symbols (`{uid-1}`), and times and ages become `{time}` and `{age}`. A symbol always represents the same value, so a
+ * replay can track a value from one response to a later request.
  */
 
 const uid = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;

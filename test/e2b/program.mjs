@@ -1,4 +1,7 @@
-/** Uses E2B's JavaScript SDK with host names. The SDK ignores proxy variables, so this program resolves the names itself. */
+/**
+ * Uses E2B's JavaScript SDK with host names. The SDK ignores proxy variables, so this program resolves the names
+ * itself.
+ */
 import assert from "node:assert/strict";
 import dns from "node:dns";
 

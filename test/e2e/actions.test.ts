@@ -121,12 +121,10 @@ test("a user who can only create actions can stop but not edit a run, and a poli
       .create({ metadata: { name: "ci", namespace: namespace.name }, spec: { jobs: sleeping, suspend: true } });
     const developer = clientAs({ user: "dev", groups: ["developers", "system:authenticated"] });
     const create = (action: string) =>
-      developer
-        .of(workflowActions)
-        .create({
-          ...actionFor("ci", action),
-          metadata: { ...actionFor("ci", action).metadata, namespace: namespace.name },
-        });
+      developer.of(workflowActions).create({
+        ...actionFor("ci", action),
+        metadata: { ...actionFor("ci", action).metadata, namespace: namespace.name },
+      });
     // A policy takes a moment to take effect, so probe it with a run that does not exist.
     const probe = () =>
       developer.of(workflowActions).create({
@@ -248,12 +246,10 @@ test("the chart's policy requires the action's verb on the WorkflowRun", async (
     await kubectl(["create", "rolebinding", "stopper", "-n", namespace.name, "--role=stopper", "--user=stopper"]);
     const stopper = clientAs({ user: "stopper", groups: ["system:authenticated"] });
     const create = (target: string, action: string) =>
-      stopper
-        .of(workflowActions)
-        .create({
-          ...actionFor(target, action),
-          metadata: { ...actionFor(target, action).metadata, namespace: namespace.name },
-        });
+      stopper.of(workflowActions).create({
+        ...actionFor(target, action),
+        metadata: { ...actionFor(target, action).metadata, namespace: namespace.name },
+      });
     await expect
       .poll(() => create("ci", "Terminate").catch((error: unknown) => String(error)), { timeout: 60_000 })
       .toContain("stopper may not terminate WorkflowRun ci");

@@ -1,4 +1,7 @@
-/** Tests who may approve a gate, and who may change the code of a run or a schedule. disruption/webhook.test.ts covers an outage. */
+/**
+ * Tests who may approve a gate, and who may change the code of a run or a schedule. disruption/webhook.test.ts covers
+ * an outage.
+ */
 import { beforeAll, expect, onTestFinished, test } from "vitest";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { installPlatform, release } from "#test/cluster/platform.ts";
@@ -97,7 +100,10 @@ test("a source requires permission to create Runs, even if the webhook does not 
   await adminClient().of(workflows).create({ metadata, spec });
 });
 
-/** Other tests need the webhook, so this copies one of its installed rules for one namespace, with a Service that does not exist. */
+/**
+ * Other tests need the webhook, so this copies one of its installed rules for one namespace, with a Service that does
+ * not exist.
+ */
 async function addUnavailableCopy(rule: string, namespace: string): Promise<void> {
   const kind = "ValidatingWebhookConfiguration";
   const copy = `${namespace}.${rule}`;

@@ -40,7 +40,9 @@ const existingSecretValues = {
 /** Also provides the run-extension-api certificate. */
 const bothSecretsValues = { webhook: existingSecretValues, runExtensionAPI: { tls: { existingSecret: "mine-too" } } };
 
-/** Values for each committed rendering, by name. CRDs and policies are omitted, because they are committed separately. */
+/**
+ * Values for each committed rendering, by name. CRDs and policies are omitted, because they are committed separately.
+ */
 const renderings: Record<string, { chart: Chart; values: object }> = {
   smallest: { chart: "kruntimes", values: bothSecretsValues },
   "cert-manager": {

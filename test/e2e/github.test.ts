@@ -1,4 +1,7 @@
-/** A workflow of GitHub Actions on real Pods. Its repository is served by this machine: Pods of another cluster need not reach that. */
+/**
+ * A workflow of GitHub Actions on real Pods. Its repository is served by this machine: Pods of another cluster need not
+ * reach that.
+ */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";

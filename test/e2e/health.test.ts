@@ -1,4 +1,6 @@
-/** Checks the status of every kind with the kstatus library of Helm 4 and Flux, and with the health checks for Argo CD. */
+/**
+ * Checks the status of every kind with the kstatus library of Helm 4 and Flux, and with the health checks for Argo CD.
+ */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { beforeAll, expect, test } from "vitest";

@@ -79,8 +79,8 @@ async function startExecutor(
     log,
     async [Symbol.asyncDispose]() {
       const exit = once(child, "exit");
-      // Kill the root's PID 1, which ends all of its processes. A process that has changed its user does not exit with its
-      // parent.
+      // Kill the root's PID 1, which ends all of its processes. A process that has changed its user does not exit with
+      // its parent.
       process.kill(
         Number.parseInt(readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "utf8"), 10),
         "SIGKILL",

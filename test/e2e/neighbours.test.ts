@@ -102,8 +102,8 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
   const succeeded = { phase: "Succeeded", assignedPodUID: pod.metadata.uid };
   const workspace = { name: "data" };
   await client.of(persistentWorkspaces).create({ metadata: { ...workspace, namespace }, spec: { runtime: "bash" } });
-  // Little space is left, because the kubelet can add an old measurement of the job's file to a new measurement of /tmp.
-  // The executor's budget is 540 MiB, so the Pod is nearly full at 486 MiB.
+  // Little space is left, because the kubelet can add an old measurement of the job's file to a new measurement of
+  // /tmp. The executor's budget is 540 MiB, so the Pod is nearly full at 486 MiB.
   const keep = "fallocate -l $((476 - $(du -sm /kruntimes | cut -f1)))M kept";
   expect(await statusOf(namespace, "keep", keep, { workspace })).toMatchObject(succeeded);
 

@@ -1,6 +1,6 @@
 /**
- * A machine that cannot be a node reports all missing requirements immediately, before building, starting or waiting for
- * anything.
+ * A machine that cannot be a node reports all missing requirements immediately, before building, starting or waiting
+ * for anything.
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * While two releases run side by side, the rules and policies on a real API server must admit everything that the previous
- * release admitted.
+ * While two releases run side by side, the rules and policies on a real API server must admit everything that the
+ * previous release admitted.
  */
 import { randomBytes } from "node:crypto";
 import { beforeAll, expect, test } from "vitest";
@@ -38,7 +38,9 @@ test("the active rules are generated from the statecharts and from what the prev
   }
 });
 
-/** A transition that only the previous release's statechart has, in which an agent found its Pod ready before claiming. */
+/**
+ * A transition that only the previous release's statechart has, in which an agent found its Pod ready before claiming.
+ */
 const before = { Scheduled: ["Prepared"], Prepared: ["Running"] };
 
 test("an old agent finishes its work even though the current statechart lacks its phase", async () => {

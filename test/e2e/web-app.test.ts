@@ -1,4 +1,7 @@
-/** Follows the task page about web applications. The shared installation has no gateway, so the page's HTTPS section is skipped. */
+/**
+ * Follows the task page about web applications. The shared installation has no gateway, so the page's HTTPS section is
+ * skipped.
+ */
 import { join } from "node:path";
 import { inject, test } from "vitest";
 import { bashRuntime, installPlatform, podSpec, readyRuntime, small } from "#test/cluster/platform.ts";

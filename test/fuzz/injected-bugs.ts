@@ -1,4 +1,6 @@
-/** A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either. */
+/**
+ * A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either.
+ */
 
 import { parseFieldSelector } from "#api/kubernetes/field-selector.ts";
 import { parseLabelSelector } from "#api/kubernetes/label-selector.ts";

@@ -1,6 +1,6 @@
 /**
- * Generates nearly valid inputs by making a few changes to real examples. Random noise fails the first check, but these inputs
- * get further. Shrinking tries fewer changes first, so the remaining changes show what matters.
+ * Generates nearly valid inputs by making a few changes to real examples. Random noise fails the first check, but these
+ * inputs get further. Shrinking tries fewer changes first, so the remaining changes show what matters.
  */
 import fc from "fast-check";
 

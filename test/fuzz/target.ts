@@ -7,8 +7,8 @@ export interface Definition<Input> {
   readonly holds: string;
   readonly inputs: fc.Arbitrary<Input>;
   /**
-   * Throws if the property does not hold for the input. Returns the outcome, such as `read` or `rejected`, because a target whose
-   * inputs all have the same outcome tests nothing.
+   * Throws if the property does not hold for the input. Returns the outcome, such as `read` or `rejected`, because a
+   * target whose inputs all have the same outcome tests nothing.
    */
   check(input: Input): string | Promise<string>;
   /** All possible outcomes. */
@@ -27,7 +27,9 @@ export interface Batch {
   readonly runs: number;
   /** The path of an earlier failure. If set, only that input is tried. */
   readonly path?: string | undefined;
-  /** Called before each input with its zero-based index. During shrinking, it receives the index of the failed input. */
+  /**
+   * Called before each input with its zero-based index. During shrinking, it receives the index of the failed input.
+   */
   readonly onRun?: (run: number) => void;
 }
 
@@ -154,5 +156,7 @@ function describe(error: unknown): string {
   return [message, ...frames].join("\n");
 }
 
-/** Derives a batch's seed from the main seed. Consecutive batches get distant seeds, so that their inputs are unrelated. */
+/**
+ * Derives a batch's seed from the main seed. Consecutive batches get distant seeds, so that their inputs are unrelated.
+ */
 export const batchSeed = (seed: number, batch: number): number => Math.imul(seed + batch, 0x9e3779b1);

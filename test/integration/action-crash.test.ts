@@ -1,6 +1,6 @@
 /**
- * Kills the controller at every point of processing actions, and lets another controller continue. Each action must have one
- * effect and one result.
+ * Kills the controller at every point of processing actions, and lets another controller continue. Each action must
+ * have one effect and one result.
  */
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";

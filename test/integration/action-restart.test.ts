@@ -1,5 +1,6 @@
 /**
- * Tests controllers that die, restart or run concurrently. Each action has one effect and one result, and nothing waits forever.
+ * Tests controllers that die, restart or run concurrently. Each action has one effect and one result, and nothing waits
+ * forever.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";

@@ -69,7 +69,8 @@ test.each([
     const watching = new AbortController();
     const events = await cluster.client.of(workflowActions).watch({ namespace, signal: watching.signal });
     expect((await krt(["stop", name, "--message", "enough"])).code).toBe(0);
-    // The grace period is 2 s, and the program would otherwise run for 300 s. A deadline in between allows for a busy machine.
+    // The grace period is 2 s, and the program would otherwise run for 300 s. A deadline in between allows for a busy
+    // machine.
     const run = await cluster.workflowFinished(name);
     expect(run.status).toMatchObject({ phase: "Failed", reason: "Stopped" });
     const child = await cluster.get(runs, runName);

@@ -1,4 +1,6 @@
-/** Confinement on a local cluster. The SDK scenarios and the tests of dependencies, including `npm ci`, also turn it on. */
+/**
+ * Confinement on a local cluster. The SDK scenarios and the tests of dependencies, including `npm ci`, also turn it on.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runs, runtimes, workflowRuns } from "#api/resources.ts";
 import { landlockAbis } from "#api/runtimes/confinement.ts";

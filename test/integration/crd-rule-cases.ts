@@ -1,6 +1,6 @@
 /**
- * Cases that the CRDs alone accept or reject, each named with a sentence. They apply to every API server that loads the CRDs, so
- * none relies on admission.
+ * Cases that the CRDs alone accept or reject, each named with a sentence. They apply to every API server that loads the
+ * CRDs, so none relies on admission.
  */
 import type { Kind } from "#api/crd/kinds.ts";
 

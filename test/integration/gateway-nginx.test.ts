@@ -1,4 +1,6 @@
-/** The gateway and the TypeScript SDK behind Debian's nginx. sdk/python/tests/test_nginx.py does the same for Python. */
+/**
+ * The gateway and the TypeScript SDK behind Debian's nginx. sdk/python/tests/test_nginx.py does the same for Python.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFile, writeFile } from "node:fs/promises";

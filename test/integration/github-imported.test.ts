@@ -1,4 +1,7 @@
-/** The YAML file is the unchanged output of `krt workflow import` at commit 154328e, which translated each step into a script. */
+/**
+ * The YAML file is the unchanged output of `krt workflow import` at commit 154328e, which translated each step into a
+ * script.
+ */
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

@@ -10,7 +10,10 @@ import { bashRun, bashRuntime, claim, namespace, TestCluster, workflowRun } from
 import { componentEntry } from "./support/entry.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
-/** A local cluster does not limit its volumes, so this gives each executor the flag of a Pod with a `sizeLimit` of 100 MiB. */
+/**
+ * A local cluster does not limit its volumes, so this gives each executor the flag of a Pod with a `sizeLimit` of 100
+ * MiB.
+ */
 const limitVolume = `
   const root = process.argv.find((arg) => arg.startsWith("--workspace-root="))?.split("=")[1];
   const budget = { name: "volume workspace", paths: [root], bytes: 100 * 2 ** 20 };

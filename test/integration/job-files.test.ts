@@ -1,6 +1,6 @@
 /**
- * Tests the workspaces and artifacts of jobs with real programs: ownership, lifetime, and which artifact wins when names
- * collide.
+ * Tests the workspaces and artifacts of jobs with real programs: ownership, lifetime, and which artifact wins when
+ * names collide.
  */
 import { existsSync } from "node:fs";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -47,7 +47,10 @@ async function workspacesOf({ metadata }: WorkflowRun): Promise<PersistentWorksp
   return (await cluster.client.of(persistentWorkspaces).list({ namespace, labelSelector })).items;
 }
 
-/** Waits until a job that has just finished loses its files. Anything that was already waiting has then outlasted the TTL. */
+/**
+ * Waits until a job that has just finished loses its files. Anything that was already waiting has then outlasted the
+ * TTL.
+ */
 async function outlastTtl(name: string): Promise<void> {
   await cluster.create(workflowRuns, workflowRun(name, { brief: job(step("one", "touch file")) }));
   const ended = await cluster.workflowFinished(name);

@@ -32,7 +32,9 @@ function textOf(items: readonly LogItem[], stream: LogItem["stream"]): string {
 }
 const texts = (items: readonly LogItem[]) => ({ stdout: textOf(items, "stdout"), stderr: textOf(items, "stderr") });
 
-/** Returns the agents' output when they are killed before or after the given writes, counted from 1 across all agents. */
+/**
+ * Returns the agents' output when they are killed before or after the given writes, counted from 1 across all agents.
+ */
 async function printed(when: "before" | "after", kills: readonly number[]) {
   const newFixture = new AgentFixture();
   fixture = newFixture;

@@ -20,7 +20,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.stop());
 
-/** An item is `INDEX ACTION PADDING TEXT`. Each program records its call, prints the item, and then fails or pads the item. */
+/**
+ * An item is `INDEX ACTION PADDING TEXT`. Each program records its call, prints the item, and then fails or pads the
+ * item.
+ */
 interface Program {
   readonly file: string;
   readonly source: string;

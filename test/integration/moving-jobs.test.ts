@@ -1,4 +1,6 @@
-/** Moves jobs with real programs and files. `test/simulation/moving-jobs.test.ts` covers the timeouts and the failures. */
+/**
+ * Moves jobs with real programs and files. `test/simulation/moving-jobs.test.ts` covers the timeouts and the failures.
+ */
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -111,7 +111,10 @@ test.each(["store.put", "executor.cancel", "api.request PUT"])(
   },
 );
 
-/** Lets a client change the spec after the agent has stored a status with this value, but before the agent receives the response. */
+/**
+ * Lets a client change the spec after the agent has stored a status with this value, but before the agent receives the
+ * response.
+ */
 function changeBeforeResponse(fixture: AgentFixture, value: string, spec: Partial<RunSpec>): void {
   fixture.holdResult = (point, result) => {
     if (point !== "api.request PUT" || !JSON.stringify(result).includes(value)) return undefined;

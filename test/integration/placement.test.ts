@@ -1,4 +1,7 @@
-/** One test for each statement about placement in the data-sharing specification: workspaces, affinity, priority and messages. */
+/**
+ * One test for each statement about placement in the data-sharing specification: workspaces, affinity, priority and
+ * messages.
+ */
 import { afterEach, expect, test } from "vitest";
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { RunSpec } from "#api/kinds/run.ts";

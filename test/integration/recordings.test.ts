@@ -47,8 +47,8 @@ const isWrite = ({ method }: Exchange["request"]) => method !== "GET";
 /**
  * Replays recordings and returns one line per difference.
  *
- * @param ordered whether each read saw the writes of the preceding requests. Component reads ran concurrently with writes, so
- * only their status codes are compared, and their bodies only bind symbols that no write defines.
+ * @param ordered whether each read saw the writes of the preceding requests. Component reads ran concurrently with
+ * writes, so only their status codes are compared, and their bodies only bind symbols that no write defines.
  */
 async function replay(recordings: readonly Recording[], ordered: boolean): Promise<string[]> {
   const server = newServer();

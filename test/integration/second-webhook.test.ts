@@ -1,6 +1,6 @@
 /**
- * Tests the field errors that admission reports for a workflow's graph, artifact inputs and references. `krt workflow lint`
- * reports the same errors if the files contain the referenced objects.
+ * Tests the field errors that admission reports for a workflow's graph, artifact inputs and references.
+ * `krt workflow lint` reports the same errors if the files contain the referenced objects.
  */
 import { expect, test } from "vitest";
 import { parse } from "yaml";

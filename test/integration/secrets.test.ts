@@ -249,7 +249,8 @@ test("a private repository is the source of a Run: branch, and commit by its ful
   expect(branch.log).toMatch(/^two$/m);
   const commit = await outcome("commit", source({ credentialsSecretName: "git", commitSHA: git.commits[0] }));
   expect(commit.log).toMatch(/^one$/m);
-  // The program receives none of the repository's credentials. It only gets the paths of the step runner and the machine's CA.
+  // The program receives none of the repository's credentials. It only gets the paths of the step runner and the
+  // machine's CA.
   expect(branch.log + commit.log).not.toMatch(
     /horse|KRUNTIMES_(?!(PROGRAM|NODE|TMP_PREFIX|COMPILE_CACHE)=)|GIT_(?!SSL_CAINFO=)/,
   );

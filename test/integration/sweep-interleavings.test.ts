@@ -1,6 +1,6 @@
 /**
- * Interleaves sweeps, uploads, deletions, retries and crashes call by call, in random order. Everything counts as old enough to
- * remove, as with badly skewed clocks, so only references protect data.
+ * Interleaves sweeps, uploads, deletions, retries and crashes call by call, in random order. Everything counts as old
+ * enough to remove, as with badly skewed clocks, so only references protect data.
  */
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -49,8 +49,8 @@ class SweepScenario {
   /** A client that sees everything immediately. */
   readonly admin: Client;
   /**
-   * UIDs of Runs that exist, or whose artifacts have been referenced continuously since they existed, and whether each has
-   * artifacts.
+   * UIDs of Runs that exist, or whose artifacts have been referenced continuously since they existed, and whether each
+   * has artifacts.
    */
   readonly #referred = new Map<string, boolean>();
   /** Runs that were unreferenced at some point. A later reference to them has no guarantee that the data exists. */
@@ -172,8 +172,8 @@ class SweepScenario {
   }
 
   /**
-   * Simulates a WorkflowRun. A Run produces an artifact, the status records the reference, and another Run consumes it, possibly
-   * in several attempts.
+   * Simulates a WorkflowRun. A Run produces an artifact, the status records the reference, and another Run consumes it,
+   * possibly in several attempts.
    */
   async workflow(name: string, attempts: number): Promise<void> {
     this.#working++;

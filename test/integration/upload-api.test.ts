@@ -19,7 +19,10 @@ import { bashRuntime, namespace } from "./support/cluster.ts";
 
 const body = JSON.stringify({ digest: `sha256:${sha256("a")}`, sizeBytes: 1, part: { offset: 0, data: btoa("a") } });
 
-/** Starts the server and an agent, which takes the server for `caller`. The Runtime also has a Pod that cannot be reached. */
+/**
+ * Starts the server and an agent, which takes the server for `caller`. The Runtime also has a Pod that cannot be
+ * reached.
+ */
 async function start(caller: CallerName) {
   const { client, store } = new AgentFixture();
   await client.of(runtimes).create(bashRuntime());

@@ -1,4 +1,7 @@
-/** Agents and the workspace controller reach the same result when watch events are duplicated, late, bursty or interrupted. */
+/**
+ * Agents and the workspace controller reach the same result when watch events are duplicated, late, bursty or
+ * interrupted.
+ */
 import { afterEach, expect, test } from "vitest";
 import { labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, runtimes } from "#api/resources.ts";

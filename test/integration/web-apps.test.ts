@@ -1,4 +1,7 @@
-/** Serves real FastAPI, Flask, Django and Express applications, and applications without a framework, through the gateway. */
+/**
+ * Serves real FastAPI, Flask, Django and Express applications, and applications without a framework, through the
+ * gateway.
+ */
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { appendFile, readFile, writeFile } from "node:fs/promises";

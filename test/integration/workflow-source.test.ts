@@ -34,7 +34,10 @@ const finds = (version: string): StepSpec => ({ run: `./bin/check ${version}` })
 const edits: StepSpec = { run: "echo edited > version" };
 const findsNothing: StepSpec = { run: 'test -z "$(ls -A)"' };
 
-/** Deploys a project whose program `bin/check` compares its argument with the file `version`. Returns the Workflow's file. */
+/**
+ * Deploys a project whose program `bin/check` compares its argument with the file `version`. Returns the Workflow's
+ * file.
+ */
 async function deploy(name: string, version: string, jobs: Record<string, JobSpec>): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), "source-"));
   onTestFinished(() => rm(folder, { recursive: true }));

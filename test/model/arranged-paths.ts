@@ -29,7 +29,10 @@ interface PathPrefix {
 /** More events than any component sends in a row on its own. */
 const maxFollowing = 12;
 
-/** For every scenario, returns the shortest path to each reachable snapshot, extended by each event that the scenario offers there. */
+/**
+ * For every scenario, returns the shortest path to each reachable snapshot, extended by each event that the scenario
+ * offers there.
+ */
 export function arrangedPaths(of: ModelledStatechart, arrangements: AnyArrangements): ArrangedPath[] {
   return arrangements.scenarios.flatMap((scenario) => {
     const stateKey = (snapshot: AnyMachineSnapshot) => stableJson(of.walk.essence(snapshot));

@@ -30,9 +30,9 @@ function extendPath(path: string, transition: TransitionModel | undefined): stri
 }
 
 /**
- * Returns every reachable path by name, with the shortest route along it. A path is a sequence of transitions that change the
- * phase or the substate. It ends anywhere, but at the latest when it returns to an earlier state. The route also has
- * the events within a state that produce the context that the guards need.
+ * Returns every reachable path by name, with the shortest route along it. A path is a sequence of transitions that
+ * change the phase or the substate. It ends anywhere, but at the latest when it returns to an earlier state. The route
+ * also has the events within a state that produce the context that the guards need.
  */
 export function everyPath(
   machine: AnyStateMachine,
@@ -98,8 +98,8 @@ function graphOf(
 }
 
 /**
- * Replays routes against the oracle, and returns the paths that the statechart really took. They differ from the planned paths if
- * `essence` leaves out something that a guard reads.
+ * Replays routes against the oracle, and returns the paths that the statechart really took. They differ from the
+ * planned paths if `essence` leaves out something that a guard reads.
  */
 export function walkRoutes(machine: AnyStateMachine, replay: Replay, routes: Iterable<Route>): Set<string> {
   const ends = new Map<Route, { snapshot: AnyMachineSnapshot; path: string }>();

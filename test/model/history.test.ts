@@ -34,7 +34,9 @@ class Subject {
     this.object = { apiVersion: "kruntimes.io/v1alpha1", kind, metadata, spec };
   }
 
-  /** Applies an event as its writer would. A writer of an earlier release preserves the history, but does not add to it. */
+  /**
+   * Applies an event as its writer would. A writer of an earlier release preserves the history, but does not add to it.
+   */
   send(event: Event, { isOld = false, skewMs = 0 } = {}): this {
     const { kind, object } = this;
     const statechart = kindLifecycles.find((each) => each.kind === kind);

@@ -7,8 +7,8 @@ import { deleted, type Mutant, MutantTester, negated, retargeted, unchanged, ung
 import { isFoundByComponents } from "./mutation.ts";
 
 /**
- * Picks one wrong target for each transition, based on its position, so that all states are used. `npm run test:mutation` tries
- * every target.
+ * Picks one wrong target for each transition, based on its position, so that all states are used.
+ * `npm run test:mutation` tries every target.
  */
 function sample(mutants: readonly Mutant[], states: number): Mutant[] {
   const targets = states - 1;

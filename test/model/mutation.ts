@@ -24,9 +24,9 @@ export interface Tally {
 const timeoutMs = 180_000;
 
 /**
- * Tests every mutant of one statechart, on the pure machine and through the status. The real components get every deleted
- * transition, every negated guard, and one wrong target per transition. They cannot detect most always-true guards, because
- * their observers check before sending.
+ * Tests every mutant of one statechart, on the pure machine and through the status. The real components get every
+ * deleted transition, every negated guard, and one wrong target per transition. They cannot detect most always-true
+ * guards, because their observers check before sending.
  */
 export async function testAllMutants(of: ModelledStatechart): Promise<Tally> {
   const tester = new MutantTester(of);

@@ -11,8 +11,9 @@ type ModelledStatechart = (typeof modelled)[number];
 const timeoutMs = 600_000;
 
 /**
- * Plays one path with the real components, by arranging each event and waiting for a component to fire it. The statechart must
- * make exactly the path's transitions, in order, and the subject in the API server must end in the path's final state.
+ * Plays one path with the real components, by arranging each event and waiting for a component to fire it. The
+ * statechart must make exactly the path's transitions, in order, and the subject in the API server must end in the
+ * path's final state.
  *
  * @returns every event that a component sent to any statechart
  */
@@ -54,8 +55,8 @@ function isStep(of: ModelledStatechart, { event, from, transition }: ArrangedSte
 }
 
 /**
- * Returns the details that distinguish events of one type and that an arrangement can control: the reason and the members'
- * phases.
+ * Returns the details that distinguish events of one type and that an arrangement can control: the reason and the
+ * members' phases.
  */
 function wording(event: object): string {
   const { reason, steps, jobs } = event as { reason?: string; steps?: readonly unknown[]; jobs?: object };

@@ -28,8 +28,8 @@ type Crash = "agent" | "both";
 const once: Retry = { maxAttempts: 1, backoffMs: 1000, reasons: [] };
 
 /**
- * A minimal environment for an attempt. It has a Run, an executor that keeps results until it is asked to forget them, and an agent
- * that can lose its memory before any effect or between an effect and its response.
+ * A minimal environment for an attempt. It has a Run, an executor that keeps results until it is asked to forget them,
+ * and an agent that can lose its memory before any effect or between an effect and its response.
  */
 class SimulatedAgent {
   run: RunStatus = runStatus(

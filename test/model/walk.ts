@@ -29,8 +29,9 @@ function eventsOf(steps: readonly GraphStep[]): Event[] {
 }
 
 /**
- * Returns the shortest path to each snapshot that the samples can reach (distinguished by `essence`), extended by every sample,
- * whether or not the statechart handles it. The paths therefore cover every transition and every guard rejection.
+ * Returns the shortest path to each snapshot that the samples can reach (distinguished by `essence`), extended by every
+ * sample, whether or not the statechart handles it. The paths therefore cover every transition and every guard
+ * rejection.
  */
 export function coveringPaths(machine: AnyStateMachine, walk: Walk, starts: readonly AnyMachineSnapshot[]): Paths[] {
   const events = Object.values(walk.samples).flat();

@@ -5,8 +5,8 @@ import { promisify } from "node:util";
 import { programsVariable } from "../integration/support/entry.ts";
 
 /**
- * Compiles the programs once for all test files. Compiled, krt, agents and executors start three times faster, and a test
- * cluster starts two of them per Pod.
+ * Compiles the programs once for all test files. Compiled, krt, agents and executors start three times faster, and a
+ * test cluster starts two of them per Pod.
  */
 export default async function compilePrograms(): Promise<() => Promise<void>> {
   // Vitest calls this function once for each project.

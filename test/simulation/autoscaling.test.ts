@@ -157,7 +157,8 @@ test("a Run that is assigned to a Pod during its removal runs once, on another P
   const { name: assignedPod, uid: assignedPodUID } = markedPod.metadata;
   const status = { phase: "Scheduled", assignmentEpoch: 1, assignedPod, assignedPodUID } as const;
   await cluster.user.of(runs).patch(run.metadata, { status }, { subresource: "status" });
-  // The Pod is deleted as soon as its agent has reacted. A moment later, the controller would keep the Pod for the waiting Run.
+  // The Pod is deleted as soon as its agent has reacted. A moment later, the controller would keep the Pod for the
+  // waiting Run.
   const isAssigned = () => cluster.object(runs, run.metadata.name)?.status?.phase === "Scheduled";
   for (let n = 0; n < 1000 && isAssigned(); n++) await simulation.elapse(1);
   await cluster.user.of(pods).delete(markedPod.metadata);

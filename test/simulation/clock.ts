@@ -24,7 +24,9 @@ for (const stream of [createGzip(), createGunzip()]) {
   };
 }
 
-/** Stops virtual time while zlib works in the thread pool. Otherwise, the machine's load would change what a seed does. */
+/**
+ * Stops virtual time while zlib works in the thread pool. Otherwise, the machine's load would change what a seed does.
+ */
 export class SimulationClock extends VirtualClock {
   constructor() {
     super();

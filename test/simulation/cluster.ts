@@ -201,7 +201,9 @@ export class SimulatedCluster {
     throw new Error("the clock is stuck");
   }
 
-  /** Arranges to kill a live process of this kind before or after one of its next calls. Returns false if there is none. */
+  /**
+   * Arranges to kill a live process of this kind before or after one of its next calls. Returns false if there is none.
+   */
   scheduleCrash(kind: string, random: RandomStream): boolean {
     const candidates = [...this.processes].filter((proc) => proc.kind === kind && !this.#scheduledCrashes.has(proc));
     if (candidates.length === 0) return false;

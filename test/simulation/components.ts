@@ -27,8 +27,8 @@ export const actionTtlSeconds = 60;
 const maxDowntimeMs = 25_000;
 
 /**
- * The singleton processes: scheduler, controllers, ReplicaSet controller and node. Each can die at any call, and restarts later
- * with no state.
+ * The singleton processes: scheduler, controllers, ReplicaSet controller and node. Each can die at any call, and
+ * restarts later with no state.
  */
 export class Components {
   readonly #cluster: SimulatedCluster;

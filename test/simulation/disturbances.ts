@@ -103,7 +103,9 @@ export class Disturbances {
     return true;
   }
 
-  /** Deletes a Pod, either gracefully or immediately, as when its node is lost. Prefers a Pod on which a job is running. */
+  /**
+   * Deletes a Pod, either gracefully or immediately, as when its node is lost. Prefers a Pod on which a job is running.
+   */
   #losePod(): boolean {
     const { faults, user, trace } = this.#cluster;
     const random = faults.random("podLoss");

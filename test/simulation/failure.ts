@@ -9,8 +9,8 @@ const wordsOf = (result: SimulationResult) =>
   result.violations.slice(0, 3).flatMap(({ subject }) => subject.split(" ").filter((word) => /[a-z].*-/.test(word)));
 
 /**
- * Explains a failed simulation. Shows a smaller set of faults and user actions that still breaks the same rule, the relevant
- * part of the trace, and how to reproduce it.
+ * Explains a failed simulation. Shows a smaller set of faults and user actions that still breaks the same rule, the
+ * relevant part of the trace, and how to reproduce it.
  */
 export async function explainFailure(failed: SimulationResult, options: SimulationOptions): Promise<string> {
   const { result, options: short } = await shorten(failed, options);

@@ -47,7 +47,9 @@ const perEvent = { watchDuplicate: 0.02, watchDisconnect: 0.01, watchSilence: 0.
 
 const writes = new Set(["create", "update", "patch", "delete"]);
 
-/** The mean milliseconds between timed faults, for seeds that have them. They occur in addition to per-request faults. */
+/**
+ * The mean milliseconds between timed faults, for seeds that have them. They occur in addition to per-request faults.
+ */
 export const meanBetweenMs = {
   compaction: 30_000,
   outage: 60_000,
@@ -65,8 +67,8 @@ export const meanBetweenMs = {
 export type TimedFault = keyof typeof meanBetweenMs;
 
 /**
- * Decides which faults occur. Each seed makes some kinds frequent, some rare and some absent, because a dominant fault reveals
- * bugs that an even mix hides.
+ * Decides which faults occur. Each seed makes some kinds frequent, some rare and some absent, because a dominant fault
+ * reveals bugs that an even mix hides.
  */
 export class Faults {
   /** How often each kind occurred. */
@@ -167,7 +169,9 @@ export class Faults {
       : { delayMs };
   }
 
-  /** Returns the round-trip latency in milliseconds. It is never zero, because instant responses would hide every race. */
+  /**
+   * Returns the round-trip latency in milliseconds. It is never zero, because instant responses would hide every race.
+   */
   requestLatency(): number {
     const random = this.random("latency");
     if (random.chance(0.5)) return 0;

@@ -2,7 +2,9 @@ import { hash } from "node:crypto";
 import type { Files } from "#files/port.ts";
 import { type GitFetcher, SourceFailedError } from "#runtime/source/port.ts";
 
-/** Every branch gets a new commit before each attempt of a run. The branch `late` does not exist in the first attempt. */
+/**
+ * Every branch gets a new commit before each attempt of a run. The branch `late` does not exist in the first attempt.
+ */
 export const simulatedCommit = (ref: string, attempt: number): string | undefined =>
   ref === "late" && attempt === 1 ? undefined : hash("sha1", `${ref} ${attempt}`);
 

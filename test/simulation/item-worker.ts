@@ -5,8 +5,8 @@ import type { SimulatedOutput, SimulatedProgram } from "#runtime/testing/simulat
 export const failsAlways = (item: string): boolean => item.endsWith("7");
 
 /**
- * Simulates the worker of a chunk, whose script the agent has written. Each item prints its index. A simulated program cannot
- * read the agent's request to stop, so it stops after `timeSliceMs`.
+ * Simulates the worker of a chunk, whose script the agent has written. Each item prints its index. A simulated program
+ * cannot read the agent's request to stop, so it stops after `timeSliceMs`.
  */
 export function itemWorker(
   { args: [, , mark] }: ExecuteRequest,

@@ -11,7 +11,9 @@ import type { SimulatedProcess } from "./process.ts";
 
 const podsPerNode = 2;
 
-/** The Node objects of a simulation, which the embedded API server does not serve. A cordoned node gets no more Pods. */
+/**
+ * The Node objects of a simulation, which the embedded API server does not serve. A cordoned node gets no more Pods.
+ */
 export class Nodes {
   readonly #api = new FakeApi();
   readonly #cluster: SimulatedCluster;

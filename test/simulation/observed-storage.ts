@@ -1,6 +1,9 @@
 import type { Change, Storage } from "#apiserver/index.ts";
 
-/** Wraps a storage to report every change as it is committed. The invariants use this view, which has no delay, loss or cache. */
+/**
+ * Wraps a storage to report every change as it is committed. The invariants use this view, which has no delay, loss or
+ * cache.
+ */
 export function observedStorage(storage: Storage, onChange: (change: Change) => void): Storage {
   const notify = (change: Change): Change => {
     onChange(change);

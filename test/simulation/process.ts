@@ -4,14 +4,14 @@ import type { Cancel, Clock } from "#system/ports.ts";
 export type PointWatcher = (proc: SimulatedProcess, point: string, when: "before" | "after") => void;
 
 /**
- * A promise that a dead process waits on forever. Each call creates a new one, because a shared promise would retain every
- * simulation.
+ * A promise that a dead process waits on forever. Each call creates a new one, because a shared promise would retain
+ * every simulation.
  */
 const never = () => new Promise<never>(() => {});
 
 /**
- * The lifetime of one process. It performs I/O only through ports that are guarded here. Once it ends, its calls and their
- * responses are dropped and its timers are cancelled, as after SIGKILL.
+ * The lifetime of one process. It performs I/O only through ports that are guarded here. Once it ends, its calls and
+ * their responses are dropped and its timers are cancelled, as after SIGKILL.
  */
 export class SimulatedProcess {
   /** For example `scheduler#2`. */

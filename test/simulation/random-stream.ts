@@ -3,8 +3,8 @@ import { seededRandom } from "#system/testing/seeded-random.ts";
 import { fnv1a32 } from "#util/hash.ts";
 
 /**
- * Draws random values from a {@link Random}. Each purpose has a separate stream, so that one kind of event does not shift all
- * others.
+ * Draws random values from a {@link Random}. Each purpose has a separate stream, so that one kind of event does not
+ * shift all others.
  */
 export class RandomStream {
   readonly generator: Random;

@@ -1,4 +1,7 @@
-/** Bugs that simulations have found. Each test builds its situation, because any change to the code alters what a seed generates. */
+/**
+ * Bugs that simulations have found. Each test builds its situation, because any change to the code alters what a seed
+ * generates.
+ */
 import { queryObjects } from "node:v8";
 import { expect, test } from "vitest";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";

@@ -16,7 +16,10 @@ const groups = {
   limit: { group: "${{ inputs.group }}", limit: 2 },
 };
 
-/** The Workflow's first entry hangs, fails or succeeds. Its second entry, and every other run, succeeds if it gets the group. */
+/**
+ * The Workflow's first entry hangs, fails or succeeds. Its second entry, and every other run, succeeds if it gets the
+ * group.
+ */
 function caseOf(mode: "hang" | "fail" | "succeed", policy: string, group: keyof typeof groups) {
   const name = `${mode}-${policy.toLowerCase()}-${group}`;
   const concurrency = groups[group];

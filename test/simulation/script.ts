@@ -1,8 +1,8 @@
 import type { SimulatedFile, SimulatedOutput, SimulatedProgram } from "#runtime/testing/simulated-program.ts";
 
 /**
- * A simulation script describes a program with one command per line. It is also a valid shell script, so that workflows can put
- * expressions in it.
+ * A simulation script describes a program with one command per line. It is also a valid shell script, so that workflows
+ * can put expressions in it.
  *
  * - `sim lasts 1500`: the duration in milliseconds
  * - `sim hangs-until 2`: runs for a day before that attempt

@@ -1,6 +1,6 @@
 /**
- * Declares the tests for a range of seeds. Only tests import it. The integration tier runs a few seeds, and `.ci/full local` runs
- * more.
+ * Declares the tests for a range of seeds. Only tests import it. The integration tier runs a few seeds, and
+ * `.ci/full local` runs more.
  */
 import { expect, test } from "vitest";
 import { explainFailure } from "./failure.ts";
@@ -56,7 +56,9 @@ const events = [
   "WorkflowRun Suspended",
 ];
 
-/** Any change to the code alters what happens in a simulation, so a rare event may need this many further simulations. */
+/**
+ * Any change to the code alters what happens in a simulation, so a rare event may need this many further simulations.
+ */
 const maxExtraSeeds = 80;
 
 /**

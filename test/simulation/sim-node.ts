@@ -36,8 +36,8 @@ const storedArtifacts = /\/runs\/([^/]+)\/artifacts$/;
 const nothing: Process = { pid: 0, ended: new Promise(() => {}), signal() {} };
 
 /**
- * Simulates the machine that the Pods run on, with their processes, volumes and claims. The real node in `local/` runs on top of
- * it.
+ * Simulates the machine that the Pods run on, with their processes, volumes and claims. The real node in `local/` runs
+ * on top of it.
  */
 export class SimNode {
   readonly pods = new Map<string, SimPod>();
@@ -66,8 +66,8 @@ export class SimNode {
       for (const uid of this.#processes.keys()) this.#endPod(uid);
     });
     return {
-      // When a process dies, only code that awaits a response stops immediately, so a dead process must be kept from starting
-      // anything.
+      // When a process dies, only code that awaits a response stops immediately, so a dead process must be kept from
+      // starting anything.
       start: (request) => (node.alive ? this.#start(node, request) : nothing),
       endPod: (uid, except) => node.call("processes.endPod", async () => this.#endPod(uid, except)),
     };

@@ -90,7 +90,10 @@ export interface SimulationResult {
 
 export const defaultSeconds = 150;
 
-/** The virtual time after the last fault in which everything must settle. It allows for drains, back-offs and dead watches. */
+/**
+ * The virtual time after the last fault in which everything must settle. It allows for drains, back-offs and dead
+ * watches.
+ */
 const maxSettleMs = 20 * 60_000;
 const pollIntervalMs = 5000;
 

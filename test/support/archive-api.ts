@@ -7,7 +7,9 @@ import { archiveRecord, type RecordOptions } from "#archive/testing/records.ts";
 /** Returns the output, or throws an error that contains kubectl's message. */
 type Kubectl = (args: readonly string[]) => Promise<string>;
 
-/** Archives the runs `first` and `twin` (twice) in a namespace, reads and deletes some of them, and leaves one `twin`. */
+/**
+ * Archives the runs `first` and `twin` (twice) in a namespace, reads and deletes some of them, and leaves one `twin`.
+ */
 export async function checkArchiveApi(kubectl: Kubectl, archive: Archive, namespace: string): Promise<void> {
   const scope = await kubectl(["get", "namespace", namespace, "-o", "jsonpath={.metadata.uid}"]);
   const put = async (name: string, day: number, options: RecordOptions = {}, namespaceUid = scope) => {

@@ -6,7 +6,10 @@ import { eventually } from "#system/testing/eventually.ts";
 import { expression, job } from "#test/integration/browser/sample-workflows.ts";
 import { namespace, type TestCluster } from "#test/integration/support/cluster.ts";
 
-/** Creates the Workflow `release`. It stores an artifact, calls a Workflow, and fails unless its input `target` is `staging`. */
+/**
+ * Creates the Workflow `release`. It stores an artifact, calls a Workflow, and fails unless its input `target` is
+ * `staging`.
+ */
 export async function createRelease(cluster: TestCluster): Promise<void> {
   const checks = { lint: job([], { name: "style", run: "echo style is fine" }) };
   await cluster.create(workflows, { metadata: { name: "checks", namespace }, spec: { jobs: checks } });

@@ -5,7 +5,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, onTestFinished } from "vitest";
 
-/** Returns the cache directory of a program that starts with this temporary directory, or an empty string if it has no cache. */
+/**
+ * Returns the cache directory of a program that starts with this temporary directory, or an empty string if it has no
+ * cache.
+ */
 export async function cacheIn(TMPDIR: string): Promise<string> {
   const print = 'require("node:module").getCompileCacheDir() ?? ""';
   const args = ["--require", join(import.meta.dirname, "../../bin/programs/compile-cache.ts"), "-p", print];

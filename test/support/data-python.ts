@@ -10,7 +10,9 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 const pins = resolve(import.meta.dirname, "../../images/data-requirements.txt");
 
-/** Installs the environment into the user's cache unless it is there, and returns the directory that has its `python3`. */
+/**
+ * Installs the environment into the user's cache unless it is there, and returns the directory that has its `python3`.
+ */
 export const dataPython = (): Promise<string> => cachedPython("data", pins, ["ipython", "pandas", "matplotlib"]);
 
 /** Does the same for other packages. @param pins the path of a constraints file */

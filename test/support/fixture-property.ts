@@ -4,7 +4,10 @@ import { type ApiRequest, StatusError, type Transport } from "#kube/transport.ts
 import type { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { ActionFixture } from "./action-fixture.ts";
 
-/** Checks a property with a new, empty API server for each generated value. The property starts the controllers that it needs. */
+/**
+ * Checks a property with a new, empty API server for each generated value. The property starts the controllers that it
+ * needs.
+ */
 export function forAllWithFixture<T>(
   values: fc.Arbitrary<T>,
   numRuns: number,
@@ -66,7 +69,10 @@ export function intercept(
   api.watch = async (request) => watch(await change(request));
 }
 
-/** Makes new watches of a resource deliver no events, so that a cache has only its first list and its controller's writes. */
+/**
+ * Makes new watches of a resource deliver no events, so that a cache has only its first list and its controller's
+ * writes.
+ */
 export function stallWatches(plane: ControlPlane, { plural }: { readonly plural: string }): void {
   intercept(plane, (request) =>
     request.query?.watch && request.path.endsWith(`/${plural}`)

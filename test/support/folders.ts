@@ -4,8 +4,8 @@ import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 
 /**
- * Creates a folder with these files, and removes it when the test ends. A file that starts with `#!` is executable. Do not call
- * it in a concurrent test, because Vitest cannot tell which test is calling.
+ * Creates a folder with these files, and removes it when the test ends. A file that starts with `#!` is executable. Do
+ * not call it in a concurrent test, because Vitest cannot tell which test is calling.
  */
 export async function folderOf(files: Readonly<Record<string, string | Uint8Array>>): Promise<string> {
   const directory = await realpath(await mkdtemp(join(tmpdir(), "folder-")));

@@ -5,8 +5,8 @@ import type { Random } from "#system/ports.ts";
 export class Killed extends Error {}
 
 /**
- * Interleaves concurrent actors one call at a time, in random order. Each call through a {@link guard}ed port waits for its
- * turn. The same seed gives the same order.
+ * Interleaves concurrent actors one call at a time, in random order. Each call through a {@link guard}ed port waits for
+ * its turn. The same seed gives the same order.
  */
 export class Interleaving {
   readonly #random: Random;

@@ -1,4 +1,6 @@
-/** A server outside the cluster to which steps report that they ran, so that a test does not have to trust any status. */
+/**
+ * A server outside the cluster to which steps report that they ran, so that a test does not have to trust any status.
+ */
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,7 @@
-/** The releases whose programs and data must keep working with every later release. See docs/development/compatibility.md. */
+/**
+ * The releases whose programs and data must keep working with every later release. See
+ * docs/development/compatibility.md.
+ */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";

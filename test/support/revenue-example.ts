@@ -1,4 +1,6 @@
-/** Deploys examples/revenue from a folder and from Git, and checks that each run keeps the code that it started with. */
+/**
+ * Deploys examples/revenue from a folder and from Git, and checks that each run keeps the code that it started with.
+ */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect } from "vitest";

@@ -9,8 +9,8 @@ interface Line {
 type Query = Readonly<Record<string, string | undefined>>;
 
 /**
- * A container's log as a node stores it. Each line has a timestamp. There is one file per container run, and the last two are
- * kept. After a file is rotated, only the newer lines remain.
+ * A container's log as a node stores it. Each line has a timestamp. There is one file per container run, and the last
+ * two are kept. After a file is rotated, only the newer lines remain.
  */
 export class StoredLog {
   /** The number of open streams. */
@@ -73,7 +73,9 @@ export class StoredLog {
     this.#wake();
   }
 
-  /** Rotates the log file. Followers switch to the new file immediately, and never see the unread part of the old file. */
+  /**
+   * Rotates the log file. Followers switch to the new file immediately, and never see the unread part of the old file.
+   */
   rotate(): void {
     this.#now += 1_000n;
     this.#current.length = 0;

@@ -17,9 +17,9 @@ export type PageStep =
 const fence = /^```(\w*) *([^\n]*)\n([\s\S]*?)^```$/gm;
 
 /**
- * Returns the steps of a page. The info string of a code block gives its role: `sh` contains commands, `text` contains the output of
- * the preceding commands, `sh setup` contains commands that tests do not run, `sh exit=N` contains one command that must
- * exit with code N, and `LANGUAGE PATH` is a file.
+ * Returns the steps of a page. The info string of a code block gives its role: `sh` contains commands, `text` contains
+ * the output of the preceding commands, `sh setup` contains commands that tests do not run, `sh exit=N` contains one
+ * command that must exit with code N, and `LANGUAGE PATH` is a file.
  *
  * @throws Error for any other block, so that no block is left untested by accident
  */
@@ -61,7 +61,10 @@ const linesOf = (output: string) =>
     .map((line) => line.trim().replace(/\s+/g, " "))
     .filter((line) => line !== "");
 
-/** Returns the first expected line that does not occur, in order, in the output. In an expected line, `...` matches any text. */
+/**
+ * Returns the first expected line that does not occur, in order, in the output. In an expected line, `...` matches any
+ * text.
+ */
 export function findMissingLine(output: string, expectedOutput: string): string | undefined {
   let remaining = linesOf(output);
   for (const expected of linesOf(expectedOutput)) {
@@ -74,7 +77,9 @@ export function findMissingLine(output: string, expectedOutput: string): string 
   return undefined;
 }
 
-/** A reader's terminal in a temporary directory. Exported variables and the working directory persist between scripts. */
+/**
+ * A reader's terminal in a temporary directory. Exported variables and the working directory persist between scripts.
+ */
 export class PageShell implements AsyncDisposable {
   readonly #directory: string;
   readonly #env: NodeJS.ProcessEnv;

@@ -11,7 +11,10 @@ const polling = { timeout: 120_000, interval: 500 };
 const runtime = "queue";
 const instances = { started: [1, 2], queued: [1, 2, 3, 4, 5, 6] };
 
-/** Returns a function that lets the jobs finish, and checks that each step ran once, with the files of the earlier steps. */
+/**
+ * Returns a function that lets the jobs finish, and checks that each step ran once, with the files of the earlier
+ * steps.
+ */
 export async function startQueuedJobs(client: Client, namespace: string, ledger: Ledger): Promise<() => Promise<void>> {
   const scripts = {
     before: "echo 1 >>log",

@@ -41,7 +41,9 @@ export async function startSchedule(client: Client, namespace: string): Promise<
   await client.of(workflowRuns).delete({ name: daily?.name ?? "", namespace });
 }
 
-/** Checks that the deleted run of {@link startSchedule} is not repeated, and that the waiting run delays its successor. */
+/**
+ * Checks that the deleted run of {@link startSchedule} is not repeated, and that the waiting run delays its successor.
+ */
 export async function expectSchedule(client: Client, namespace: string): Promise<void> {
   const metadata = { name, namespace };
   async function minutesBetweenLastAndNext(): Promise<number> {

@@ -56,7 +56,9 @@ export async function storeRuns(client: Client): Promise<StoredRuns> {
   };
 }
 
-/** Checks that the runs of {@link storeRuns} are complete, and that they continue without repeating a successful job. */
+/**
+ * Checks that the runs of {@link storeRuns} are complete, and that they continue without repeating a successful job.
+ */
 export async function expectRuns(client: Client, cluster: Cluster, stored: StoredRuns): Promise<void> {
   const { uid } = stored.archived.metadata;
   expect(await client.of(archivedWorkflowRuns).get(archived)).toMatchObject(stored.archived);

@@ -1,6 +1,9 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 
-/** Waits at a gate in its job `gated`, and succeeds only if the file, artifact and output from before the gate still exist. */
+/**
+ * Waits at a gate in its job `gated`, and succeeds only if the file, artifact and output from before the gate still
+ * exist.
+ */
 export const acrossUpgrade: WorkflowRun["spec"] = {
   jobs: {
     make: {

@@ -28,8 +28,8 @@ interface Candidate extends Comparison {
 }
 
 /**
- * Searches for one timing with which the interpreter predicts everything that really happened. Random timings rarely get several
- * races right at once, so the search also varies the closest timing so far.
+ * Searches for one timing with which the interpreter predicts everything that really happened. Random timings rarely
+ * get several races right at once, so the search also varies the closest timing so far.
  */
 export function compare(
   scenario: Scenario,

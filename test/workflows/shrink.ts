@@ -62,7 +62,10 @@ function* objectSimplifications(value: object, key: string): Generator<object> {
     for (const simpler of simplifications(item, name)) yield { ...value, [name]: simpler };
 }
 
-/** Removes parts of a scenario until no further part can be removed. `stillFails` must return false for an invalid scenario. */
+/**
+ * Removes parts of a scenario until no further part can be removed. `stillFails` must return false for an invalid
+ * scenario.
+ */
 export async function shrink(
   scenario: Scenario,
   stillFails: (candidate: Scenario) => Promise<boolean>,

@@ -27,7 +27,9 @@ export const simulatedOptions: ProgramOptions = {
 /** The typical time in which one simulated component reacts to another. */
 export const simulatedLatencyMs = 30;
 
-/** Plays a scenario with the real controllers, scheduler and agent on a virtual clock. No job has to wait for capacity. */
+/**
+ * Plays a scenario with the real controllers, scheduler and agent on a virtual clock. No job has to wait for capacity.
+ */
 export async function playSimulated(scenario: Scenario, printTrace = false): Promise<AttemptOutcome[]> {
   const runtime = {
     replicas: 1,

@@ -10,7 +10,10 @@ import type { Scope } from "./scopes.ts";
 import { type SecretReference, secretNamedBy } from "./secrets.ts";
 import { type Span, splitTemplate } from "./template.ts";
 
-/** A compiled `${{ ... }}`. Each value that it needs at run time is either known to exist or is named in an error if missing. */
+/**
+ * A compiled `${{ ... }}`. Each value that it needs at run time is either known to exist or is named in an error if
+ * missing.
+ */
 export interface Expression extends Span {
   readonly tree: Expr;
   readonly references: ReadonlyMap<Expr, Reference>;
@@ -34,7 +37,10 @@ export interface Condition {
   /** The text of the field, for positions in messages. */
   readonly text: string;
   readonly expression: Expression;
-  /** Whether it calls success(), failure(), always() or cancelled(). If not, an `if` implies `success() &&`, as on GitHub. */
+  /**
+   * Whether it calls success(), failure(), always() or cancelled(). If not, an `if` implies `success() &&`, as on
+   * GitHub.
+   */
   readonly asksStatus: boolean;
 }
 

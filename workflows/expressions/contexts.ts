@@ -12,11 +12,15 @@ export interface NeededJob {
 /** A step, as later expressions see it. */
 export interface KnownStep {
   readonly name: string;
-  /** Names of the outputs of a step that uses an Action or waits for a Resume. Absent if the step may write any output. */
+  /**
+   * Names of the outputs of a step that uses an Action or waits for a Resume. Absent if the step may write any output.
+   */
   readonly outputs?: readonly string[] | undefined;
 }
 
-/** Returns the members of `run` that follow from `spec.scheduledTime`. They are empty in a run that was not scheduled. */
+/**
+ * Returns the members of `run` that follow from `spec.scheduledTime`. They are empty in a run that was not scheduled.
+ */
 export const scheduleValues = (scheduledTime = "") => ({
   "scheduled-time": scheduledTime,
   "scheduled-date": scheduledTime.slice(0, "YYYY-MM-DD".length),

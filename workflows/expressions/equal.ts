@@ -1,6 +1,6 @@
 /**
- * Case-insensitive comparison. The engine compares upper-case strings, and `ß` becomes two letters in upper case. GitHub
- * compares strings letter by letter (.NET's OrdinalIgnoreCase).
+ * Case-insensitive comparison. The engine compares upper-case strings, and `ß` becomes two letters in upper case.
+ * GitHub compares strings letter by letter (.NET's OrdinalIgnoreCase).
  */
 import { data } from "@actions/expressions";
 import { equals } from "@actions/expressions/result";
@@ -8,7 +8,8 @@ import { equals } from "@actions/expressions/result";
 type Value = data.ExpressionData;
 
 /**
- * Upper-cases only letters with a one-to-one mapping. `ß` maps to two letters, and the dotless `ı` shares its capital with `i`.
+ * Upper-cases only letters with a one-to-one mapping. `ß` maps to two letters, and the dotless `ı` shares its capital
+ * with `i`.
  */
 const folded = (value: Value): string =>
   value.coerceString().replace(/[a-z]+|[^\p{ASCII}ı]/gu, (letters) => {

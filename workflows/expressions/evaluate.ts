@@ -37,8 +37,8 @@ class MissingValue extends Error {
 }
 
 /**
- * Evaluates one expression to a string. A missing value is an error instead of an empty string. Use `a || 'default'` to allow
- * it.
+ * Evaluates one expression to a string. A missing value is an error instead of an empty string. Use `a || 'default'` to
+ * allow it.
  *
  * @param text the field's text, for positions in messages
  * @param functionTable the implementations of the functions
@@ -99,7 +99,9 @@ export function evaluateValue(expression: Expression, values: ContextValues, tex
   }
 }
 
-/** Replaces every expression in a string with its value. Do not use it for scripts, which receive values as variables. */
+/**
+ * Replaces every expression in a string with its value. Do not use it for scripts, which receive values as variables.
+ */
 export function evaluateTemplate(
   template: Template,
   values: ContextValues,
@@ -264,8 +266,8 @@ class LenientEvaluator extends StrictEvaluator {
 }
 
 /**
- * Reports whether a missing value is an empty string. This applies to values that only some matrix combinations have, and to
- * outputs of a step or job that did not succeed and may not have written them.
+ * Reports whether a missing value is an empty string. This applies to values that only some matrix combinations have,
+ * and to outputs of a step or job that did not succeed and may not have written them.
  */
 function isEmptyWhenMissing([context = "", name, outputs, key]: readonly string[], values: ContextValues): boolean {
   if (context === "matrix") return name !== undefined;
@@ -276,7 +278,9 @@ function isEmptyWhenMissing([context = "", name, outputs, key]: readonly string[
   return typeof outcome === "string" && outcome !== "success";
 }
 
-/** Gives an empty string to each item that lacks a value. A wildcard would omit these items, and shift the later values. */
+/**
+ * Gives an empty string to each item that lacks a value. A wildcard would omit these items, and shift the later values.
+ */
 function withEmptyValues(list: data.ExpressionData, [map = "", key]: readonly string[]): data.ExpressionData {
   if (key === undefined || !(list instanceof data.Array)) return list;
   for (const item of list.values()) {

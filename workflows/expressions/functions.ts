@@ -63,8 +63,8 @@ export const ownFunctions: readonly FunctionDefinition[] = [
 ];
 
 /**
- * The engine's functions, with a limit on the size of their results. The length is computed before the result is built, because
- * a single `format` of a few thousand characters could exhaust memory.
+ * The engine's functions, with a limit on the size of their results. The length is computed before the result is built,
+ * because a single `format` of a few thousand characters could exhaust memory.
  */
 export const functions: Map<string, FunctionDefinition> = new Map(
   [...canonicalNames.keys()].map((name) => [name, bounded(name)]),
@@ -104,7 +104,10 @@ function estimate(name: string, args: readonly data.ExpressionData[]): number {
   return name === "tojson" ? jsonLength(first) : 0;
 }
 
-/** Counts the values and their indentation. Escapes count in the next call, which keeps nested calls from doubling them forever. */
+/**
+ * Counts the values and their indentation. Escapes count in the next call, which keeps nested calls from doubling them
+ * forever.
+ */
 function jsonLength(value: data.ExpressionData, indent = 0): number {
   if (!(value instanceof data.Array || value instanceof data.Dictionary)) return indent + value.coerceString().length;
   return value.values().reduce((sum, item) => sum + jsonLength(item, indent + 2), indent);

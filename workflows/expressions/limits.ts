@@ -1,6 +1,6 @@
 /**
- * Limits on expressions. They keep each admission request and each evaluation cheap for any input, and are far above what real
- * workflows use.
+ * Limits on expressions. They keep each admission request and each evaluation cheap for any input, and are far above
+ * what real workflows use.
  */
 export const limits = {
   /** Characters in one expression. Matches the longest field that is a single expression. */

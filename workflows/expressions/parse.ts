@@ -32,8 +32,8 @@ export function parseExpression(source: string, scope: Scope): ParseResult {
 }
 
 /**
- * Caches parse results. Workflows repeat expressions, and each workflow is compiled at admission, for its status, and for each
- * run.
+ * Caches parse results. Workflows repeat expressions, and each workflow is compiled at admission, for its status, and
+ * for each run.
  */
 const cache = new BoundedMap<string, ParseResult>(2000);
 /** Limiting the length of entries keeps the cache to a few megabytes. */

@@ -19,8 +19,9 @@ import { type List, type Shape, same } from "./shape.ts";
 /** What an expression refers to. */
 export interface Reference {
   /**
-   * The names, starting with the context and spelled as in the spec, such as `["steps", "build", "outputs", "tag"]`. Without the
-   * last key, it refers to all values. The evaluator handles anything after a whole context or a deep value.
+   * The names, starting with the context and spelled as in the spec, such as `["steps", "build", "outputs", "tag"]`.
+   * Without the last key, it refers to all values. The evaluator handles anything after a whole context or a deep
+   * value.
    */
   readonly path: readonly string[];
   /** If the path leads to a list, the names that are read from its items, such as `["outputs", "tag"]`. */
@@ -166,7 +167,9 @@ function descend(prefix: Prefix, links: readonly Link[], allowsWhole: boolean): 
   };
 }
 
-/** Checks the names after an index or a wildcard. The reference is to the whole list, from which the evaluator selects. */
+/**
+ * Checks the names after an index or a wildcard. The reference is to the whole list, from which the evaluator selects.
+ */
 function listItems(
   { node, shape, path }: Prefix<List>,
   index: Link,
@@ -183,8 +186,8 @@ function listItems(
 }
 
 /**
- * Resolves a wildcard such as `needs.*.result`. At least one member must have the names after the star. The evaluator iterates
- * over the members.
+ * Resolves a wildcard such as `needs.*.result`. At least one member must have the names after the star. The evaluator
+ * iterates over the members.
  */
 function allMembers(
   links: readonly Link[],

@@ -1,4 +1,6 @@
-/** Handles `secrets.NAME`. Controllers never have the value. They pass on a reference, which the Pod's agent resolves. */
+/**
+ * Handles `secrets.NAME`. Controllers never have the value. They pass on a reference, which the Pod's agent resolves.
+ */
 
 /** A placeholder for the value. It is a class, so that no user string or JSON can imitate it. */
 export class SecretReference {

@@ -26,8 +26,8 @@ export interface Values {
   /** The possible keys. Absent if any key is possible. */
   readonly keys?: readonly string[];
   /**
-   * Set if values may be objects and lists whose members are known only at run time. Otherwise, they are strings, numbers and
-   * booleans.
+   * Set if values may be objects and lists whose members are known only at run time. Otherwise, they are strings,
+   * numbers and booleans.
    */
   readonly deep?: true;
 }

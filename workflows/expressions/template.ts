@@ -29,8 +29,8 @@ export function splitTemplate(text: string): SplitResult {
 }
 
 /**
- * Returns the offset of the `}}` that ends the expression, or -1. A doubled quote needs no special handling, because it leaves
- * the string and enters it again.
+ * Returns the offset of the `}}` that ends the expression, or -1. A doubled quote needs no special handling, because it
+ * leaves the string and enters it again.
  */
 function closingOf(text: string, from: number): number {
   let quoted = false;

@@ -34,7 +34,9 @@ export function compileFetch(git: GitSource, spec: WorkflowSpec, specPath: strin
   return { kind: "fetch", git, ref: ref.template };
 }
 
-/** The job is not a dependency of any other job, so that `needs` and the status functions see only the author's jobs. */
+/**
+ * The job is not a dependency of any other job, so that `needs` and the status functions see only the author's jobs.
+ */
 export function withSourceJob(plan: WorkflowPlan, specPath: string): WorkflowPlan {
   const fetch = plan.source?.fetch;
   if (fetch === undefined) return plan;

@@ -1,4 +1,7 @@
-/** Expressions with GitHub's semantics: a missing value is null. The controller, the linter and the step runner share this code. */
+/**
+ * Expressions with GitHub's semantics: a missing value is null. The controller, the linter and the step runner share
+ * this code.
+ */
 import { data, Evaluator, type Expr, Lexer, Parser } from "@actions/expressions";
 import type { Binary, ContextAccess, FunctionCall } from "@actions/expressions/ast";
 import type { FunctionDefinition } from "@actions/expressions/funcs/info";
@@ -99,7 +102,9 @@ export function wholeExpression(text: string): string | undefined {
   return first?.start === 0 && first.end === text.length ? first.source : undefined;
 }
 
-/** Evaluates all expressions in a value. A string that consists of one expression can evaluate to a value of any type. */
+/**
+ * Evaluates all expressions in a value. A string that consists of one expression can evaluate to a value of any type.
+ */
 export function evaluateJson(value: unknown, scope: EvaluationScope): Json {
   if (typeof value === "string") {
     const whole = wholeExpression(value);
@@ -123,7 +128,10 @@ export function evaluateJson(value: unknown, scope: EvaluationScope): Json {
 
 const isInsert = (key: string): boolean => /^\$\{\{\s*insert\s*\}\}$/.test(key);
 
-/** Returns the expression of an `if`. As on GitHub, text around `${{ }}` makes the condition a string, which is true unless it is empty. */
+/**
+ * Returns the expression of an `if`. As on GitHub, text around `${{ }}` makes the condition a string, which is true
+ * unless it is empty.
+ */
 export function conditionSource(condition: Scalar | undefined): string {
   const text = String(condition ?? "");
   if (text.trim() === "") return "success()";

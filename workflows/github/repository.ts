@@ -8,8 +8,8 @@ export const defaultServer = "https://github.com";
 const remoteHost = /^(?:(?!file:|https?:)[a-z+]+:\/\/(?:[^@/]+@)?([^/:]+)|(?:[^@/]+@)?([^/:]{2,}):(?!\/\/))/;
 
 /**
- * Returns `SERVER/OWNER/NAME`. The context names the default server if the remote has no known web server, so the host or the
- * directory then comes from the remote.
+ * Returns `SERVER/OWNER/NAME`. The context names the default server if the remote has no known web server, so the host
+ * or the directory then comes from the remote.
  */
 export function repositoryUrl(
   { server_url: server = "", repository = "" }: Readonly<Record<string, unknown>>,

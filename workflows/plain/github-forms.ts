@@ -1,4 +1,7 @@
-/** The shapes of the `github` fields of a stored Workflow. The CRD cannot express them, because most values can be expressions. */
+/**
+ * The shapes of the `github` fields of a stored Workflow. The CRD cannot express them, because most values can be
+ * expressions.
+ */
 import { type Static, type TProperties, Type } from "@sinclair/typebox";
 import { closed } from "./model.ts";
 

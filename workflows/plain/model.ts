@@ -1,6 +1,6 @@
 /**
- * As on GitHub, a workflow can express the same thing in many ways. The compiler understands only the plain form, and this
- * folder normalizes the others to it.
+ * As on GitHub, a workflow can express the same thing in many ways. The compiler understands only the plain form, and
+ * this folder normalizes the others to it.
  */
 import type { Static, TSchema } from "@sinclair/typebox";
 import { Errors } from "@sinclair/typebox/errors";

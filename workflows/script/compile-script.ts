@@ -24,8 +24,8 @@ export interface ScriptVariable {
 }
 
 /**
- * A script whose text does not depend on any value. Each expression is replaced with a reference to an environment variable, so
- * a value can never become code.
+ * A script whose text does not depend on any value. Each expression is replaced with a reference to an environment
+ * variable, so a value can never become code.
  */
 export interface Script {
   /** The child Run's `source.inline`. */
@@ -58,8 +58,8 @@ const placers: Readonly<Record<Exclude<Language, "other">, Placer>> = {
 };
 
 /**
- * Compiles a step's script. As on GitHub, bash and sh scripts exit at the first failed command (`bash -e`), and an explicit
- * `shell: bash` also enables `pipefail` (`bash -eo pipefail`).
+ * Compiles a step's script. As on GitHub, bash and sh scripts exit at the first failed command (`bash -e`), and an
+ * explicit `shell: bash` also enables `pipefail` (`bash -eo pipefail`).
  *
  * @param path the field's path, such as `spec.jobs.build.steps[0].run`
  */

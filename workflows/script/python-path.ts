@@ -9,8 +9,9 @@ const headerLines = new RegExp(`(?:${docstring}|${futureImport})?[ \\t\\r]*(?:#[
 const compoundStatement = /^(?:@|(?:async|class|def|for|if|match|try|while|with)\b)/;
 
 /**
- * Lets a Python script import the modules in its working directory. Python searches only the script's own directory, which is
- * elsewhere. The statement shares a line with the first statement if Python allows it, so that line numbers stay the same.
+ * Lets a Python script import the modules in its working directory. Python searches only the script's own directory,
+ * which is elsewhere. The statement shares a line with the first statement if Python allows it, so that line numbers
+ * stay the same.
  */
 export function withWorkingDirectoryInPath(source: string): string {
   const header = source.match(headerLines)?.join("") ?? "";

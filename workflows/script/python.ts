@@ -40,7 +40,9 @@ class PythonReader extends Cursor {
     } else this.at++;
   }
 
-  /** Reports whether a string starts here. Names are read whole, so the end of a name is never mistaken for a prefix. */
+  /**
+   * Reports whether a string starts here. Names are read whole, so the end of a name is never mistaken for a prefix.
+   */
   #stringHere(): boolean {
     stringStart.lastIndex = this.at;
     return stringStart.test(this.text);

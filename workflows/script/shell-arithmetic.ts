@@ -5,8 +5,8 @@ import { valuePlaceholder } from "./shell-command.ts";
 const contextLength = 200;
 
 /**
- * Returns whether a variable that is assigned an expression, or a copy of it, is used in arithmetic before the script could have checked
- * or changed it. In case of doubt, the result is false.
+ * Returns whether a variable that is assigned an expression, or a copy of it, is used in arithmetic before the script
+ * could have checked or changed it. In case of doubt, the result is false.
  */
 export function reachesArithmetic(script: string, variable: string): boolean {
   const code = withoutInertText(script);

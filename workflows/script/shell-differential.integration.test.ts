@@ -6,8 +6,8 @@ import { templateOf } from "../testing/templates.ts";
 import { compileScript } from "./compile-script.ts";
 
 /**
- * A word without special characters means the same whether it is pasted or passed in a variable. With such a value, the real
- * shell can verify that each position was parsed correctly.
+ * A word without special characters means the same whether it is pasted or passed in a variable. With such a value, the
+ * real shell can verify that each position was parsed correctly.
  */
 test.each(["bash", "sh"] as const)("%s parses every position as the reader does", (shell) => {
   let compared = 0;

@@ -6,7 +6,10 @@ import type { WordSink } from "./shell-words.ts";
 /** The current part of a `case`: before `in`, in a pattern, or in a branch's commands. */
 type CasePart = "word" | "pattern" | "body";
 
-/** The state while reading a list of commands, with the current word, the current command and the open `case` statements. */
+/**
+ * The state while reading a list of commands, with the current word, the current command and the open `case`
+ * statements.
+ */
 export class ShellList implements WordSink {
   /** Here-documents whose texts begin on the next line. */
   readonly documents: HereDocument[] = [];
@@ -85,7 +88,8 @@ export class ShellList implements WordSink {
   }
 
   /**
-   * Handles `;;`, `;&` or `;;&`, after which the next pattern follows. In `esac;;`, the operator belongs to the enclosing case.
+   * Handles `;;`, `;&` or `;;&`, after which the next pattern follows. In `esac;;`, the operator belongs to the
+   * enclosing case.
    */
   endBranch(): void {
     if (this.#cases.length > 0) this.#cases[this.#cases.length - 1] = "pattern";

@@ -28,8 +28,8 @@ const isOption = (word: string) => word.startsWith("-");
 const nameOf = (word: string) => word.slice(word.lastIndexOf("/") + 1);
 
 /**
- * Returns the program that would run the command's next word as code, such as `bash -c`. The program may appear anywhere,
- * because `sudo`, `env`, `timeout 5` and `find -exec` can precede it.
+ * Returns the program that would run the command's next word as code, such as `bash -c`. The program may appear
+ * anywhere, because `sudo`, `env`, `timeout 5` and `find -exec` can precede it.
  *
  * @param words the words so far, starting with the command
  */
@@ -46,8 +46,8 @@ export function runsNextWord(words: readonly string[]): string | undefined {
 }
 
 /**
- * Returns the program that would run the command's standard input as code, such as `bash` without a file. Returns undefined if
- * the input is data.
+ * Returns the program that would run the command's standard input as code, such as `bash` without a file. Returns
+ * undefined if the input is data.
  */
 export function runsInput(words: readonly string[]): string | undefined {
   const [command = ""] = words;
@@ -62,7 +62,9 @@ export function runsInput(words: readonly string[]): string | undefined {
   return sshCommand(words)?.length === 0 ? "the remote shell of ssh" : undefined;
 }
 
-/** Returns the words that ssh passes to the remote host, or `undefined` if the command is not ssh or has no host yet. */
+/**
+ * Returns the words that ssh passes to the remote host, or `undefined` if the command is not ssh or has no host yet.
+ */
 function sshCommand(words: readonly string[]): readonly string[] | undefined {
   const at = words.findLastIndex((word) => nameOf(word) === "ssh");
   if (at < 0) return undefined;

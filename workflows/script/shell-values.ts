@@ -1,6 +1,7 @@
 /**
- * Checks a value against its position in a shell script. Quoting keeps the shell from parsing a value, but some commands interpret their
- * arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not an assignment.
+ * Checks a value against its position in a shell script. Quoting keeps the shell from parsing a value, but some
+ * commands interpret their arguments: `printf -v` evaluates an array index, and `env` runs its first word that is not
+ * an assignment.
  */
 import type { Placement, Rejection } from "./placement.ts";
 import { reachesArithmetic } from "./shell-arithmetic.ts";
@@ -78,7 +79,8 @@ export function checkIndirectUse(
 }
 
 /**
- * Like {@link checkIndirectUse}, but accepts every use that may be harmless, because native workflows rely on such uses.
+ * Like {@link checkIndirectUse}, but accepts every use that may be harmless, because native workflows rely on such
+ * uses.
  *
  * @param isUntrusted whether the sender of a webhook put `..` into the value
  */

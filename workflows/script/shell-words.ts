@@ -47,7 +47,10 @@ export abstract class ShellWords extends Cursor {
     }
   }
 
-  /** Reads one character or expansion in double quotes or a here-document, where only `\`, `$` and backticks are special. */
+  /**
+   * Reads one character or expansion in double quotes or a here-document, where only `\`, `$` and backticks are
+   * special.
+   */
   protected readExpanded(sink: WordSink): void {
     const { char } = this;
     if (char === "\\") this.readEscape(sink);
@@ -185,8 +188,8 @@ export abstract class ShellWords extends Cursor {
   }
 
   /**
-   * Reads `${...}`. Inside double quotes, as in `"${x:-it's}"`, POSIX shells treat a single quote as plain text, except in
-   * operators that take a pattern. bash requires it to be closed.
+   * Reads `${...}`. Inside double quotes, as in `"${x:-it's}"`, POSIX shells treat a single quote as plain text, except
+   * in operators that take a pattern. bash requires it to be closed.
    */
   private readParameter(inDoubleQuotes: boolean): void {
     const start = this.at;

@@ -202,7 +202,9 @@ test.each(Object.entries(rejected))("rejected: %s", (_, { script, want }) => {
   expect(rejections("bash", script)).toEqual([expect.stringMatching(want)]);
 });
 
-/** Scripts that cannot be parsed with certainty. They are rejected for their syntax, not for the expression's position. */
+/**
+ * Scripts that cannot be parsed with certainty. They are rejected for their syntax, not for the expression's position.
+ */
 const notFollowed: Record<string, { script: string; want: RegExp }> = {
   "a single quote is not closed": { script: "echo @ 'x", want: /^1:31: this single quote is not closed/ },
   "a double quote is not closed": { script: 'echo @\necho "x', want: /^2:6: this double quote is not closed/ },

@@ -4,8 +4,8 @@ import { ShellReader } from "./shell-reader.ts";
 import type { Site } from "./shell-values.ts";
 
 /**
- * Substitutes expressions in a bash or POSIX shell script. A value is always exactly one word or part of a word, however it is
- * quoted. It is never split, expanded, calculated or run.
+ * Substitutes expressions in a bash or POSIX shell script. A value is always exactly one word or part of a word,
+ * however it is quoted. It is never split, expanded, calculated or run.
  *
  * | Position | Result |
  * | --- | --- |
@@ -16,8 +16,8 @@ import type { Site } from "./shell-values.ts";
  * | in a here-document with a quoted delimiter, arithmetic, an array index, `${...}`, backticks | rejected |
  * | as the command, a variable name, or code for `eval`, another shell or an interpreter | rejected |
  *
- * The script's text does not depend on any value, so a parsing mistake here can corrupt a word but never turn a value into code.
- * The author is responsible for strings that programs such as `sed` and `awk` interpret.
+ * The script's text does not depend on any value, so a parsing mistake here can corrupt a word but never turn a value
+ * into code. The author is responsible for strings that programs such as `sed` and `awk` interpret.
  */
 export function placeInShell(
   text: string,

@@ -6,7 +6,10 @@ import { evaluateTemplate } from "../expressions/evaluate.ts";
 import { scope } from "../testing/templates.ts";
 import { compileScript } from "./compile-script.ts";
 
-/** Returns what a script prints for a value of `steps.a.outputs.v` in a directory with a.py and b.py, or why it cannot run. */
+/**
+ * Returns what a script prints for a value of `steps.a.outputs.v` in a directory with a.py and b.py, or why it cannot
+ * run.
+ */
 function printed(marked: string, v: string, language: "bash" | "sh" = "bash"): string {
   const text = marked.replaceAll("«", `\${{ words(steps.a.outputs.v`).replaceAll("»", ") }}");
   const { template, errors } = compileTemplate(text, scope, "run");

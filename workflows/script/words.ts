@@ -4,8 +4,8 @@ import type { Expression } from "../expressions/compile.ts";
 
 /**
  * Matches `${{ words(VALUE) }}`. When it is unquoted in a shell script, the value is split into words as a shell would,
- * honouring quotes and expanding wildcards to file names. No other syntax has any effect, because the value is split here and
- * never parsed by the shell.
+ * honouring quotes and expanding wildcards to file names. No other syntax has any effect, because the value is split
+ * here and never parsed by the shell.
  */
 export const isWords = ({ tree }: Expression): boolean =>
   tree instanceof FunctionCall && tree.functionName.lexeme.toLowerCase() === "words";
@@ -13,7 +13,9 @@ export const isWords = ({ tree }: Expression): boolean =>
 /** How a script receives words. bash gets an array, and other shells get one string that they split themselves. */
 export type WordsForm = "array" | "text";
 
-/** Returns a bash line that converts the variable from {@link encodeWords} to an array. The line contains no user input. */
+/**
+ * Returns a bash line that converts the variable from {@link encodeWords} to an array. The line contains no user input.
+ */
 export const arrayOf = (name: string): string =>
   `IFS=$'\\037'; case $${name} in text*) set -f;; esac; ${name}_W=(\${${name}#*$'\\037'}); set +f; unset IFS; `;
 
@@ -46,8 +48,8 @@ interface Words {
 }
 
 /**
- * Splits words as a shell does, handling quotes, backslashes and white space. Returns a message if the string has syntax that
- * only a shell could expand.
+ * Splits words as a shell does, handling quotes, backslashes and white space. Returns a message if the string has
+ * syntax that only a shell could expand.
  */
 export function splitWords(text: string): Words | string {
   const words: string[] = [];

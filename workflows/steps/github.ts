@@ -3,7 +3,9 @@ import { under } from "../field-error.ts";
 import type { GithubWork } from "../plan.ts";
 import type { StepKind } from "./kind.ts";
 
-/** A step of a GitHub workflow. github/plan/compile.ts compiles such steps, so they are an error in any other workflow. */
+/**
+ * A step of a GitHub workflow. github/plan/compile.ts compiles such steps, so they are an error in any other workflow.
+ */
 export const githubStep: StepKind<GithubWork> = {
   rejectedFields: {},
   node: "Step",

@@ -8,7 +8,10 @@ import { compileScript } from "../script/compile-script.ts";
 import type { Language } from "../script/language.ts";
 import { templateOf } from "./templates.ts";
 
-/** Values that become code, several words, options or other files if a shell, Python or JavaScript parses them as source. */
+/**
+ * Values that become code, several words, options or other files if a shell, Python or JavaScript parses them as
+ * source.
+ */
 export const hostileValues: readonly string[] = [
   "",
   "two  words -n -e -- --help",
@@ -87,8 +90,8 @@ export function runSource(
 }
 
 /**
- * Compiles a script in which `@` is the value, runs it with every hostile value, and asserts that it prints what `want` returns
- * and does no harm.
+ * Compiles a script in which `@` is the value, runs it with every hostile value, and asserts that it prints what `want`
+ * returns and does no harm.
  */
 export function expectPrinted(
   language: Exclude<Language, "other">,

@@ -1,8 +1,8 @@
 import fc from "fast-check";
 
 /**
- * Generates shell scripts of many forms, in which `@` represents the word `w`. They are meaningless but runnable, and their
- * output shows how each position was parsed.
+ * Generates shell scripts of many forms, in which `@` represents the word `w`. They are meaningless but runnable, and
+ * their output shows how each position was parsed.
  */
 export const shellScripts: fc.Arbitrary<string> = fc.letrec<Record<"word" | "command" | "commands", string>>((tie) => {
   const word = tie("word");

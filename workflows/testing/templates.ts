@@ -2,7 +2,9 @@ import { expect } from "vitest";
 import { compileTemplate, type Template } from "../expressions/compile.ts";
 import { jobScopes } from "../expressions/scopes.ts";
 
-/** Steps `a` and `b` came before, job `build` with output `tag` is needed, `later` comes later, `other` is not needed. */
+/**
+ * Steps `a` and `b` came before, job `build` with output `tag` is needed, `later` comes later, `other` is not needed.
+ */
 export const scope = jobScopes({
   job: "deploy",
   jobs: ["build", "other", "deploy"],

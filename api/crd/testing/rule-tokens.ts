@@ -1,6 +1,6 @@
 /**
- * Tokenizes the CEL rules of the CRDs. Rules are limited to a few cheap operations that the embedded API server also supports.
- * Tests use this module to reject anything else before it reaches a cluster.
+ * Tokenizes the CEL rules of the CRDs. Rules are limited to a few cheap operations that the embedded API server also
+ * supports. Tests use this module to reject anything else before it reaches a cluster.
  */
 
 /** A chain of members that a rule reads, e.g. `self.mode.task` as `["self", "mode", "task"]`. */
@@ -28,7 +28,8 @@ export function parseRule(rule: string): ParsedRule {
     const before = tokens[index - 1];
     const after = tokens[index + 1];
     if (text === "[" && (isName(before) || before === "]" || before === ")") && before !== "in") {
-      errors.push("only literal maps are indexed"); // a list may be too short for the index, and accessing its items costs more
+      // a list may be too short for the index, and accessing its items costs more
+      errors.push("only literal maps are indexed");
     }
     if (!isName(text)) continue;
     if (before === ".") {

@@ -17,8 +17,8 @@ export function walk(node: Structural, path = "$"): { node: Structural; path: st
 }
 
 /**
- * Finds everything that the API server would reject in a structural schema (apiextensions.k8s.io/v1). Also requires a bound on
- * every field that can grow, so that no object becomes too large to store.
+ * Finds everything that the API server would reject in a structural schema (apiextensions.k8s.io/v1). Also requires a
+ * bound on every field that can grow, so that no object becomes too large to store.
  */
 export function schemaViolations(root: Structural): SchemaViolation[] {
   return walk(root).flatMap(({ node, path }) => nodeViolations(node).map((violation) => ({ path, violation })));

@@ -1,4 +1,6 @@
-/** Explains which limit ends the history of a namespace. This module is pure. Times are in milliseconds since the epoch. */
+/**
+ * Explains which limit ends the history of a namespace. This module is pure. Times are in milliseconds since the epoch.
+ */
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { parseDuration } from "#util/duration.ts";
 import { humanDuration } from "#util/human-duration.ts";

@@ -74,7 +74,8 @@ async function hasLostLog(
       if (items.length > 0) return items.every(({ seq }) => seq === undefined);
     } catch (error) {
       if (error instanceof StatusError && error.code === 409) return true;
-      // The retention may just have deleted the Run. A cluster without the log API returns a 404 that has no Run's name.
+      // The retention may just have deleted the Run. A cluster without the log API returns a 404 that has no Run's
+      // name.
       if (!isNotFound(error) || !errorMessage(error).includes(name)) throw error;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Returns a replacement for a `style` element that the Content Security Policy allows. Setting its `textContent` updates a
- * constructed style sheet. The build makes xterm.js call this function; see `console/assets/xterm-plugin.ts`.
+ * Returns a replacement for a `style` element that the Content Security Policy allows. Setting its `textContent`
+ * updates a constructed style sheet. The build makes xterm.js call this function; see `console/assets/xterm-plugin.ts`.
  */
 export function createAdoptedStyle(): HTMLElement {
   const sheet = new CSSStyleSheet();

@@ -19,8 +19,8 @@ const clamp = (index: number, length: number): number => Math.max(0, Math.min(le
 const targetOf = (cell: HTMLElement): HTMLElement => cell.querySelector<HTMLElement>("a, button") ?? cell;
 
 /**
- * Makes a table one Tab stop, in which the arrow keys move between cells. Render its links and buttons with `tabIndex={-1}`.
- * The Tab stop starts in the last cell of the first row.
+ * Makes a table one Tab stop, in which the arrow keys move between cells. Render its links and buttons with
+ * `tabIndex={-1}`. The Tab stop starts in the last cell of the first row.
  *
  * @returns the props for the table
  */

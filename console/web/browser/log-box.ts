@@ -15,7 +15,9 @@ const spaceAbove = 120;
 /** The number of characters in the `.ruler` element, which measures the font. */
 export const rulerLength = 100;
 
-/** Measures the scrolling element of a log, and again whenever the window or the content above the log changes its size. */
+/**
+ * Measures the scrolling element of a log, and again whenever the window or the content above the log changes its size.
+ */
 export function useLogBox(box: RefObject<HTMLElement | null>): LogBox {
   const [height, setHeight] = useState(innerHeight);
   const [columns, setColumns] = useState(120);
@@ -45,7 +47,10 @@ export function useLogBox(box: RefObject<HTMLElement | null>): LogBox {
   return { height, columns };
 }
 
-/** Scrolls the page to a log with a linked line. Content that arrives later can push the log away, so this repeats until the user acts. */
+/**
+ * Scrolls the page to a log with a linked line. Content that arrives later can push the log away, so this repeats until
+ * the user acts.
+ */
 export function useScrollToLog(box: RefObject<HTMLElement | null>, linkedLine: number | undefined): void {
   useLayoutEffect(() => {
     if (linkedLine === undefined) return;

@@ -18,7 +18,9 @@ export function loginHandover(): LoginHandover | undefined {
   return meta === null ? undefined : (JSON.parse(decodeURIComponent(meta.content)) as LoginHandover);
 }
 
-/** Only one tab at a time changes the login. A refresh token that two tabs redeem is revoked by the identity provider. */
+/**
+ * Only one tab at a time changes the login. A refresh token that two tabs redeem is revoked by the identity provider.
+ */
 export const withLoginLock = <T>(work: () => Promise<T>): Promise<T> => navigator.locks.request("krt-login", work);
 
 /** A tab posts to it after logging out, because the WebSockets of other tabs would stay open. */

@@ -26,8 +26,8 @@ export interface TableFocus {
 }
 
 /**
- * Makes a table one Tab stop. Up and Down move between rows, and Left and Right between the links of a row. When the user follows
- * a link and goes back, the row returns to the same position and has the focus again.
+ * Makes a table one Tab stop. Up and Down move between rows, and Left and Right between the links of a row. When the
+ * user follows a link and goes back, the row returns to the same position and has the focus again.
  *
  * @param keys the keys of all rows. Each rendered row must have its key in `data-key`.
  * @param isComplete whether all rows have arrived

@@ -1,4 +1,7 @@
-/** Connects xterm.js to a shell in a session. This module is large, so the page imports it only when the user opens a terminal. */
+/**
+ * Connects xterm.js to a shell in a session. This module is large, so the page imports it only when the user opens a
+ * terminal.
+ */
 import { FitAddon } from "@xterm/addon-fit";
 import { Terminal } from "@xterm/xterm";
 import { errorMessage } from "#util/error-message.ts";

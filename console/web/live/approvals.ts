@@ -11,7 +11,9 @@ export interface Approval extends Partial<Pick<GateApproval, "approvers" | "deni
   readonly isLoading?: true;
 }
 
-/** Fetches who may approve the given gates. If a request fails, its gates have no denial, and the controller decides. */
+/**
+ * Fetches who may approve the given gates. If a request fails, its gates have no denial, and the controller decides.
+ */
 export function useApprovals(gates: readonly GateId[]): (gate: GateId) => Approval {
   const fetched = useFetched<GateApproval[]>(gates.flatMap((gate) => approvalsPath(gate) ?? []));
   return (gate) => {

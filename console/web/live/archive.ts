@@ -12,7 +12,10 @@ interface ArchivedRuns {
   readonly error?: string;
 }
 
-/** The archive cannot be watched. It is read again after a run has left the cluster or a read has failed, at most this often. */
+/**
+ * The archive cannot be watched. It is read again after a run has left the cluster or a read has failed, at most this
+ * often.
+ */
 const refreshMs = 10_000;
 /** Otherwise it is read at this interval, to notice the runs that were deleted from it. */
 const maxAgeMs = 5 * 60_000;

@@ -26,7 +26,10 @@ interface Topic {
   onResubscribe(): void;
 }
 
-/** The server sends a heartbeat every few seconds. After this much silence the connection is considered lost, in milliseconds. */
+/**
+ * The server sends a heartbeat every few seconds. After this much silence the connection is considered lost, in
+ * milliseconds.
+ */
 const heartbeatTimeoutMs = 30_000;
 
 export interface Outage {

@@ -26,7 +26,8 @@ const mayHaveChildren = ({ status }: WorkflowRun) =>
 /**
  * Follows the WorkflowRuns that the jobs of a run call, and fetches the definitions of all their jobs.
  *
- * @param pinnedJob the ID of a job for which the URL names an attempt. The Runs of its earlier attempts are followed too.
+ * @param pinnedJob the ID of a job for which the URL names an attempt. The Runs of its earlier attempts are followed
+ * too.
  */
 export function useFamily(run: WorkflowRun, pinnedJob: string | undefined): LiveFamily {
   const { namespace = "", uid } = run.metadata;

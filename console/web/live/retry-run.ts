@@ -29,7 +29,10 @@ const isRejection = (error: unknown): boolean =>
   error.response.code < 500 &&
   !(error.response.reason === "PermissionDenied" && error.response.action !== undefined);
 
-/** The controller accepts a second Retry of an archived run, which repeats finished work. A filtered list may lack the first Retry. */
+/**
+ * The controller accepts a second Retry of an archived run, which repeats finished work. A filtered list may lack the
+ * first Retry.
+ */
 async function checkLaterAttempts({ metadata: { namespace, uid } }: WorkflowRun): Promise<string | undefined> {
   const path = withQuery(pathTo("archive"), { namespace, fieldSelector: retriesSelector(uid), limit: "1" });
   try {

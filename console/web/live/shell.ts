@@ -18,7 +18,10 @@ const maxBackoffMs = 5000;
 /** About two minutes of attempts. */
 const maxFailures = 28;
 
-/** A shell in a session. If its connection breaks, it reconnects and resumes without losing or repeating any output or input. */
+/**
+ * A shell in a session. If its connection breaks, it reconnects and resumes without losing or repeating any output or
+ * input.
+ */
 export class Shell {
   readonly operation: RemoteOperation;
   readonly #url: string;

@@ -3,7 +3,10 @@ import { pathTo } from "../browser/api.ts";
 import { useFetched } from "./fetched.ts";
 import { useObjects } from "./objects.ts";
 
-/** Follows the Run of a step, or reads it from the archive. It has the details for which a WorkflowRun's status is too small. */
+/**
+ * Follows the Run of a step, or reads it from the archive. It has the details for which a WorkflowRun's status is too
+ * small.
+ */
 export function useStepRun(namespace: string, name: string | undefined, isArchived: boolean): Run | undefined {
   const { objects, synced } = useObjects<Run>(name && !isArchived ? { resource: "runs", namespace, name } : undefined);
   const [live] = objects.values();

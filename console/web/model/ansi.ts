@@ -13,8 +13,8 @@ const escapeCode = String.fromCharCode(0x1b);
 const bell = String.fromCharCode(0x07);
 
 /**
- * Control characters and escape sequences other than colors (ECMA-48). They control a terminal, and have no meaning on this
- * page.
+ * Control characters and escape sequences other than colors (ECMA-48). They control a terminal, and have no meaning on
+ * this page.
  */
 const controlSequence = new RegExp(
   [
@@ -30,7 +30,8 @@ const controlSequence = new RegExp(
 const special = /[^\P{Cc}\t]/u;
 
 /**
- * Splits a log line into colored pieces. For a line that was overwritten with a carriage return, only the final text is shown.
+ * Splits a log line into colored pieces. For a line that was overwritten with a carriage return, only the final text is
+ * shown.
  */
 export function piecesOf(line: string): readonly Piece[] {
   // Fast path for most lines. Logs are long, and a search covers all of their lines.

@@ -33,7 +33,10 @@ export function parseCsv(text: string, isPartial: boolean): CsvTable {
   };
 }
 
-/** Returns the separator that is most frequent in the header. Spreadsheets use semicolons where the comma is the decimal mark. */
+/**
+ * Returns the separator that is most frequent in the header. Spreadsheets use semicolons where the comma is the decimal
+ * mark.
+ */
 function separatorOf(text: string): string {
   const [header = ""] = text.replace(/"[^"]*"/g, "").split(/[\r\n]/, 1);
   const count = (separator: string) => header.split(separator).length;

@@ -1,8 +1,8 @@
 import { flatten, type JobNode } from "./job-tree.ts";
 
 /**
- * Returns the jobs whose results an approver of a gate in `job` reviews: the job itself, and the jobs that it or a calling
- * job depends on, directly or indirectly. If the dependencies are not known, the result has all jobs.
+ * Returns the jobs whose results an approver of a gate in `job` reviews: the job itself, and the jobs that it or a
+ * calling job depends on, directly or indirectly. If the dependencies are not known, the result has all jobs.
  *
  * @param jobs the flattened tree of the run
  */

@@ -67,8 +67,8 @@ export function failuresFirst<Job>(
 }
 
 /**
- * Computes the position of each job. Dependencies appear to the left of the jobs that need them. The graph starts at the top left,
- * and jobs with the same dependencies are in the same order as in the sidebar.
+ * Computes the position of each job. Dependencies appear to the left of the jobs that need them. The graph starts at
+ * the top left, and jobs with the same dependencies are in the same order as in the sidebar.
  */
 export function layOutJobs(jobs: readonly GraphJob[], planned: readonly PlannedJob[]): PlacedGraph {
   const graph = new Graph().setGraph({ rankdir: "LR", align: "UL", nodesep: 16, ranksep: 40, marginx: 8, marginy: 8 });

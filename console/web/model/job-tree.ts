@@ -1,4 +1,7 @@
-/** The jobs of a WorkflowRun as a tree: a matrix contains its instances, and a job that calls a Workflow contains that Workflow's jobs. */
+/**
+ * The jobs of a WorkflowRun as a tree: a matrix contains its instances, and a job that calls a Workflow contains that
+ * Workflow's jobs.
+ */
 
 import type { Run } from "#api/kinds/run.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -65,7 +68,9 @@ interface Scope {
   readonly family: RunFamily;
   readonly pins: Pins;
   readonly caller?: Pick<JobNode, "path" | "label" | "attempts" | "isEarlier" | "timesOutAt">;
-  /** When the calling job's attempt ended, if it is an earlier attempt. A Retry may have continued the called run since. */
+  /**
+   * When the calling job's attempt ended, if it is an earlier attempt. A Retry may have continued the called run since.
+   */
   readonly until?: string | undefined;
 }
 
@@ -114,7 +119,8 @@ function nodeOf(id: string, planned: PlannedJob | undefined, scope: Scope): JobN
   const steps = isPinned
     ? stepsOfRuns(family.stepRuns?.filter(isOfAttempt) ?? [], planned)
     : displaySteps(status, planned);
-  // The values in an evaluated title are data, even if they look like expressions. In an Action, `inputs` are the Action's inputs.
+  // The values in an evaluated title are data, even if they look like expressions. In an Action, `inputs` are the
+  // Action's inputs.
   const hasStoredTitle = ({ path: stepPath }: DisplayStep) =>
     status.steps?.some(({ name: outer, title: stored, steps: inner = [] }) =>
       outer === stepPath ? stored : inner.some((one) => `${outer}/${one.name}` === stepPath && one.title),

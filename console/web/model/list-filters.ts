@@ -57,7 +57,9 @@ export function archiveSelectors(query: Readonly<Record<string, string>>): strin
   return searches.map((search) => archiveSelector(filters, { "status.reason": reason, ...search }));
 }
 
-/** Whether a run was given an input. `name=value` must match exactly. Other text matches a part of any name or value. */
+/**
+ * Whether a run was given an input. `name=value` must match exactly. Other text matches a part of any name or value.
+ */
 export function hasInput({ spec, status }: WorkflowRun, filter: string): boolean {
   const inputs = Object.entries(status?.inputs ?? spec.inputs ?? {});
   const [, name, value] = exactInput.exec(filter) ?? [];

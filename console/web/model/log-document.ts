@@ -21,7 +21,9 @@ const prefixes: Readonly<Partial<Record<WorkflowCommand["name"], string>>> = {
   debug: "Debug: ",
 };
 
-/** A log that is followed has no size limit, so the page drops its middle. This is above the size of any stored attempt. */
+/**
+ * A log that is followed has no size limit, so the page drops its middle. This is above the size of any stored attempt.
+ */
 const defaultMaxCharacters = 64 * 1024 * 1024;
 
 /** The lines of a growing log, with their groups and errors. */
@@ -165,7 +167,10 @@ export function layOutLog(
 const wide = /[\p{Script=Han}\p{Script=Hiragana}\p{Script=Katakana}\p{Script=Hangul}\p{Emoji_Presentation}]/gu;
 const tabWidth = 8;
 
-/** The result is an estimate for tabs and wide characters. An error shifts the scroll position a little, and hides nothing. */
+/**
+ * The result is an estimate for tabs and wide characters. An error shifts the scroll position a little, and hides
+ * nothing.
+ */
 function rowCount(text: string, columns: number): number {
   if (text.length * tabWidth <= columns) return 1;
   const simple = /^[ -~]*$/.test(text)

@@ -37,7 +37,10 @@ const phaseStyles: Readonly<Record<string, PhaseStyle>> = {
 
 export const phaseStyleOf = (phase: string): PhaseStyle => phaseStyles[phase] ?? "waiting";
 
-/** Returns the word for the state of a WorkflowRun. The API stores a run that someone stopped as `Failed`, with a reason. */
+/**
+ * Returns the word for the state of a WorkflowRun. The API stores a run that someone stopped as `Failed`, with a
+ * reason.
+ */
 export function runOutcome(status: { readonly phase: string; readonly reason?: string } | undefined): string {
   const { phase = "Pending", reason } = status ?? {};
   return phase === "Failed" && (reason === "Stopped" || reason === "Terminated") ? reason : phase;

@@ -16,8 +16,8 @@ export const byScheduledTime = (a: WorkflowRun, b: WorkflowRun): number =>
   scheduledAt(a) - scheduledAt(b) || newestFirst(b, a);
 
 /**
- * Returns the most recently created runs, ordered by scheduled time, so that a backfill of earlier dates also appears. A Retry
- * replaces the archived run that it continues.
+ * Returns the most recently created runs, ordered by scheduled time, so that a backfill of earlier dates also appears.
+ * A Retry replaces the archived run that it continues.
  */
 export function gridRuns(runs: readonly WorkflowRun[], count: number): WorkflowRun[] {
   const retried = retriedRuns(runs);
@@ -30,7 +30,10 @@ export const runCount = (count: number): string => `${count} ${count === 1 ? "ru
 const dayFormat = new Intl.DateTimeFormat(undefined, { month: "short", day: "numeric" });
 const timeFormat = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 
-/** Returns the heading of each column. The runs for the first time of a day have that day, and the other runs have their time. */
+/**
+ * Returns the heading of each column. The runs for the first time of a day have that day, and the other runs have their
+ * time.
+ */
 export function headingsOf(runs: readonly WorkflowRun[]): string[] {
   const times = runs.map(scheduledAt);
   const byDay = Map.groupBy(times, (time) => new Date(time).toDateString());
@@ -38,7 +41,10 @@ export function headingsOf(runs: readonly WorkflowRun[]): string[] {
   return times.map((time) => (firstTimes.has(time) ? dayFormat : timeFormat).format(time));
 }
 
-/** Returns the duration of a full bar. A few very long runs, which may have waited at a gate, must not flatten the other bars. */
+/**
+ * Returns the duration of a full bar. A few very long runs, which may have waited at a gate, must not flatten the other
+ * bars.
+ */
 export function durationScale(durations: readonly number[]): number {
   const sorted = durations.toSorted((a, b) => a - b);
   const upperQuartile = sorted[Math.floor(0.75 * (sorted.length - 1))] ?? 0;

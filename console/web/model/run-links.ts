@@ -1,6 +1,6 @@
 /**
- * URLs inside a WorkflowRun: `/JOB/STEP?attempt=1.2&try=1&line=7`. `attempt` has the attempt of each job in the job's path, and
- * `try` is the attempt of the step's Run.
+ * URLs inside a WorkflowRun: `/JOB/STEP?attempt=1.2&try=1&line=7`. `attempt` has the attempt of each job in the job's
+ * path, and `try` is the attempt of the step's Run.
  */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { JobNode, Pins } from "./job-tree.ts";
@@ -29,7 +29,8 @@ export function linksOf({ metadata }: WorkflowRun, name = metadata.name): RunLin
     toAttempt: (job, attempt, step) => pinned(job, job.attempts.with(-1, attempt), step),
     toLog: (job, step, line, stepAttempt = step.attempt ?? 1) =>
       withQuery(pinned(job, job.attempts, step), {
-        // The Runs of an earlier attempt are labeled only with the step that uses the Action, so its steps need the Run's name.
+        // The Runs of an earlier attempt are labeled only with the step that uses the Action, so its steps need the
+        // Run's name.
         run: step.path === step.name ? undefined : step.runName,
         try: String(stepAttempt),
         line: line?.toString(),

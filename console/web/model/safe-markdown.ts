@@ -1,4 +1,7 @@
-/** Converts the Markdown of a step summary, which is untrusted, to a tree that contains only harmless elements and attributes. */
+/**
+ * Converts the Markdown of a step summary, which is untrusted, to a tree that contains only harmless elements and
+ * attributes.
+ */
 import { marked } from "marked";
 import { type DefaultTreeAdapterTypes, parseFragment } from "parse5";
 

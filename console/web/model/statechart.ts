@@ -6,7 +6,10 @@ import { parseTime } from "#util/time.ts";
 export interface HistoryStep extends TimelineEntry {
   /** The position in the timeline, which identifies the step. */
   readonly index: number;
-  /** The IDs of the transitions that match the entry. They all share one arrow. Empty if the previous state is not known. */
+  /**
+   * The IDs of the transitions that match the entry. They all share one arrow. Empty if the previous state is not
+   * known.
+   */
   readonly transitions: readonly string[];
   /** How long the object stayed in the state. Undefined for the current state, and if the history has a gap. */
   readonly durationMs: number | undefined;

@@ -6,7 +6,9 @@ import { hasFailed } from "#sdk/workflows/failures.ts";
 
 /** A step as the page lists it. The list includes the steps of Actions. */
 export interface DisplayStep extends Omit<StepStatus, "steps"> {
-  /** Identifies the step within its job, e.g. `build`, or `build/compile` for a step of the Action that `build` uses. */
+  /**
+   * Identifies the step within its job, e.g. `build`, or `build/compile` for a step of the Action that `build` uses.
+   */
   readonly path: string;
   readonly title: string;
   readonly chart: PlannedStep["chart"];
@@ -47,7 +49,10 @@ const endedAs: Readonly<Record<string, StepStatus["phase"]>> = {
   Timeout: "Failed",
 };
 
-/** Reconstructs the steps of an earlier attempt from their Runs, because the status has only the steps of the latest attempt. */
+/**
+ * Reconstructs the steps of an earlier attempt from their Runs, because the status has only the steps of the latest
+ * attempt.
+ */
 export function stepsOfRuns(runs: readonly Run[], planned: PlannedJob | undefined): readonly DisplayStep[] {
   const startOf = ({ status, metadata }: Run) => status?.startTime ?? metadata.creationTimestamp ?? "";
   const nameOf = ({ metadata }: Run) => metadata.labels?.[labels.step] ?? metadata.name;

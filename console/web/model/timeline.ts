@@ -7,7 +7,10 @@ import type { DisplayStep } from "./steps.ts";
 
 /** Times are in milliseconds since the epoch. */
 export interface Span {
-  /** Waiting covers the time for a free slot, a Pod, a concurrency group or a gate, but not the time for the jobs in `needs`. */
+  /**
+   * Waiting covers the time for a free slot, a Pod, a concurrency group or a gate, but not the time for the jobs in
+   * `needs`.
+   */
   readonly kind: "waiting" | "running";
   readonly start: number;
   readonly end: number;

@@ -12,8 +12,8 @@ export function inputText(value: unknown): string {
 }
 
 /**
- * Fills in the references in the name of a job or step, such as `matrix.os` or `inputs.version`. Any other expression becomes
- * an ellipsis, because its value is known only to the controller.
+ * Fills in the references in the name of a job or step, such as `matrix.os` or `inputs.version`. Any other expression
+ * becomes an ellipsis, because its value is known only to the controller.
  */
 export function fillTitle(title: string, contexts: Readonly<Record<string, unknown>>): string {
   return title.replace(/\$\{\{(.*?)\}\}/g, (_, expression: string) => {

@@ -94,7 +94,10 @@ export function verbsFor(run: WorkflowRun): readonly Verb[] {
   ];
 }
 
-/** Returns the action that runs one job again. A job of a called Workflow can only run again with the job that called it. */
+/**
+ * Returns the action that runs one job again. A job of a called Workflow can only run again with the job that called
+ * it.
+ */
 export function rerunVerb(run: WorkflowRun, { path, id }: Pick<JobNode, "path" | "id">): Verb | undefined {
   if (!canRetry(run)) return undefined;
   const [top = id] = path.split("/");
@@ -107,7 +110,9 @@ export function rerunVerb(run: WorkflowRun, { path, id }: Pick<JobNode, "path" |
   };
 }
 
-/** Returns the action that continues after a failed job. `top` is the job itself, or the top-level job that called it. */
+/**
+ * Returns the action that continues after a failed job. `top` is the job itself, or the top-level job that called it.
+ */
 export function skipVerb(run: WorkflowRun, job: JobNode, top: JobNode): Verb | undefined {
   const hasFailed = ({ latest: { phase, continued, reason } }: JobNode) =>
     !continued && (phase === "Failed" || (phase === "Cancelled" && reason !== "InstanceFailed"));

@@ -52,7 +52,9 @@ export function Unavailable({ reason }: { readonly reason: string }) {
 /** The pause between two checks of whether the page can continue, in milliseconds. */
 const pollMs = 2000;
 
-/** The link usually opens in a new tab. Tabs share the login, so this tab continues as soon as that tab has logged in. */
+/**
+ * The link usually opens in a new tab. Tabs share the login, so this tab continues as soon as that tab has logged in.
+ */
 function LinkLogin() {
   useEffect(() => {
     const poll = () => {

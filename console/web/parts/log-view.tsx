@@ -11,7 +11,9 @@ import { ErrorMessage } from "./error-message.tsx";
 import { LogRow, timestampColumns } from "./log-row.tsx";
 import { LogToolbar } from "./log-toolbar.tsx";
 
-/** The height of a row in pixels. The stylesheet has the same value. Click targets need at least 24 (WCAG 2.2, 2.5.8). */
+/**
+ * The height of a row in pixels. The stylesheet has the same value. Click targets need at least 24 (WCAG 2.2, 2.5.8).
+ */
 const rowHeight = 24;
 
 /** The number of lines that are rendered above and below the visible lines. */
@@ -25,7 +27,10 @@ interface Props {
   /** The line that the URL names, starting at 1. */
   readonly line: number | undefined;
   readonly onLine: (line: number) => void;
-  /** Whether the program has failed. The log then opens at a line that looks like an error, if it has no `::error::` line. */
+  /**
+   * Whether the program has failed. The log then opens at a line that looks like an error, if it has no `::error::`
+   * line.
+   */
   readonly failed?: boolean;
 }
 
@@ -179,7 +184,9 @@ export function LogView({ topic, line, onLine, failed = false }: Props) {
   );
 }
 
-/** A running program keeps following the end of its log, and an `::error::` line can still come after a likely error. */
+/**
+ * A running program keeps following the end of its log, and an `::error::` line can still come after a likely error.
+ */
 function firstErrorOf({ content, ended }: Log, failed: boolean): number | undefined {
   if (!ended && !failed) return undefined;
   return content.firstError ?? (ended && failed ? content.errors.errorLine : undefined);

@@ -58,7 +58,10 @@ export function PhaseIcon({ phase, silent = false }: { readonly phase: string; r
   );
 }
 
-/** The sign and the name of a phase. During an outage, a phase that may have changed since is marked as the last known phase. */
+/**
+ * The sign and the name of a phase. During an outage, a phase that may have changed since is marked as the last known
+ * phase.
+ */
 export function Phase({ phase }: { readonly phase: string }) {
   const style = phaseStyleOf(phase);
   const isFinal =

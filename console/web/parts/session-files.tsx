@@ -13,7 +13,10 @@ interface Props {
   readonly name: string;
 }
 
-/** The files of a session. The URL records the directory. Nothing is read until the user asks, so that idle sessions still end. */
+/**
+ * The files of a session. The URL records the directory. Nothing is read until the user asks, so that idle sessions
+ * still end.
+ */
 export function SessionFiles({ namespace, name }: Props) {
   const { query, url, route } = useLocation();
   const [refreshes, setRefreshes] = useState(0);

@@ -23,7 +23,8 @@ interface Props {
 export function StepSummary({ job, step, text }: Props) {
   const { namespace = "" } = job.owner.metadata;
   const { runName = "" } = step;
-  // A job lists only the artifacts of the steps that succeeded in its latest attempt, and a later step can replace them.
+  // A job lists only the artifacts of the steps that succeeded in its latest attempt, and a later step can replace
+  // them.
   const needsRun = /!\[|<img/i.test(text);
   const runPath = pathTo("run-artifacts", namespace, runName);
   const ofRun = useFetched<ArtifactRef[]>(needsRun ? [runPath] : []).get(runPath);

@@ -25,7 +25,10 @@ const isNotable = (row: TimelineRow) =>
 /** Whole seconds are too coarse for the axis of a short run. */
 const span = (ms: number) => (ms >= 1000 && ms < 10_000 ? `${(ms / 1000).toFixed(1)}s` : roughly(ms));
 
-/** Shows when jobs and steps waited and ran. Inner rows appear only if they failed or are on the critical path, unless the user asks. */
+/**
+ * Shows when jobs and steps waited and ran. Inner rows appear only if they failed or are on the critical path, unless
+ * the user asks.
+ */
 export function Timeline({ run: { status }, jobs, links }: Props) {
   const [showsAll, setShowsAll] = useState(false);
   const roving = useRovingFocus();

@@ -18,7 +18,9 @@ export function TriggerFacts({ trigger: { runNumber, event, ref, commit, actor }
 
 export const Commit = ({ id }: { readonly id: string }) => <code title={id}>{id.slice(0, 7)}</code>;
 
-/** Who or what started a run. Anyone can set the labels, so the submitter that admission recorded always appears too. */
+/**
+ * Who or what started a run. Anyone can set the labels, so the submitter that admission recorded always appears too.
+ */
 export function StartedBy({ run: { metadata, spec, status } }: { readonly run: WorkflowRun }) {
   const submitter = metadata.annotations?.[annotations.submitter];
   const origin = originOf(metadata.labels);

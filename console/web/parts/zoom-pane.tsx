@@ -23,8 +23,8 @@ interface Props {
 const distance = (a: Point, b: Point): number => Math.hypot(a.clientX - b.clientX, a.clientY - b.clientY);
 
 /**
- * Shrinks a drawing until it fits, and lets the user zoom in. The drawing is in a scrolling element, so the browser pans it for
- * the wheel, one finger, the arrow keys and a link that gets the focus.
+ * Shrinks a drawing until it fits, and lets the user zoom in. The drawing is in a scrolling element, so the browser
+ * pans it for the wheel, one finger, the arrow keys and a link that gets the focus.
  */
 export function ZoomPane({ width, height, children }: Props) {
   const viewport = useRef<HTMLElement>(null);

@@ -10,8 +10,8 @@ const lacksMemory: Verdict = { reason, message: "without enough unrequested memo
 const held: Verdict = { reason, message: "reserved for a Run that has waited longer" };
 
 /**
- * All of the Run's requests must fit in the Pod's free capacity. A Run with `isolation: Pod` needs an empty Pod. A Pod that is
- * reserved for a waiting Run accepts only Runs that are ahead of it in the queue.
+ * All of the Run's requests must fit in the Pod's free capacity. A Run with `isolation: Pod` needs an empty Pod. A Pod
+ * that is reserved for a waiting Run accepts only Runs that are ahead of it in the queue.
  */
 export const capacity: Filter = {
   name: "capacity",

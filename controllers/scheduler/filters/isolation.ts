@@ -6,7 +6,10 @@ const reserved: Verdict = { reason, message: "isolated (to use it, set isolation
 const spent: Verdict = { reason, message: "used by another Run" };
 const taken: Verdict = { reason, message: "dedicated to a workspace" };
 
-/** A Run with `isolation: Pod` gets an unused isolated Pod. Any other Run gets such a Pod only if its workspace is bound to it. */
+/**
+ * A Run with `isolation: Pod` gets an unused isolated Pod. Any other Run gets such a Pod only if its workspace is bound
+ * to it.
+ */
 export const isolation: Filter = {
   name: "isolation",
   filter(run, pod) {

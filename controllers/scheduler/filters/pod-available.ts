@@ -15,8 +15,8 @@ const verdicts = Object.fromEntries(
 ) as Readonly<Record<Exclude<Availability, "available">, Rejection>>;
 
 /**
- * Accepts only ready Pods of the Runtime's own ReplicaSets. A draining Pod is accepted only for Runs whose workspace is bound to
- * it.
+ * Accepts only ready Pods of the Runtime's own ReplicaSets. A draining Pod is accepted only for Runs whose workspace is
+ * bound to it.
  */
 export const podAvailable: Filter = {
   name: "pod-available",

@@ -7,8 +7,8 @@ const avoided: Verdict = { reason, message: "with a Run that matches the require
 const repelled: Verdict = { reason, message: "with a Run whose anti-affinity matches this Run", byLabels: true };
 
 /**
- * Enforces the Run's required affinity and anti-affinity, and the anti-affinity of the Runs already on the Pod. Every affinity
- * term needs a matching Run on the Pod, unless the Run starts the cohort.
+ * Enforces the Run's required affinity and anti-affinity, and the anti-affinity of the Runs already on the Pod. Every
+ * affinity term needs a matching Run on the Pod, unless the Run starts the cohort.
  */
 export const runAffinity: Filter = {
   name: "run-affinity",

@@ -4,7 +4,10 @@ import { isUpToDate, type PodFeatures } from "../up-to-date.ts";
 
 const outdated: Verdict = { reason: "NoReadyPods", message: "outdated" };
 
-/** A first Run chooses the Pod for all Runs of its workspace, and a later Run may need anything that the Runtime specifies. */
+/**
+ * A first Run chooses the Pod for all Runs of its workspace, and a later Run may need anything that the Runtime
+ * specifies.
+ */
 export const upToDate: Filter = {
   name: "up-to-date",
   filter(run, { view }, { runtime, pool }) {

@@ -62,7 +62,10 @@ export function planBooking(facts: BookingFacts): BookingPlan {
   return workspace.spec.ttlSecondsAfterUnused === undefined ? planHandoff(facts) : {};
 }
 
-/** A nomination does not expire while its Pod is available, because a slow controller would still bind the workspace there. */
+/**
+ * A nomination does not expire while its Pod is available, because a slow controller would still bind the workspace
+ * there.
+ */
 function planUnbound({ workspace, slot, now }: BookingFacts, { run, nominatedPodUID, ageMs }: NextRun): BookingPlan {
   const unplaced: BookingPlan =
     ageMs < maxUpdateWaitMs

@@ -8,7 +8,10 @@ export interface WaitState {
   readonly neverFits: boolean;
   /** The Run is a session or a function, so a person or a program is blocked until it is placed. */
   readonly interactive?: boolean;
-  /** The Run chooses the Pod of its workspace. Its owner times the wait by the reason, so an outdated reason must not stay. */
+  /**
+   * The Run chooses the Pod of its workspace. Its owner times the wait by the reason, so an outdated reason must not
+   * stay.
+   */
   readonly isFirst?: boolean;
   /** The Run requests memory, so it can wait beside free slots, which needs an explanation. */
   readonly requestsMemory?: boolean;
@@ -33,9 +36,10 @@ export type Report =
   | { readonly kind: "nothing" };
 
 /**
- * Returns how long a reason must persist before it is written. Most reasons have only a short delay, which lets the watches of
- * different kinds catch up with each other. This avoids a needless write for a Run that arrives just before its Runtime. A
- * starting Pod takes seconds, and a full pool is normal for up to half a minute, unless the Run is interactive.
+ * Returns how long a reason must persist before it is written. Most reasons have only a short delay, which lets the
+ * watches of different kinds catch up with each other. This avoids a needless write for a Run that arrives just before
+ * its Runtime. A starting Pod takes seconds, and a full pool is normal for up to half a minute, unless the Run is
+ * interactive.
  */
 function delayOf({ reason, neverFits, interactive, isFirst, requestsMemory }: WaitState, written: Written): number {
   if (reason === "NoReadyPods") return 5000;
@@ -46,7 +50,10 @@ function delayOf({ reason, neverFits, interactive, isFirst, requestsMemory }: Wa
 /** The counts in a message change with every Pod, so they are written at most once a minute. */
 export const refreshMs = 60_000;
 
-/** Decides whether to write why a Run is waiting. Each change of reason causes one write, and changed counts cause only a few. */
+/**
+ * Decides whether to write why a Run is waiting. Each change of reason causes one write, and changed counts cause only
+ * a few.
+ */
 export function reportWaiting(state: WaitState, written: Written, now: number): Report {
   if (written.reason === state.reason && written.message === state.message) return { kind: "nothing" };
   const at =

@@ -3,8 +3,8 @@ import { load } from "../slot.ts";
 import { isPacked } from "../snapshot.ts";
 
 /**
- * Scores a Pod by the share of its scarcest resource that would remain free. The score is a ratio and not a rank, so similar
- * Pods get similar scores.
+ * Scores a Pod by the share of its scarcest resource that would remain free. The score is a ratio and not a rank, so
+ * similar Pods get similar scores.
  */
 export const leastLoaded: Score = {
   name: "least-loaded",

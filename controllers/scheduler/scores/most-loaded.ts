@@ -2,7 +2,10 @@ import type { Score } from "../framework.ts";
 import { load } from "../slot.ts";
 import { isPacked } from "../snapshot.ts";
 
-/** Replaces `least-loaded` for a Runtime with autoscaling. It fills busy Pods first, so that the other Pods can become idle. */
+/**
+ * Replaces `least-loaded` for a Runtime with autoscaling. It fills busy Pods first, so that the other Pods can become
+ * idle.
+ */
 export const mostLoaded: Score = {
   name: "most-loaded",
   weight: 1,

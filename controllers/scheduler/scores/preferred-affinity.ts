@@ -1,9 +1,9 @@
 import type { Score } from "../framework.ts";
 
 /**
- * Scores a Pod by the share of the preferred weight that it satisfies: affinity terms with a matching Run, and anti-affinity
- * terms without one. It counts twice as much as load, so a preference wins unless the Pod is nearly full and another Pod is
- * empty.
+ * Scores a Pod by the share of the preferred weight that it satisfies: affinity terms with a matching Run, and
+ * anti-affinity terms without one. It counts twice as much as load, so a preference wins unless the Pod is nearly full
+ * and another Pod is empty.
  */
 export const preferredAffinity: Score = {
   name: "preferred-affinity",

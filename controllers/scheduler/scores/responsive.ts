@@ -1,8 +1,8 @@
 import type { Score } from "../framework.ts";
 
 /**
- * Ranks Pods last if they failed to claim a Run before it was unassigned. They are empty only because their agent is not
- * working, so load alone would choose them repeatedly.
+ * Ranks Pods last if they failed to claim a Run before it was unassigned. They are empty only because their agent is
+ * not working, so load alone would choose them repeatedly.
  */
 export const responsive: Score = {
   name: "responsive",

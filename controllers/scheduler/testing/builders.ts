@@ -9,7 +9,10 @@ import type { Labels } from "../label-selector.ts";
 import { type Availability, type PodView, podKey } from "../pod-view.ts";
 import { type Workload, workloadOf } from "../workload.ts";
 
-/** Builds objects and views for tests. Omitted values get minimal defaults, such as the namespace `ns` and the Runtime `bash`. */
+/**
+ * Builds objects and views for tests. Omitted values get minimal defaults, such as the namespace `ns` and the Runtime
+ * `bash`.
+ */
 
 export interface RunOptions {
   readonly namespace?: string;

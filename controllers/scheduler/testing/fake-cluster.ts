@@ -50,7 +50,9 @@ class Kind<T extends KubeObject> {
     this.#undelivered.push(key);
   }
 
-  /** Delivers changes, oldest first. Each key delivers its latest state, because watches may skip intermediate states. */
+  /**
+   * Delivers changes, oldest first. Each key delivers its latest state, because watches may skip intermediate states.
+   */
   deliver(count = Number.POSITIVE_INFINITY): void {
     for (let i = 0; i < count; i++) {
       const key = this.#undelivered.shift();
@@ -146,8 +148,8 @@ export class FakeCluster {
 
   /**
    * Performs a task against the real objects.
-   * @param fault with `lost`, nothing is written. With `unseen`, the write succeeds, but the engine learns of it only through
-   * the watch.
+   * @param fault with `lost`, nothing is written. With `unseen`, the write succeeds, but the engine learns of it only
+   * through the watch.
    */
   perform(task: Task, fault?: "lost" | "unseen"): void {
     this.engine.finished(task, this.#write(task, fault));

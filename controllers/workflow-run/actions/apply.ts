@@ -39,8 +39,8 @@ const verbs: Readonly<Record<WorkflowActionVerb, (request: ActionRequest) => App
 };
 
 /**
- * Applies actions to a run in memory, sequentially and each atomically. Nothing takes effect until the status is stored together
- * with the results.
+ * Applies actions to a run in memory, sequentially and each atomically. Nothing takes effect until the status is stored
+ * together with the results.
  */
 export function applyActions(
   snapshot: WorkflowRunSnapshot,
@@ -86,7 +86,10 @@ export function applyActions(
   return { snapshot: current, taken, results, applied, history, isReopened };
 }
 
-/** Records every result, because an action that changed nothing might change something if it were replayed after a crash. */
+/**
+ * Records every result, because an action that changed nothing might change something if it were replayed after a
+ * crash.
+ */
 export function recordActions(
   snapshot: WorkflowRunSnapshot,
   { results, history }: AppliedActions,

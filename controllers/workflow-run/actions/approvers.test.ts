@@ -1,4 +1,6 @@
-/** Tests gates with approvers, and the record of who acted. The objects have the identities that admission would record. */
+/**
+ * Tests gates with approvers, and the record of who acted. The objects have the identities that admission would record.
+ */
 
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";

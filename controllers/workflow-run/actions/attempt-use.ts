@@ -15,8 +15,8 @@ export function attemptUseOf(plan: WorkflowPlan, job: JobPlan, finished: readonl
 }
 
 /**
- * Returns the steps that get the attempt number, including the steps of Actions. A condition does not count, because it is meant
- * to differ between attempts.
+ * Returns the steps that get the attempt number, including the steps of Actions. A condition does not count, because it
+ * is meant to differ between attempts.
  */
 function readersOf(
   plans: readonly StepPlan[],

@@ -1,6 +1,7 @@
 /**
- * The terms that Retry and Skip share. Both begin another *attempt* of a run. The jobs in the *retry set* are *reopened*, and all
- * other jobs are *kept*. A reopened job can still keep part of its work: its finished steps, its Batch or its child run.
+ * The terms that Retry and Skip share. Both begin another *attempt* of a run. The jobs in the *retry set* are
+ * *reopened*, and all other jobs are *kept*. A reopened job can still keep part of its work: its finished steps, its
+ * Batch or its child run.
  */
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";

@@ -1,4 +1,7 @@
-/** A Retry uses the run's snapshot, which surprises a user who has just deployed a fix. This module finds what has changed. */
+/**
+ * A Retry uses the run's snapshot, which surprises a user who has just deployed a fix. This module finds what has
+ * changed.
+ */
 
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
@@ -58,7 +61,10 @@ function ignoreUnreadable(error: unknown): undefined {
   throw error;
 }
 
-/** Leaves out what cannot affect a started run, such as a paused schedule, and the run's number, which only a snapshot has. */
+/**
+ * Leaves out what cannot affect a started run, such as a paused schedule, and the run's number, which only a snapshot
+ * has.
+ */
 function executedPart(spec: WorkflowSpec): unknown {
   const { on: _on, true: _alias, ...rest } = withRunNumbers(spec, "", 0);
   const { inputs, outputs, artifactOutputs } = plainTriggers(spec);

@@ -18,7 +18,8 @@ export interface ActionInbox {
   /**
    * Writes the results of actions whose effects, if any, are already stored. The actor is recorded on the run first.
    *
-   * @param inbox the actions that this reconcile read from the API server; each result is written with the version that was read
+   * @param inbox the actions that this reconcile read from the API server; each result is written with the version that
+   * was read
    */
   reportResults(run: WorkflowRun, results: readonly AppliedAction[], inbox: Inbox): Promise<void>;
   /** Whether the status still has records of actions whose results have been written. */

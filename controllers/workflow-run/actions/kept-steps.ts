@@ -69,7 +69,10 @@ const isDone = (step: StepStatus): boolean =>
   step.phase === "Skipped" ? step.reason === "ConditionNotMet" : !isUnsuccessful(step);
 
 interface Split {
-  /** The steps before the failed step. If that step uses an Action, it follows as a waiting step with the Action's finished steps. */
+  /**
+   * The steps before the failed step. If that step uses an Action, it follows as a waiting step with the Action's
+   * finished steps.
+   */
   readonly finished: readonly StepStatus[];
   readonly laterStep: string | undefined;
   readonly conditionalStep: string | undefined;

@@ -1,4 +1,7 @@
-/** A table of the effect of each action on each kind of run. Users depend on how a run ends, so it must not change unnoticed. */
+/**
+ * A table of the effect of each action on each kind of run. Users depend on how a run ends, so it must not change
+ * unnoticed.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
@@ -46,8 +49,8 @@ async function endAll(): Promise<void> {
 
 const selected = { nodeFieldSelector: "type=Gate" };
 /**
- * The columns are the shape, the action, its result, the run after the action, and the run after everything has ended. A matrix
- * is running while any instance is running.
+ * The columns are the shape, the action, its result, the run after the action, and the run after everything has ended.
+ * A matrix is running while any instance is running.
  */
 const table: readonly (readonly [
   shape: string,

@@ -49,7 +49,8 @@ export function planAttempt(context: AttemptContext): AttemptPlan {
   const { restartSuccessful, failedItems, fromFailedStep } = context.options;
   const started = fromFailedStep ? [...startedJobs(context)] : [];
   const calls = failedItems || fromFailedStep || !restartSuccessful ? [...startedCalls(context)] : [];
-  // Finished steps are never repeated. The statechart rejects the Retry instead, and a job that loses its files after that fails.
+  // Finished steps are never repeated. The statechart rejects the Retry instead, and a job that loses its files after
+  // that fails.
   const jobsWithKeptWork = started.filter(({ hasFinishedWork, facts }) => hasFinishedWork || canKeepWork(facts));
   const keptWork: KeptWork = {
     keptBatches: failedItems ? keptBatchesOf(context) : new Map(),

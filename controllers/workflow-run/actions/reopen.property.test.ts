@@ -1,4 +1,7 @@
-/** Retries a matrix with successive sets of values. Checks which instances are kept, which run, and that no history is lost. */
+/**
+ * Retries a matrix with successive sets of values. Checks which instances are kept, which run, and that no history is
+ * lost.
+ */
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
@@ -23,7 +26,9 @@ const compiled = compileWorkflow(
 );
 
 const letters = fc.uniqueArray(fc.constantFrom("a", "b", "c", "d", "e"), { minLength: 1, maxLength: 5 });
-/** The values of a matrix, the outcome of each instance, and how often it retries first. A skipped instance never runs. */
+/**
+ * The values of a matrix, the outcome of each instance, and how often it retries first. A skipped instance never runs.
+ */
 const round = fc.record({
   list: letters,
   ends: fc.array(fc.constantFrom("Succeeded", "Failed", "Skipped"), { minLength: 5, maxLength: 5 }),

@@ -69,7 +69,8 @@ function reopenMatrix(
     const instance = memberOf(jobs, key);
     return instance === undefined ? [] : [[key, instance] as const];
   });
-  // Never reuse an attempt number. The names of children contain it, and an instance may get the former ID of another instance.
+  // Never reuse an attempt number. The names of children contain it, and an instance may get the former ID of another
+  // instance.
   const highest = Math.max(old.attempt ?? 1, ...instances.map(([, { attempt = 0 }]) => attempt));
   const retained = rerun === "all" ? new Set() : new Set(rerun.map(({ from }) => from));
   const left = instances.filter(([key]) => !retained.has(key));
@@ -103,7 +104,9 @@ function reopenJob(job: JobPlan | undefined, old: JobStatus, attempts: Omit<Reop
   return send(job, old, { type: "RETRY_REQUESTED", endedAs: old.phase, ...attempts });
 }
 
-/** Skips a failed job or instance, whose attempt moves to its history. A matrix without instances is skipped as a whole. */
+/**
+ * Skips a failed job or instance, whose attempt moves to its history. A matrix without instances is skipped as a whole.
+ */
 export function skipJob(job: JobPlan, old: JobStatus, runAttempt: number, skipping: Skipping): JobStatus {
   const event = { type: "SKIP_REQUESTED", ...skipping } as const;
   return job.strategy !== undefined && old.matrix === undefined

@@ -5,8 +5,8 @@ import { sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 
 /**
- * Resume: continues the run and opens the gates that the user may approve. With a selector, only the matching gates open,
- * and a suspended run stays suspended.
+ * Resume: continues the run and opens the gates that the user may approve. With a selector, only the matching gates
+ * open, and a suspended run stays suspended.
  */
 export function resume(request: ActionRequest): Applied {
   const { run, selector, approvable: gates, denial, heldBy, now } = request;

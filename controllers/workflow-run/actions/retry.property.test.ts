@@ -137,7 +137,10 @@ class Scenario {
 const keyOf = ({ metadata }: Run): string =>
   [labels.job, labels.step, labels.attempt].map((label) => metadata.labels?.[label]).join(" ");
 
-/** Checks that no child is duplicated, and that every running child belongs to the running step of its job's current attempt. */
+/**
+ * Checks that no child is duplicated, and that every running child belongs to the running step of its job's current
+ * attempt.
+ */
 async function checkChildren(scenario: Scenario): Promise<void> {
   const children = await scenario.children();
   const keys = children.map(keyOf);
@@ -155,8 +158,8 @@ const ranks = ["Waiting", "Queued", "Running", "Stopping"];
 const rank = ({ phase }: JobStatus): number => (hasEnded(phase) ? ranks.length : ranks.indexOf(phase));
 
 /**
- * Checks that, within an attempt of the run, no job moves backwards and finished jobs do not change. Attempt numbers never
- * decrease.
+ * Checks that, within an attempt of the run, no job moves backwards and finished jobs do not change. Attempt numbers
+ * never decrease.
  */
 function checkHistory(history: readonly WorkflowRunStatus[]): void {
   for (const [index, after] of history.entries()) {
@@ -176,7 +179,9 @@ function checkHistory(history: readonly WorkflowRunStatus[]): void {
   }
 }
 
-/** Retries a finished run and checks the result against the expectation. Returns whether there was anything to retry. */
+/**
+ * Retries a finished run and checks the result against the expectation. Returns whether there was anything to retry.
+ */
 async function retry(scenario: Scenario, spec: Jobs): Promise<boolean> {
   const compiled = compileWorkflow({ jobs: spec }, { path: "spec" });
   if (!compiled.ok) throw new Error("the graph does not compile");

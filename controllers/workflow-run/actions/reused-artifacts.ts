@@ -1,4 +1,6 @@
-/** Finds the stored artifacts that the next attempt of a run would use, and how to replace those that are unavailable. */
+/**
+ * Finds the stored artifacts that the next attempt of a run would use, and how to replace those that are unavailable.
+ */
 import { type ArtifactLifetime, artifactState, jobArtifacts, lifetimeOf } from "#api/artifacts/expiry.ts";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";

@@ -1,6 +1,6 @@
 /**
- * Sends many actions at random times while watches lag, lose events or break. Nothing may be lost or move backwards, and every
- * run must end.
+ * Sends many actions at random times while watches lag, lose events or break. Nothing may be lost or move backwards,
+ * and every run must end.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";

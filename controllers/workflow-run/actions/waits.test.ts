@@ -1,6 +1,6 @@
 /**
- * Tests actions on runs whose jobs are waiting for capacity, for each other, for a template, or for permissions that the
- * controller lacks.
+ * Tests actions on runs whose jobs are waiting for capacity, for each other, for a template, or for permissions that
+ * the controller lacks.
  */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";

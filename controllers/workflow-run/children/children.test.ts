@@ -159,7 +159,9 @@ test("a child that the API server cannot create blocks neither other jobs nor a 
   expect(plane.clock.now() - startedAt).toBeLessThan(91_000);
 });
 
-/** Creates a run whose job `call` uses a Workflow with one job of two steps. Resolves when the first step has its Run. */
+/**
+ * Creates a run whose job `call` uses a Workflow with one job of two steps. Resolves when the first step has its Run.
+ */
 async function callsWorkflow(): Promise<{
   innerSteps: () => Promise<(string | undefined)[]>;
   child: () => Promise<WorkflowRun>;

@@ -161,8 +161,8 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
   }
 
   /**
-   * Creates a child. Returns false if an object with that name exists, which the next reconcile examines. A rejection is recorded for
-   * that reconcile.
+   * Creates a child. Returns false if an object with that name exists, which the next reconcile examines. A rejection
+   * is recorded for that reconcile.
    */
   async function create<T extends KubeObject>(
     observed: ObservedState,
@@ -250,7 +250,10 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     return options.workspaceTtlSeconds;
   }
 
-  /** This write makes a concurrent expiry or eviction conflict. If the workspace is released first, the job fails with WorkspaceLost. */
+  /**
+   * This write makes a concurrent expiry or eviction conflict. If the workspace is released first, the job fails with
+   * WorkspaceLost.
+   */
   function reclaim(workspace: PersistentWorkspace, attempt: number): Promise<void> {
     const metadata = { uid: workspace.metadata.uid, labels: { [labels.attempt]: String(attempt) } };
     return patchChild(workspaceClient, informers.workspaces, workspace, {
@@ -262,8 +265,8 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
   async function follow(observed: ObservedState, status: WorkflowRunStatus): Promise<void> {
     const { abandoned, unneeded, reclaimed, saved, resumed } = followUps(observed, status);
     const known = options.waitingActions(observed.run);
-    // An action should not wait until hundreds of workspaces have their TTL. The reconcile that handles the action continues with
-    // them.
+    // An action should not wait until hundreds of workspaces have their TTL. The reconcile that handles the action
+    // continues with them.
     const hasNewAction = () => options.waitingActions(observed.run).some((uid) => !known.includes(uid));
     const tasks = [
       ...reclaimed.map(({ workspace, attempt }) => ({

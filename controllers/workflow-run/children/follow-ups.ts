@@ -13,10 +13,14 @@ import { allOwned, type ObservedState } from "../run/context.ts";
 /** The actions that a stored status implies for objects that no longer belong to a step or job. */
 export interface FollowUps {
   /**
-   * Child Runs that are no longer needed, because they were replaced or their step was abandoned. They are asked to terminate.
+   * Child Runs that are no longer needed, because they were replaced or their step was abandoned. They are asked to
+   * terminate.
    */
   readonly abandoned: readonly Run[];
-  /** The workspaces of finished job attempts, and replaced workspaces that hold a Pod. They get their TTL now, and not earlier. */
+  /**
+   * The workspaces of finished job attempts, and replaced workspaces that hold a Pod. They get their TTL now, and not
+   * earlier.
+   */
   readonly unneeded: readonly PersistentWorkspace[];
   /** The workspaces in which a Retry continues a job. They lose their TTL, and get the number of the new attempt. */
   readonly reclaimed: readonly { readonly workspace: PersistentWorkspace; readonly attempt: number }[];

@@ -8,8 +8,8 @@ import { isChildOf } from "#workflows/child-meta.ts";
 import type { Found, ObservedState } from "../run/context.ts";
 
 /**
- * Returns the run's children, and the objects that have the names that the stored status expects. A name that is not cached is
- * read from the API server, because the consequences of its absence are irreversible.
+ * Returns the run's children, and the objects that have the names that the stored status expects. A name that is not
+ * cached is read from the API server, because the consequences of its absence are irreversible.
  */
 export async function findChildren<T extends KubeObject>(
   owner: WorkflowRun,

@@ -1,6 +1,6 @@
 /**
- * Finds members of concurrency groups that wait for each other. The slots of `parallelism` and `max-parallel` are never part of such
- * a cycle, because a job gets them before it joins its group.
+ * Finds members of concurrency groups that wait for each other. The slots of `parallelism` and `max-parallel` are never
+ * part of such a cycle, because a job gets them before it joins its group.
  */
 import { isTrial } from "#api/workflows/trials.ts";
 import { lowestLimit } from "#machines/concurrency/group.ts";
@@ -21,8 +21,8 @@ export interface DeadlockDeps {
 }
 
 /**
- * Returns each cycle by the ID of its newest member, which is the member to cancel. The cycle starts with that member. Each member
- * waits for a group that the next member blocks.
+ * Returns each cycle by the ID of its newest member, which is the member to cancel. The cycle starts with that member.
+ * Each member waits for a group that the next member blocks.
  */
 export function findDeadlocks(waiters: readonly Waiter[], deps: DeadlockDeps): Map<string, Waiter[]> {
   const cycles = new Map<string, Waiter[]>();
@@ -56,7 +56,9 @@ function cycleOf(start: Waiter, waiters: readonly Waiter[]): Waiter[] | undefine
   return pathFrom(start);
 }
 
-/** Returns the waiters that never get a slot. In a group with a limit, a holder outside the cycle can still free a slot. */
+/**
+ * Returns the waiters that never get a slot. In a group with a limit, a holder outside the cycle can still free a slot.
+ */
 function stuckAmong(waiters: readonly Waiter[], deps: DeadlockDeps): readonly Waiter[] {
   const stuck = [...Map.groupBy(waiters, ({ group }) => group)].flatMap(([group, line]) => {
     const members = deps.membersIn(group);

@@ -208,8 +208,8 @@ const queueOf = (members: readonly Member[]): GroupQueue => ({
 });
 
 /**
- * Whether a member with a limit is in progress, or is not next and reports the limit that applies. No event can be due for such a
- * member, and its queue can be too long to observe every member whenever the queue moves.
+ * Whether a member with a limit is in progress, or is not next and reports the limit that applies. No event can be due
+ * for such a member, and its queue can be too long to observe every member whenever the queue moves.
  */
 function isUnaffected(member: Member, { admitted, limiters, hasCancelInProgress }: GroupQueue): boolean {
   if (member.limit === undefined || hasCancelInProgress) return false;

@@ -1,4 +1,7 @@
-/** Finds work that can still be executing after its run or job has left a concurrency group, usually because of a deletion. */
+/**
+ * Finds work that can still be executing after its run or job has left a concurrency group, usually because of a
+ * deletion.
+ */
 
 import type { KubeObject } from "#api/meta.ts";
 import { longestGracePeriod } from "#api/runs/grace-period.ts";

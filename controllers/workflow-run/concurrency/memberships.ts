@@ -23,8 +23,8 @@ import { groupName, maxGroup } from "./group-name.ts";
 import type { GroupEvents } from "./groups.ts";
 
 /**
- * The concurrency group memberships of one run and its jobs during one reconcile. A member holds its group only after its
- * membership is stored.
+ * The concurrency group memberships of one run and its jobs during one reconcile. A member holds its group only after
+ * its membership is stored.
  */
 export class GroupMemberships {
   readonly #all: Map<string | undefined, ConcurrencyStatus>;

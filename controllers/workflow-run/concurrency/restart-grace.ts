@@ -1,4 +1,7 @@
-/** A controller does not know which Runs were deleted just before it started, so it looks for the Runtimes they could have used. */
+/**
+ * A controller does not know which Runs were deleted just before it started, so it looks for the Runtimes they could
+ * have used.
+ */
 
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";

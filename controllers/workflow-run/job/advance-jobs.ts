@@ -38,8 +38,8 @@ interface Accumulator {
 }
 
 /**
- * Advances the jobs in dependency order, as far as the run's concurrency group allows. Returns the event that reports the
- * changes to the run's statechart, if there are any.
+ * Advances the jobs in dependency order, as far as the run's concurrency group allows. Returns the event that reports
+ * the changes to the run's statechart, if there are any.
  */
 export function* advanceJobs(
   context: RunContext,
@@ -134,7 +134,8 @@ function advanceInSlot(result: Accumulator, job: JobPlan, id: string, matrix?: M
     else if (job.concurrency && hasFreeSlot(slotFacts(context)))
       memberships.join(id, job.concurrency, jobValuesOf(context), context.now);
   }
-  // A job whose concurrency settings are invalid fails at once, so that the jobs after it can advance in this reconcile.
+  // A job whose concurrency settings are invalid fails at once, so that the jobs after it can advance in this
+  // reconcile.
   if (context.membership === undefined && memberships.of(id)?.phase === "Cancelled")
     return advanceInSlot(result, job, id, matrix);
   if (!slots.running.has(id) && status !== context.jobStatus && currentRunName(status) !== undefined)

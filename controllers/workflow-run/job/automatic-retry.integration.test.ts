@@ -16,7 +16,10 @@ afterEach(() => fixture.stop());
 const retry = { attempts: 2, backoff: "30s" };
 const jobStatus = async (run = "ci") => (await fixture.status(run)).jobs?.a;
 
-/** Starts a job behind some levels of calls, and returns the name of its run. With a selection, only the top level has `retry`. */
+/**
+ * Starts a job behind some levels of calls, and returns the name of its run. With a selection, only the top level has
+ * `retry`.
+ */
 async function startBelow(depth: number, innermost: JobSpec, selection?: Selection): Promise<string> {
   const inner = selection ? {} : { retry };
   let a: JobSpec = { ...innermost, ...inner };

@@ -1,6 +1,6 @@
 /**
- * Counts the started jobs that are waiting instead of executing. Starting more jobs would only slow those jobs down. Jobs that
- * execute long steps do not count, so a run still fills a pool of any size.
+ * Counts the started jobs that are waiting instead of executing. Starting more jobs would only slow those jobs down.
+ * Jobs that execute long steps do not count, so a run still fills a pool of any size.
  */
 
 import type { Run, RunSpec } from "#api/kinds/run.ts";

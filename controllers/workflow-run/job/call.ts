@@ -78,7 +78,8 @@ function inputsOf(context: JobContext): CallInputs {
     const found = resolveReference(source, `with "${name}"`, context.jobs, jobValuesOf(context));
     if ("ok" in found) return found;
     if (found[0] === undefined) continue;
-    // The caller decides when the artifact expires, and after a rollback, version 0.3.0 would reject the field in an input.
+    // The caller decides when the artifact expires, and after a rollback, version 0.3.0 would reject the field in an
+    // input.
     const { retentionSeconds: _, ...ref } = found[0].ref;
     inputs.push([name, ref]);
   }

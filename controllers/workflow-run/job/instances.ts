@@ -8,8 +8,8 @@ import { memberOf } from "#workflows/values.ts";
 type Values = MatrixInstance["values"];
 
 /**
- * Creates an instance that is new to its matrix. It starts with its job's attempt number, so that no child reuses a name from
- * before a Retry. The history of earlier instances with the same values is preserved.
+ * Creates an instance that is new to its matrix. It starts with its job's attempt number, so that no child reuses a
+ * name from before a Retry. The history of earlier instances with the same values is preserved.
  */
 export function newInstance({ attempt = 1, opened, former }: JobStatus, values: Values): JobStatus {
   const known = former?.find(({ matrix }) => jsonEqual(matrix, values));

@@ -37,8 +37,8 @@ export function observeQueue(context: JobContext, job: JobFields): QueueFacts | 
 }
 
 /**
- * Returns the latest step that had to queue for capacity, because it was the first step, followed a gate, or moves the job. Any
- * other step can only wait for a standalone Run, which the job itself may have left running.
+ * Returns the latest step that had to queue for capacity, because it was the first step, followed a gate, or moves the
+ * job. Any other step can only wait for a standalone Run, which the job itself may have left running.
  */
 function stepWithoutCapacity(context: JobContext, job: JobFields): StepStatus | undefined {
   const steps = stepsOfAttempt(job);
@@ -53,7 +53,10 @@ const runOf = ({ runs }: JobContext, step: StepStatus | undefined): Run | undefi
 const hasHadPod = (context: JobContext, run: Run): boolean =>
   run.status?.phase === "Running" || ((run.status?.attempt ?? 0) > 0 && !isUnplaced(context, run));
 
-/** Returns when a step that uses an Action times out. Its timeout pauses with the job's timeout if it contains the first step. */
+/**
+ * Returns when a step that uses an Action times out. Its timeout pauses with the job's timeout if it contains the first
+ * step.
+ */
 export function actionDeadline(context: StepContext): number | undefined {
   const { step, stepStatus, jobStatus } = context;
   if (step.timeoutMs === undefined) return undefined;

@@ -116,7 +116,10 @@ function queueKeyOf(context: JobContext): string | undefined {
   return resolvedResources.ok ? queueKey(runtime.value, resolvedResources.resources) : undefined;
 }
 
-/** Finds a missing prerequisite of a due job: the name of its Runtime, its services, its artifacts, or a store shared with their producers. */
+/**
+ * Finds a missing prerequisite of a due job: the name of its Runtime, its services, its artifacts, or a store shared
+ * with their producers.
+ */
 function missingPart(context: JobContext): StartError | undefined {
   const { plan, job, jobs } = context;
   const runtime = runtimeNameOf(context);
@@ -151,7 +154,10 @@ const sequenceOf = (context: JobContext): Sequence => ({
   continued: () => continuedMarker(context),
 });
 
-/** Looks up a workspace that no step has used. A workspace that was requested or renamed in this reconcile cannot exist yet. */
+/**
+ * Looks up a workspace that no step has used. A workspace that was requested or renamed in this reconcile cannot exist
+ * yet.
+ */
 function unusedWorkspace(context: JobContext, job: JobFields): Requested<PersistentWorkspace> | undefined {
   const stored = storedJob(context);
   const isStored = stored?.steps !== undefined && stored.attempt === job.attempt && stored.collision === job.collision;

@@ -1,4 +1,7 @@
-/** Jobs with a dedicated Pod, under the real controllers of workflows, workspaces and pools. The tests write the status of Pods and Runs. */
+/**
+ * Jobs with a dedicated Pod, under the real controllers of workflows, workspaces and pools. The tests write the status
+ * of Pods and Runs.
+ */
 import { expect, onTestFinished, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
@@ -94,7 +97,10 @@ test.each<[string, Partial<JobSpec>, string]>([
   expect(await reservations()).toEqual([]);
 });
 
-/** Starts a job whose Pod is ready, because its service has no health check. Its Runs pass through the given phases, one Run after another. */
+/**
+ * Starts a job whose Pod is ready, because its service has no health check. Its Runs pass through the given phases, one
+ * Run after another.
+ */
 async function startWithService(phases: readonly RunStatus["phase"][]) {
   const fixture = await start();
   const { plane } = fixture;

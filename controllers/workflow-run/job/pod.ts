@@ -16,7 +16,9 @@ export type JobPod =
   /** `pod` is undefined for a job on a shared Pod. */
   { readonly ok: true; readonly pod?: WorkspacePod } | { readonly ok: false; readonly message: string };
 
-/** On a local cluster, an isolated job starts its services in the same way as any other job, and its Pod has no size. */
+/**
+ * On a local cluster, an isolated job starts its services in the same way as any other job, and its Pod has no size.
+ */
 export function podOf(context: JobContext, runtime: string): JobPod {
   const evaluated = evaluateRequests(chainOf(context.job)?.resources, () => jobValuesOf(context));
   if (!evaluated.ok) return evaluated;

@@ -7,8 +7,9 @@ import type { GroupMemberships } from "../concurrency/memberships.ts";
 export class SlotUsage {
   readonly running = new Set<string>();
   /**
-   * The jobs that have joined their concurrency group, but have not started. Without a slot, such a job could hold the group while
-   * the job that has the slot waits for it, and the instances of a matrix would displace each other in the group.
+   * The jobs that have joined their concurrency group, but have not started. Without a slot, such a job could hold the
+   * group while the job that has the slot waits for it, and the instances of a matrix would displace each other in the
+   * group.
    */
   readonly reserved = new Set<string>();
   readonly #memberships: GroupMemberships;

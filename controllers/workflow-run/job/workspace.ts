@@ -39,7 +39,10 @@ export function ownWorkspace(context: JobContext): PersistentWorkspace | undefin
   return ifOwned(workspaceOf(context, memberOf(context.jobs, context.job.id) ?? {}));
 }
 
-/** Returns the image of a job that runs in its `container`. The job's workspace decides, because the Runtime can change later. */
+/**
+ * Returns the image of a job that runs in its `container`. The job's workspace decides, because the Runtime can change
+ * later.
+ */
 export function containerOf(context: JobContext): JobContainer | undefined {
   // Only jobs on shared Pods are saved.
   const written = context.jobStatus.savedFiles === undefined ? writtenContainer(context) : undefined;
@@ -81,7 +84,10 @@ function whyUnavailable(found: Found<PersistentWorkspace>): string | undefined {
 
 const notRestored = "the job's files could not be restored";
 
-/** Returns the archive from which a job continues instead of using this workspace. A failed restore would only fail again. */
+/**
+ * Returns the archive from which a job continues instead of using this workspace. A failed restore would only fail
+ * again.
+ */
 export const archiveToMove = (workspace: PersistentWorkspace): string | undefined =>
   workspace.status?.reason === "RestoreFailed" ? undefined : savedArchive(workspace);
 
@@ -118,7 +124,10 @@ export function whyFilesLost(context: JobContext, job: JobFields = context.jobSt
 /** Returns how a service has exited, if it keeps crashing in the Pod of the workspace. */
 export const crashIn = (found: Found<PersistentWorkspace>): string | undefined => serviceCrash(ifOwned(found)?.status);
 
-/** Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that isolates jobs. */
+/**
+ * Returns why a job that has no files yet needs another workspace. Its workspace can be older than a Runtime that
+ * isolates jobs.
+ */
 export function whyReplaced(context: JobContext, found: Found<PersistentWorkspace>): string | undefined {
   if (found.kind !== "owned" || startFailure(found) !== undefined || survivesPod(found.object)) return undefined;
   const runtimes = isDedicated(found.object) ? [] : [found.object.spec.runtime, writtenContainer(context)?.runtime];
@@ -127,8 +136,8 @@ export function whyReplaced(context: JobContext, found: Found<PersistentWorkspac
 }
 
 /**
- * Returns why a queued job gives up its empty workspace. A running job keeps it, because its first step may be starting. A user may
- * have changed the files of a workspace that a Retry has kept.
+ * Returns why a queued job gives up its empty workspace. A running job keeps it, because its first step may be
+ * starting. A user may have changed the files of a workspace that a Retry has kept.
  */
 export function whyLeftEarly(context: JobContext, job: JobFields): string | undefined {
   const workspace = job.startTime === undefined && hasNamesLeft(job) ? ifOwned(workspaceOf(context, job)) : undefined;

@@ -30,8 +30,8 @@ type SettledRun = Pick<Settled<typeof workflowRunMachine>, "snapshot" | "taken">
 };
 
 /**
- * Computes the next status of a WorkflowRun, and the effects that follow from it. The function is pure. It yields after each job,
- * because hundreds of instances that start at once would otherwise block the controller for too long.
+ * Computes the next status of a WorkflowRun, and the effects that follow from it. The function is pure. It yields after
+ * each job, because hundreds of instances that start at once would otherwise block the controller for too long.
  */
 export function* advancing(observed: ObservedState, { now, hasPassed }: ReconcileTime): Work<RunUpdate> {
   const context: RunContext = { ...withLatestCommit(observed), now, hasPassed };

@@ -48,7 +48,9 @@ export interface Inbox {
   readonly reported: readonly string[];
 }
 
-/** The objects that another attempt of a run can continue, including the objects of the Workflows that it has called. */
+/**
+ * The objects that another attempt of a run can continue, including the objects of the Workflows that it has called.
+ */
 export interface EarlierWork {
   readonly calledRuns?: readonly WorkflowRun[];
   readonly batches?: readonly Batch[];
@@ -61,7 +63,10 @@ export interface EarlierWork {
 export interface ObservedState {
   readonly run: WorkflowRun;
   readonly source: Source;
-  /** Child Runs by name. Includes the Runs of unfinished steps and all unfinished Runs. For a Retry, it includes every Run. */
+  /**
+   * Child Runs by name. Includes the Runs of unfinished steps and all unfinished Runs. For a Retry, it includes every
+   * Run.
+   */
   readonly runs: ReadonlyMap<string, Found<Run>>;
   /** Job workspaces by name, as for Runs. */
   readonly workspaces: ReadonlyMap<string, Found<PersistentWorkspace>>;

@@ -6,7 +6,9 @@ import type { EffectOfJob } from "../job/advance-jobs.ts";
 /** An effect to perform after the status is stored, with the job that it belongs to. */
 export type Effect = (WorkflowRunEffect & { readonly job?: undefined }) | EffectOfJob;
 
-/** Returns the effects that the final status still needs, without duplicates and in the order in which to perform them. */
+/**
+ * Returns the effects that the final status still needs, without duplicates and in the order in which to perform them.
+ */
 export function dueEffects(emitted: readonly Effect[], status: WorkflowRunStatus): Effect[] {
   const distinct = new Map(emitted.map((effect) => [JSON.stringify(effect), effect]));
   return [...distinct.values()]
@@ -36,7 +38,10 @@ function isDue(effect: Effect, { jobs }: WorkflowRunStatus): boolean {
   }
 }
 
-/** A workspace is created before the Runs that refer to it, and a replaced Run is removed before its successor is created. */
+/**
+ * A workspace is created before the Runs that refer to it, and a replaced Run is removed before its successor is
+ * created.
+ */
 const order: readonly Effect["type"][] = [
   "createSnapshot",
   "createWorkspace",

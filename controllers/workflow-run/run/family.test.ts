@@ -5,8 +5,8 @@ import type { Informers } from "#controllers/informers.ts";
 import { familyOf } from "./family.ts";
 
 /**
- * Builds a chain of runs in which each is a job of the previous run. `isNeeded` means that its job is still waiting for the next
- * run.
+ * Builds a chain of runs in which each is a job of the previous run. `isNeeded` means that its job is still waiting for
+ * the next run.
  */
 function holderAmong(...chain: readonly (readonly [phase: string, isNeeded?: boolean])[]): string | undefined {
   const runs = chain.map(([phase, isNeeded = true], level) => ({

@@ -11,24 +11,26 @@ import { memberOf } from "#workflows/values.ts";
 
 /**
  * The ancestors and descendants of a run. A job that calls a Workflow is a separate WorkflowRun. The state of an
- * ancestor is not copied to its descendants. Each run looks it up in its own reconcile, so a crash between two writes loses
- * nothing, and resuming an ancestor does not undo a Suspend of a descendant. Hand-written owner references can form a
- * cycle.
+ * ancestor is not copied to its descendants. Each run looks it up in its own reconcile, so a crash between two writes
+ * loses nothing, and resuming an ancestor does not undo a Suspend of a descendant. Hand-written owner references can
+ * form a cycle.
  */
 export interface Family {
   /**
-   * Returns the run that this run is a job of. Also returns undefined if that run was deleted and garbage collection is pending.
+   * Returns the run that this run is a job of. Also returns undefined if that run was deleted and garbage collection is
+   * pending.
    */
   parentOf(run: KubeObject): WorkflowRun | undefined;
   /** Returns the highest ancestor that exists, or the run itself. */
   rootOf(run: WorkflowRun): WorkflowRun;
   /**
-   * Returns the nearest ancestor that is suspended or whose end is still propagating. Nothing starts below that ancestor. An
-   * ancestor that is ending overrides the ancestors above it.
+   * Returns the nearest ancestor that is suspended or whose end is still propagating. Nothing starts below that
+   * ancestor. An ancestor that is ending overrides the ancestors above it.
    */
   holderOf(run: WorkflowRun): WorkflowRun | undefined;
   /**
-   * Returns a run's unfinished descendants. They end when their job must end, and start nothing while an ancestor is suspended.
+   * Returns a run's unfinished descendants. They end when their job must end, and start nothing while an ancestor is
+   * suspended.
    */
   below(run: WorkflowRun): Iterable<WorkflowRun>;
   /** The other runs that belong to the current attempt of the same top-level run. */

@@ -46,7 +46,10 @@ export const providesSource = (job: JobStatus | undefined): boolean =>
 export const decidedSources = ({ run, root = run }: RunContext): readonly FetchedSource[] =>
   root.status?.gitSources ?? [];
 
-/** Returns what the source job has fetched. Its files were on a volume that programs can write, so the result is checked. */
+/**
+ * Returns what the source job has fetched. Its files were on a volume that programs can write, so the result is
+ * checked.
+ */
 export function fetchResult(job: JobStatus | undefined): Omit<FetchedSource, "git"> | undefined {
   const commit = job?.outputs?.commit ?? "";
   const artifact = job?.artifacts?.[gitSourceArtifact];

@@ -18,8 +18,8 @@ import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { isNeededBy, jobIn, ownerOf } from "./family.ts";
 
 /**
- * Reports the run's spec fields, which apply before its WorkflowActions. `spec.suspend` starts the run suspended. Changing it or
- * `spec.shutdown` later is deprecated, and a controller setting can disable such changes.
+ * Reports the run's spec fields, which apply before its WorkflowActions. `spec.suspend` starts the run suspended.
+ * Changing it or `spec.shutdown` later is deprecated, and a controller setting can disable such changes.
  */
 export const specObservers: Observers<typeof workflowRunMachine, RunContext> = {
   SPEC_SUSPEND: ({ run, honorsDeprecated, now }) =>
@@ -125,7 +125,9 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     workspaceWaits(context, status).length === 0 ? { now: context.now } : undefined,
 };
 
-/** Returns the event that is about to end a started run or its cleanup, so that its jobs start nothing in the meantime. */
+/**
+ * Returns the event that is about to end a started run or its cleanup, so that its jobs start nothing in the meantime.
+ */
 export function observeEnding(context: RunContext, status: WorkflowRunStatus): WorkflowRunEvent | undefined {
   return nextEvent(workflowRunMachine, restoreWorkflowRun(status), endingObservers, context);
 }

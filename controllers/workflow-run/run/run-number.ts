@@ -8,8 +8,9 @@ import { isConflict } from "#kube/transport.ts";
 const maxTries = 16;
 
 /**
- * Assigns the Workflow's next number to a run. The write has the version that was read, so no two runs get the same number.
- * The Workflow records the run's UID, so that a reconcile after a crash gets the number that was already assigned.
+ * Assigns the Workflow's next number to a run. The write has the version that was read, so no two runs get the same
+ * number. The Workflow records the run's UID, so that a reconcile after a crash gets the number that was already
+ * assigned.
  */
 export async function assignRunNumber(client: Client, workflow: Workflow, run: WorkflowRun): Promise<number> {
   const { uid } = run.metadata;

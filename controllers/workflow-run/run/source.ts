@@ -38,9 +38,15 @@ import { assignRunNumber } from "./run-number.ts";
 /** Finds and caches the graphs of WorkflowRuns. */
 export interface Sources {
   of(run: WorkflowRun): Promise<Source>;
-  /** Snapshots the templates that the run refers to. If another owner's object has that name, the next reconcile finds it. */
+  /**
+   * Snapshots the templates that the run refers to. If another owner's object has that name, the next reconcile finds
+   * it.
+   */
   freeze(run: WorkflowRun, name: string): Promise<void>;
-  /** Compiles a top-level run that has left the cluster. Returns undefined if its definition is missing or no longer valid. */
+  /**
+   * Compiles a top-level run that has left the cluster. Returns undefined if its definition is missing or no longer
+   * valid.
+   */
   archivedPlan(run: WorkflowRun, snapshot: ControllerRevision | undefined): Promise<WorkflowPlan | undefined>;
   forget(uid: string): void;
 }

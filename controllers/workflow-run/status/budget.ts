@@ -5,13 +5,21 @@ import { pagesOf } from "#kube/job-details.ts";
 import { once } from "#util/once.ts";
 import { clip } from "#util/text.ts";
 
-/** The maximum size of a complete status in bytes, including the jobs that are stored in pages. Every reader holds it in memory. */
+/**
+ * The maximum size of a complete status in bytes, including the jobs that are stored in pages. Every reader holds it in
+ * memory.
+ */
 export const maxStatusBytes = 32 * 1024 * 1024;
 
-/** The size for the status in the object itself. It leaves space for the spec, because etcd rejects objects of 1.5 MiB. */
+/**
+ * The size for the status in the object itself. It leaves space for the spec, because etcd rejects objects of 1.5 MiB.
+ */
 export const maxStoredBytes = 768 * 1024;
 
-/** The size of a finished step in the status, without its outputs. It covers the name, the Run, the times and a short message. */
+/**
+ * The size of a finished step in the status, without its outputs. It covers the name, the Run, the times and a short
+ * message.
+ */
 export const stepBytes = 256;
 
 /** The number of message characters that the budget reserves in advance. */
@@ -29,7 +37,10 @@ export const outputsTooLarge = {
   message: "the outputs would exceed the size limit of the WorkflowRun's status",
 } as const;
 
-/** Returns the size of a value in a status, as the API server stores it: as UTF-8 JSON, with six bytes for each `<`, `>` and `&`. */
+/**
+ * Returns the size of a value in a status, as the API server stores it: as UTF-8 JSON, with six bytes for each `<`, `>`
+ * and `&`.
+ */
 export function bytesOf(value: unknown): number {
   const json = JSON.stringify(value) ?? "";
   return Buffer.byteLength(json) + 5 * (json.match(/[<>&]/g)?.length ?? 0);

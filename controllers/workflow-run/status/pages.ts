@@ -10,7 +10,10 @@ import type { WorkflowPlan } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/run-size.ts";
 import { bytesOf, expectedBytes, jobBytes, maxStoredBytes, stepBytes } from "./budget.ts";
 
-/** Earlier releases let a status exceed their budget by the size of its waiting steps. Such runs keep all of their fields. */
+/**
+ * Earlier releases let a status exceed their budget by the size of its waiting steps. Such runs keep all of their
+ * fields.
+ */
 const maxExpectedBytes = 1024 * 1024;
 const maxObjectBytes = 1280 * 1024;
 

@@ -22,8 +22,8 @@ export interface WriteOptions {
 }
 
 /**
- * Stores a complete status, and returns the complete run. New pages are created first, and take effect only with the status that
- * names them, so a crash or a conflict leaves nothing but an unused page.
+ * Stores a complete status, and returns the complete run. New pages are created first, and take effect only with the
+ * status that names them, so a crash or a conflict leaves nothing but an unused page.
  */
 export async function writeStatus(
   client: Client,

@@ -41,7 +41,9 @@ interface StepsUpdate extends Omit<StepUpdate, "status"> {
   readonly steps: StepStatus[] | undefined;
 }
 
-/** Advances the steps of a job, or of the given Action, in order. It stops at the first step that remains unfinished. */
+/**
+ * Advances the steps of a job, or of the given Action, in order. It stops at the first step that remains unfinished.
+ */
 export function advanceSteps(initial: JobContext, action?: StepContext<ActionWork>): StepsUpdate {
   const effects: NestedStepEffect[] = [];
   const artifacts: ArtifactRef[] = [];

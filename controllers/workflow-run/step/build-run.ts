@@ -17,11 +17,15 @@ import { queueTimeOf } from "./queue-time.ts";
 import { stepRunners } from "./runners.ts";
 import { outerValues, ownValues, stepEnv } from "./scope.ts";
 
-/** The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace. */
+/**
+ * The first step of an Action that runs gets the artifacts for all of its steps, because files stay in the workspace.
+ */
 const isFirstToRun = ({ action, scope, step }: StepContext): boolean =>
   action === undefined || scope.steps.slice(0, step.index).every(({ runName }) => runName === undefined);
 
-/** Whether the job can succeed only if a later program runs, which would miss a variable that this step fails to export. */
+/**
+ * Whether the job can succeed only if a later program runs, which would miss a variable that this step fails to export.
+ */
 function hasDependentStep({ scope, step, action }: StepContext): boolean {
   return scope.plans.slice(step.index + 1).some(mustRunProgram) || (action !== undefined && hasDependentStep(action));
 }

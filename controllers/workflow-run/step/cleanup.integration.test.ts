@@ -27,8 +27,8 @@ const phases = async (id = "a", run = "ci") =>
   (await jobStatus(id, run))?.steps?.map(({ name, phase }) => `${name} ${phase}`);
 
 /**
- * Ends the step that was asked to terminate, and lets every other step succeed. Returns the names of those other steps, in
- * order.
+ * Ends the step that was asked to terminate, and lets every other step succeed. Returns the names of those other steps,
+ * in order.
  */
 async function finishAll(id = "a", run = "ci"): Promise<string[]> {
   const cleaned: string[] = [];

@@ -24,8 +24,8 @@ interface StepPosition {
 const afterAllSteps: StepPosition = { outer: Infinity, inner: Infinity };
 
 /**
- * Returns the time that the cleanup steps up to a position add. Later steps do not count, so that a step that hangs cannot use
- * up their time. Before each of them, a program may take the whole grace period to exit.
+ * Returns the time that the cleanup steps up to a position add. Later steps do not count, so that a step that hangs
+ * cannot use up their time. Before each of them, a program may take the whole grace period to exit.
  */
 function extraCleanupMsAt(context: JobContext, { outer, inner }: StepPosition, action?: StepContext): number {
   const runtime = runtimeNameOf(context);
@@ -79,7 +79,10 @@ export const stoppingAround = (context: StepContext): StoppingParent[] =>
     ? stoppingInside(context.action, context.step.index)
     : observeStopping(context, { outer: context.step.index, inner: -1 });
 
-/** Reports the stopping parents of an Action's steps. An Action that exceeded its own timeout has its own time for cleanup. */
+/**
+ * Reports the stopping parents of an Action's steps. An Action that exceeded its own timeout has its own time for
+ * cleanup.
+ */
 export function stoppingInside(action: StepContext, inner = Infinity): StoppingParent[] {
   const { phase, reason } = action.stepStatus;
   if (phase !== "Stopping") return [];
@@ -107,8 +110,8 @@ export const stopCause = ({ action, jobStatus }: StepContext): JobStatus | StepS
   action?.stepStatus.reason === "Timeout" ? action.stepStatus : jobStatus;
 
 /**
- * Returns the results of the status functions in a job that must end. A timed-out job has failed and its steps are cancelled, so
- * both functions are true, whichever one users expect.
+ * Returns the results of the status functions in a job that must end. A timed-out job has failed and its steps are
+ * cancelled, so both functions are true, whichever one users expect.
  */
 export function progressOfEnding({ reason }: Pick<JobStatus, "reason">): Progress {
   return { success: false, failure: !isCancelReason(reason), cancelled: true };

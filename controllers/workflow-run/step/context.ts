@@ -8,7 +8,10 @@ import { actionScope, type ExpressionScope, jobScope, ownValues } from "./scope.
 /** The inputs for decisions about one step. */
 export interface StepContext<Work = StepPlan["work"]> extends JobContext {
   readonly step: StepPlan & { readonly work: Work };
-  /** For a script or a gate, this is the status before the step advances. Observers get the current fields as an argument. */
+  /**
+   * For a script or a gate, this is the status before the step advances. Observers get the current fields as an
+   * argument.
+   */
   readonly stepStatus: StepStatus;
   /** The step's siblings, and the values that its expressions can use. */
   readonly scope: ExpressionScope;
@@ -34,7 +37,10 @@ export const hasKind = <Kind extends StepPlan["work"]["kind"]>(
 export const innerScope = ({ scope, step, stepStatus }: StepContext<ActionWork>): ExpressionScope =>
   actionScope(scope, step, step.work, stepStatus);
 
-/** Finds a step in a job, or in the Action that the step `parent` uses. Returns undefined if the status does not list it. */
+/**
+ * Finds a step in a job, or in the Action that the step `parent` uses. Returns undefined if the status does not list
+ * it.
+ */
 export function findStep(context: JobContext, name: string, parent?: string): StepContext | undefined {
   const outer = parent === undefined ? undefined : findStep(context, parent);
   const action = outer && hasKind(outer, "action") ? outer : undefined;

@@ -69,7 +69,8 @@ function hasServiceContainers(context: JobContext, runtimeName: string): boolean
 
 function servicesOf(context: StepContext, work: GithubWork | BuiltInWork): readonly JobService[] {
   if (!startsServices(context, work)) return [];
-  // A service cannot show a warning about an empty secret, so it keeps its reference, and the Runtime must list the Secret.
+  // A service cannot show a warning about an empty secret, so it keeps its reference, and the Runtime must list the
+  // Secret.
   const { call, env } = inputsOf(context, work, true);
   return serviceContainers(call.request, env);
 }
@@ -130,7 +131,9 @@ function succeeded<T extends { readonly ok: true }>(result: T | { readonly ok: f
   return result;
 }
 
-/** As on GitHub, a step can download every artifact of the run, including the artifacts of calling and called workflows. */
+/**
+ * As on GitHub, a step can download every artifact of the run, including the artifacts of calling and called workflows.
+ */
 function availableArtifacts({ relatives, job, jobs, jobStatus: status, root, run, now }: JobContext) {
   const others = (relatives?.() ?? []).flatMap((run) => Object.values(run.status?.jobs ?? {}));
   const allArtifacts = artifactsOf([...others, ...Object.values({ ...jobs, [job.id]: status })]);

@@ -1,4 +1,6 @@
-/** Decides how long the scheduler keeps a job's capacity after a step. The end of the job releases the capacity at once. */
+/**
+ * Decides how long the scheduler keeps a job's capacity after a step. The end of the job releases the capacity at once.
+ */
 import { stepsOf } from "#workflows/plan.ts";
 import type { StepContext } from "./context.ts";
 

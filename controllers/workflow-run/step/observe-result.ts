@@ -78,7 +78,10 @@ interface FailureDetails {
   readonly message: string;
 }
 
-/** Fits the details of an unsuccessful Run into the status. Outputs that are too large change the message, but not the reason. */
+/**
+ * Fits the details of an unsuccessful Run into the status. Outputs that are too large change the message, but not the
+ * reason.
+ */
 function detailsOf(budget: Budget, run: Run, fullMessage: string, outputs: FailureDetails["outputs"]): FailureDetails {
   const message = budget.clip(fullMessage);
   if (outputs === undefined) return { message };

@@ -92,8 +92,8 @@ function resultOf<Type extends StepEvent["type"]>(context: StepContext, status: 
 }
 
 /**
- * Returns why a step's files are unavailable, or undefined if they exist or have yet to be created. A workspace that a step has
- * used comes back only if it was saved. Before first use, a missing workspace is created.
+ * Returns why a step's files are unavailable, or undefined if they exist or have yet to be created. A workspace that a
+ * step has used comes back only if it was saved. Before first use, a missing workspace is created.
  */
 function lostFiles(context: JobContext): string | undefined {
   const workspace = workspaceOf(context);

@@ -41,7 +41,10 @@ export function observeStart(context: StepContext): StepStartFacts {
   };
 }
 
-/** Whether the run, the job or the Action begins to stop later in this reconcile, once the results of its steps are known. */
+/**
+ * Whether the run, the job or the Action begins to stop later in this reconcile, once the results of its steps are
+ * known.
+ */
 function isAboutToEnd(context: StepContext): boolean {
   const { isRunAboutToEnd, jobStatus, action, hasPassed } = context;
   if (isRunAboutToEnd) return true;

@@ -1,6 +1,6 @@
 /**
- * Keeps the order of jobs that start together. Their Runs are created concurrently, and creation times are whole seconds. Without
- * this order, a long job at the top of a matrix could start last, and delay the whole run.
+ * Keeps the order of jobs that start together. Their Runs are created concurrently, and creation times are whole
+ * seconds. Without this order, a long job at the top of a matrix could start last, and delay the whole run.
  */
 
 import { parseTime, timestamp } from "#util/time.ts";

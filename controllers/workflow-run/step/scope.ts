@@ -15,7 +15,9 @@ export type Values =
   | { readonly ok: true; readonly values: ContextValues }
   | { readonly ok: false; readonly message: string };
 
-/** The steps of a job or an Action, and the values that their expressions can use. The values are computed on first use. */
+/**
+ * The steps of a job or an Action, and the values that their expressions can use. The values are computed on first use.
+ */
 export interface ExpressionScope {
   readonly plans: readonly StepPlan[];
   readonly steps: readonly StepStatus[];
@@ -50,7 +52,10 @@ export function resultSoFar({ phase, reason, steps = [] }: JobStatus): Exclude<R
   return steps.some(isUnsuccessful) ? "failure" : "success";
 }
 
-/** Returns the scope of the steps of an Action. The Action sees only what `with` passes to it, and nothing else from the job. */
+/**
+ * Returns the scope of the steps of an Action. The Action sees only what `with` passes to it, and nothing else from the
+ * job.
+ */
 export function actionScope(
   outer: ExpressionScope,
   parent: StepPlan,

@@ -4,7 +4,10 @@ import { stepKind } from "#workflows/steps/kinds.ts";
 import { budgetOf, type JobContext } from "../job/context.ts";
 import { bytesOf } from "../status/budget.ts";
 
-/** Adds the titles of the steps that have no name, if the status has space for them. Clients then need no definition to display them. */
+/**
+ * Adds the titles of the steps that have no name, if the status has space for them. Clients then need no definition to
+ * display them.
+ */
 export function withStepTitles(context: JobContext, job: JobStatus): JobStatus {
   const plans = stepsOf(context.job);
   if (job.steps === undefined || !lacksTitle(job.steps, plans)) return job;

@@ -57,8 +57,8 @@ export class MemoryFiles implements Files {
   }
 
   /**
-   * Creates an entry that no method of {@link Files} can create, such as a device or a name that is not UTF-8. It can also
-   * create a link.
+   * Creates an entry that no method of {@link Files} can create, such as a device or a name that is not UTF-8. It can
+   * also create a link.
    */
   addEntry(path: string, kind: "Symlink" | "Other"): void;
   addEntry(path: string, kind: "File", content: Uint8Array, rawName?: Uint8Array): void;

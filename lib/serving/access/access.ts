@@ -26,7 +26,9 @@ const allowedTtlMs = 5000;
 /** A denial is cached more briefly, because an administrator may be about to grant the permission. */
 const deniedTtlMs = 1000;
 const maxEntries = 4096;
-/** Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before. */
+/**
+ * Anyone can make up tokens. Their reviews must not crowd out the reviews for users whose tokens were accepted before.
+ */
 const maxNewTokenReviews = 64;
 /** How long the API server may take for a review, in milliseconds. */
 const reviewTimeoutMs = 2000;
@@ -44,7 +46,10 @@ export class AccessControl {
   readonly #accepted = new BoundedMap<string, true>(maxEntries);
   readonly #newTokenReviews = new ConnectionLimiter("reviews of new tokens", maxNewTokenReviews, maxNewTokenReviews);
 
-  /** Without `authenticate`, no token is valid. The extension API omits it, because the API server authenticates its callers. */
+  /**
+   * Without `authenticate`, no token is valid. The extension API omits it, because the API server authenticates its
+   * callers.
+   */
   constructor(deps: { readonly transport: Transport; readonly clock: Clock; readonly authenticate?: Authenticate }) {
     this.#transport = deps.transport;
     this.#authenticate = deps.authenticate ?? (async () => undefined);

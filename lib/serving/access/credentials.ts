@@ -20,8 +20,8 @@ export function authorizationOf({ headers }: IncomingMessage): string | undefine
 }
 
 /**
- * Returns an authorization that still needs a review, or the user of a verified certificate. The user name is the common name,
- * and the groups are the organizations.
+ * Returns an authorization that still needs a review, or the user of a verified certificate. The user name is the
+ * common name, and the groups are the organizations.
  */
 export function credentialsOf(request: IncomingMessage): string | Requester | undefined {
   const authorization = authorizationOf(request);

@@ -11,7 +11,10 @@ import type { FunctionEndpoint } from "./endpoints.ts";
 const idleMs = 60_000;
 /** The maximum number of concurrent calls to one Pod. Its functions have their own, lower limits. */
 const connections = 256;
-/** A node that fails closes no connections. An agent that is silent for this long after a call's timeout is considered lost. */
+/**
+ * A node that fails closes no connections. An agent that is silent for this long after a call's timeout is considered
+ * lost.
+ */
 const silenceMs = 10_000;
 
 interface PoolEntry {

@@ -30,7 +30,9 @@ interface Series {
 /** How a call ended. `error` is the reason why it counts as an error. */
 export type EndCall = (code: number, error: string | undefined) => void;
 
-/** Counts calls for Prometheus, and shares a summary with the other processes so that the console needs no Prometheus. */
+/**
+ * Counts calls for Prometheus, and shares a summary with the other processes so that the console needs no Prometheus.
+ */
 export class CallMetrics {
   readonly #deps: ReportDeps;
   readonly #ref: { readonly namespace: string; readonly name: string };

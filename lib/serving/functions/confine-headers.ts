@@ -1,10 +1,13 @@
-/** All functions share the gateway's origin. The gateway enforces these rules itself, because a Pod can have an older agent. */
+/**
+ * All functions share the gateway's origin. The gateway enforces these rules itself, because a Pod can have an older
+ * agent.
+ */
 import { appCookiePrefix, isOriginWide, sandboxPolicy } from "#api/functions/api.ts";
 import type { ResponseHeaders } from "./forward-response.ts";
 
 /**
- * The cookies of web applications, port URLs and the console. Cookies ignore the port, so the console can share them with the
- * gateway. A browser sends the nameless cookie `=a=1` as `a=1`.
+ * The cookies of web applications, port URLs and the console. Cookies ignore the port, so the console can share them
+ * with the gateway. A browser sends the nameless cookie `=a=1` as `a=1`.
  */
 const reservedCookie = /^[\s=]*(?:kruntimes-app\.|__Host-kruntimes-port|(?:__Host-|__Secure-)?krt-console)/i;
 

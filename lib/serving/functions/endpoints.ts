@@ -68,7 +68,10 @@ export class FunctionEndpoints {
     });
   }
 
-  /** Does not wait for the list of Functions, so that a cluster whose CRDs have not been upgraded can still call its Runs. */
+  /**
+   * Does not wait for the list of Functions, so that a cluster whose CRDs have not been upgraded can still call its
+   * Runs.
+   */
   async start(signal: AbortSignal): Promise<void> {
     this.#functions.start(signal);
     this.#ready.start(signal);

@@ -20,7 +20,8 @@ export type Delivery =
 const rejections = new Set(["Conflict", "Finalizing", "TooManyCalls"]);
 
 /**
- * Forwards an agent's response as it arrives, without an intermediate stream. Streams cost more than an empty handler does.
+ * Forwards an agent's response as it arrives, without an intermediate stream. Streams cost more than an empty handler
+ * does.
  *
  * @param headersFor returns the headers to send to the caller
  * @param deliver called once; the reply is untouched unless the result is `answered`

@@ -8,7 +8,9 @@ import { parseJson } from "#util/json.ts";
 const windowMinutes = 5;
 /** Each latency bucket is this much wider than the previous one. A percentile is accurate to about 20%. */
 const bucketGrowth = Math.SQRT2;
-/** The number of functions in one report. It keeps the reports of all processes within the size limit of a ConfigMap. */
+/**
+ * The number of functions in one report. It keeps the reports of all processes within the size limit of a ConfigMap.
+ */
 const maxReported = 100;
 
 const Minute = Type.Object({

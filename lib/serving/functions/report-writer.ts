@@ -14,7 +14,9 @@ export interface ReportDeps {
 /** Reports of this age are deleted, because their process has stopped or has nothing to report. */
 const expiredMs = 360_000;
 
-/** Writes the report of this process to its key in a shared ConfigMap. Merge patches of different keys never conflict. */
+/**
+ * Writes the report of this process to its key in a shared ConfigMap. Merge patches of different keys never conflict.
+ */
 export class ReportWriter {
   readonly #deps: ReportDeps;
   readonly #ref: { readonly namespace: string; readonly name: string };

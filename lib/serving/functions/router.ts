@@ -21,7 +21,10 @@ export interface RouterDeps extends EndpointDeps, ReportDeps {
   readonly link: AgentLink;
   /** Absent in a local cluster. */
   readonly installation?: Installation | undefined;
-  /** How long a call waits for a replica, in milliseconds. Defaults to 30 seconds. A longer `callTimeout` applies while a replica loads. */
+  /**
+   * How long a call waits for a replica, in milliseconds. Defaults to 30 seconds. A longer `callTimeout` applies while
+   * a replica loads.
+   */
   readonly waitMs?: number;
 }
 
@@ -51,7 +54,9 @@ export const metricsRef = ({ namespace, name }: Installation = localInstallation
   name: `${name}-function-metrics`,
 });
 
-/** Sends calls to Functions and function Runs. The gateway and the extension API each have one router in every process. */
+/**
+ * Sends calls to Functions and function Runs. The gateway and the extension API each have one router in every process.
+ */
 export class FunctionRouter {
   readonly endpoints: FunctionEndpoints;
   readonly metrics: CallMetrics;

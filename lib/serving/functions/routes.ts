@@ -118,8 +118,8 @@ export function addFunctionRoutes(gateway: FastifyInstance, deps: FunctionRouteD
 }
 
 /**
- * Adds `call` and `http` below a path that has the parameters `namespace` and `name`. The server must set `request.requester`,
- * and provide bodies as buffers.
+ * Adds `call` and `http` below a path that has the parameters `namespace` and `name`. The server must set
+ * `request.requester`, and provide bodies as buffers.
  */
 export function addCallRoutes(
   server: FastifyInstance,

@@ -256,7 +256,10 @@ class FilesystemStore implements Store {
     });
   }
 
-  /** Checks whether a Run has no marker and no files, as happens after a sweep or an upload that ended before its first byte. */
+  /**
+   * Checks whether a Run has no marker and no files, as happens after a sweep or an upload that ended before its first
+   * byte.
+   */
   async #isEmpty(runUid: string): Promise<boolean> {
     const run = this.#path(runPath(runUid));
     const entries = await mapStoreErrors(() => this.#entries(run));
@@ -267,8 +270,8 @@ class FilesystemStore implements Store {
   }
 
   /**
-   * Removes the directories of a Run that has no marker, but only if they are empty, because the owner of their contents is
-   * unknown.
+   * Removes the directories of a Run that has no marker, but only if they are empty, because the owner of their
+   * contents is unknown.
    */
   async #removeEmpty(runUid: string): Promise<void> {
     const run = this.#path(runPath(runUid));

@@ -4,7 +4,9 @@ import { FilesError } from "#files/port.ts";
 import { StoreUnavailableError } from "#stores/port.ts";
 import { syncEveryBytes, writeDurably } from "./write-durably.ts";
 
-/** Simulates a disk. A sync persists the data written before it began. Only the call with the number `failing` fails. */
+/**
+ * Simulates a disk. A sync persists the data written before it began. Only the call with the number `failing` fails.
+ */
 function disk(failing?: number) {
   const state = { calls: 0, inFlight: 0, written: 0, durable: 0 };
   async function call(effect: () => unknown) {

@@ -5,8 +5,8 @@ import { mapStoreErrors } from "#stores/errors.ts";
 export const syncEveryBytes = 16 * 1024 * 1024;
 
 /**
- * Writes all bytes and makes them durable. The source, the page cache and the disk work concurrently. No work is pending when
- * the promise settles.
+ * Writes all bytes and makes them durable. The source, the page cache and the disk work concurrently. No work is
+ * pending when the promise settles.
  * @throws source errors unchanged, and volume errors as {@link mapStoreErrors} does
  */
 export async function writeDurably(

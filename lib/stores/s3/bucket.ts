@@ -77,8 +77,8 @@ export class Bucket {
   }
 
   /**
-   * Returns the bytes from `start` to `end` (exclusive), which may be past the end of the object. Returns undefined if the
-   * object does not exist.
+   * Returns the bytes from `start` to `end` (exclusive), which may be past the end of the object. Returns undefined if
+   * the object does not exist.
    * @param options `etag` requires that version, and `signal` releases the connection
    */
   async get(

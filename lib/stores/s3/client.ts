@@ -17,7 +17,9 @@ export interface ClientOptions {
   readonly stallMs?: number;
 }
 
-/** Creates a client with settings that AWS and all S3-compatible servers accept (docs/operations/artifact-stores.md). */
+/**
+ * Creates a client with settings that AWS and all S3-compatible servers accept (docs/operations/artifact-stores.md).
+ */
 export function createS3Client(
   { spec, clock, secret, stallMs = 30_000 }: ClientOptions,
   socketTimeout = stallMs,
@@ -28,7 +30,8 @@ export function createS3Client(
     followRegionRedirects: true,
     ...(endpoint !== undefined && { endpoint }),
     forcePathStyle: spec.forcePathStyle ?? endpoint !== undefined,
-    // Many servers reject the SDK's CRC32 (aws-sdk-js-v3 #6810). Each request is signed with a hash of its body instead.
+    // Many servers reject the SDK's CRC32 (aws-sdk-js-v3 #6810). Each request is signed with a hash of its body
+    // instead.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
     // With this header, each part needs a separate connection and an extra round trip.
@@ -38,7 +41,8 @@ export function createS3Client(
       socketTimeout,
       ...(caBundle !== undefined && { httpsAgent: { ca: caBundle } }),
     },
-    // The SDK caches credentials until they expire. These are read again for each request, so a rotation needs no restart.
+    // The SDK caches credentials until they expire. These are read again for each request, so a rotation needs no
+    // restart.
     ...(secret
       ? { credentials: async () => ({ ...credentialsIn(await secret(), spec), expiration: new Date(clock.now()) }) }
       : podCredentials(process.env)),

@@ -39,7 +39,8 @@ export const s3Descriptor: StoreDescriptor = {
     const name = podVolumes.storeCredentials;
     return {
       args: [bucket, `--artifact-credentials=${podPaths.artifactStore}`],
-      // The Secret is optional, so Pods start without it, and only the Runs that need the store report that it is missing.
+      // The Secret is optional, so Pods start without it, and only the Runs that need the store report that it is
+      // missing.
       volumes: [{ name, secret: { secretName, optional: true, defaultMode: 0o440 } }],
       mounts: [{ name, mountPath: podPaths.artifactStore, readOnly: true }],
     };

@@ -101,8 +101,8 @@ export const isMissing = (error: unknown): boolean =>
   error instanceof Error && httpCodeOf(error) === 404 && !/^(NoSuchBucket$|KMS\.)/.test(error.name);
 
 /**
- * Converts an AWS SDK error to one sentence with advice for the Run. Only the server's error code is included, because its
- * messages may quote the credentials.
+ * Converts an AWS SDK error to one sentence with advice for the Run. Only the server's error code is included, because
+ * its messages may quote the credentials.
  */
 export function storeError(error: unknown, { bucket, credentialsSecretName }: BucketSpec): StoreUnavailableError {
   if (error instanceof StoreUnavailableError) return error;

@@ -1,4 +1,7 @@
-/** Credentials from the identity of the Pod: EKS Pod Identity, IRSA, or another source in the default chain of the AWS SDK. */
+/**
+ * Credentials from the identity of the Pod: EKS Pod Identity, IRSA, or another source in the default chain of the AWS
+ * SDK.
+ */
 import type { S3Client, S3ClientConfig } from "@aws-sdk/client-s3";
 import { fromHttp } from "@aws-sdk/credential-provider-http";
 import { StoreRefusedError, StoreUnavailableError } from "#stores/port.ts";
@@ -12,13 +15,17 @@ const usesPodIdentity = (env: Environment) =>
   !(env.AWS_ACCESS_KEY_ID || env.AWS_PROFILE || env.AWS_WEB_IDENTITY_TOKEN_FILE);
 
 /**
- * Calls the Pod Identity agent directly. When the agent fails, the default chain tries an older ECS provider next and throws only that
- * provider's error ("not a valid container metadata service hostname"), so a 503 would look the same as a missing role.
+ * Calls the Pod Identity agent directly. When the agent fails, the default chain tries an older ECS provider next and
+ * throws only that provider's error ("not a valid container metadata service hostname"), so a 503 would look the same
+ * as a missing role.
  */
 export const podCredentials = (env: Environment): Pick<S3ClientConfig, "credentials"> =>
   usesPodIdentity(env) ? { credentials: fromHttp({ maxRetries: 1 }) } : {};
 
-/** Resolves the cached credentials before each request. STS and S3 share error codes, so their errors must not be mixed up. */
+/**
+ * Resolves the cached credentials before each request. STS and S3 share error codes, so their errors must not be mixed
+ * up.
+ */
 export function explainCredentialErrors(client: S3Client, bucket: string, env: Environment): void {
   client.middlewareStack.add(
     (next) => async (args) => {

@@ -68,8 +68,8 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
     limits.signal?.throwIfAborted();
     const usableBytes = (expectedBytes: number) => reportedSpace(bucket, options.clock, expectedBytes, limits.signal);
     await checkSpace(path, limits, usableBytes, StoreRefusedError);
-    // Not all servers support conditional puts. None is needed, because nobody else knows the UID of a Run that has stored
-    // nothing.
+    // Not all servers support conditional puts. None is needed, because nobody else knows the UID of a Run that has
+    // stored nothing.
     if (!(await has(runUid))) {
       const marker = Readable.from([Buffer.from(encodeOwner(owner))]);
       await bucket.put(markerPath(runUid), measure(ownerMarkerName, marker, { maxBytes: maxOwnerMarkerBytes }), limits);
@@ -136,8 +136,8 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
 
   /** Yields this owner's Runs, with the size of their logs. */
   async function* runs(onlyRunUid?: string) {
-    // All markers of one owner are identical and usually share an ETag, so one read covers them all. A deletion reads its own
-    // marker.
+    // All markers of one owner are identical and usually share an ETag, so one read covers them all. A deletion reads
+    // its own marker.
     const known = new Map<string, boolean | undefined>();
     const directory = onlyRunUid === undefined ? "runs" : runPath(onlyRunUid);
     for await (const [runUid, { marker, ...run }] of allRuns(directory)) {

@@ -42,7 +42,8 @@ interface Part {
 /**
  * Stores bytes as one object, using a multipart upload for large data. A failed upload leaves nothing behind.
  *
- * The SDK's `Upload` is not used, because it allocates a buffer for every part, and its `abort()` lets requests continue.
+ * The SDK's `Upload` is not used, because it allocates a buffer for every part, and its `abort()` lets requests
+ * continue.
  *
  * @throws the source's error or the signal's reason unchanged, or StoreUnavailableError
  */
@@ -75,8 +76,8 @@ export async function upload(deps: UploadDeps, key: string, source: MeasuredStre
 /**
  * All parts except the last have exactly the given size, as some servers require. An empty source has one empty part.
  *
- * If `next` receives a buffer, each chunk of that part is copied into it on arrival. Chunks that wait for the end of their
- * part would only be freed by a full garbage collection.
+ * If `next` receives a buffer, each chunk of that part is copied into it on arrival. Chunks that wait for the end of
+ * their part would only be freed by a full garbage collection.
  */
 async function* partsOf(
   bytes: AsyncIterable<Uint8Array>,

@@ -13,8 +13,8 @@ export interface MemoryStoreOptions {
 }
 
 /**
- * Creates a store for the simulation, using the filesystem driver on an in-memory volume. To share a volume between Pods or
- * namespaces, pass the same `files`.
+ * Creates a store for the simulation, using the filesystem driver on an in-memory volume. To share a volume between
+ * Pods or namespaces, pass the same `files`.
  */
 export function createMemoryStore(options: MemoryStoreOptions, files = memoryVolume(options)): Store {
   const { owner, random, volumeClaimName } = options;

@@ -1,4 +1,7 @@
-/** A controllable clock for tests and simulation. It is an adapter, because it yields to pending promises with `setImmediate`. */
+/**
+ * A controllable clock for tests and simulation. It is an adapter, because it yields to pending promises with
+ * `setImmediate`.
+ */
 import { setImmediate as turn } from "node:timers/promises";
 import { Heap } from "#util/heap.ts";
 import type { Cancel, Clock } from "../ports.ts";
@@ -11,11 +14,11 @@ interface Timer {
 }
 
 /**
- * A clock that moves only when a test advances it. Timers fire in order of their due time, then of their creation, so runs are
- * deterministic.
+ * A clock that moves only when a test advances it. Timers fire in order of their due time, then of their creation, so
+ * runs are deterministic.
  *
- * `advance` and `runNext` are synchronous: promises that a timer resolves continue only after the caller awaits. `elapse` lets
- * them continue between timers, which suits tests of asynchronous code.
+ * `advance` and `runNext` are synchronous: promises that a timer resolves continue only after the caller awaits.
+ * `elapse` lets them continue between timers, which suits tests of asynchronous code.
  */
 export class VirtualClock implements Clock {
   /** The milliseconds since this clock was created. Timers use this scale. */

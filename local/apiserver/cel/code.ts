@@ -31,7 +31,8 @@ export interface Scope {
 }
 
 /**
- * Combines compiled parts. If they are all constant, the result is folded to its value, so a literal table is built only once.
+ * Combines compiled parts. If they are all constant, the result is folded to its value, so a literal table is built
+ * only once.
  */
 export function codeOf(type: CelType, parts: readonly Code[], run: (frame: Frame) => unknown): Code {
   if (!parts.every((part) => part.constant)) return { type, run, constant: false };

@@ -21,8 +21,8 @@ export interface Program {
 }
 
 /**
- * Parses and checks an expression. Type checking matches the real API server, so a rule that is accepted here is also accepted
- * there.
+ * Parses and checks an expression. Type checking matches the real API server, so a rule that is accepted here is also
+ * accepted there.
  *
  * @param variables the variables, in the order in which their values will be passed.
  * @throws CelCompileError

@@ -10,8 +10,8 @@ import { Optional, sizeOf } from "./values.ts";
 type Build = (scope: Scope, offset: number, args: readonly Code[]) => Code | undefined;
 
 /**
- * Keyed by name and argument count, where the target counts as the first argument. An undefined result means that the types are
- * not supported.
+ * Keyed by name and argument count, where the target counts as the first argument. An undefined result means that the
+ * types are not supported.
  */
 const globals: Readonly<Record<string, Build>> = {
   "size/1": (_scope, _offset, [value]) =>

@@ -1,10 +1,12 @@
 /**
- * The real API server uses RE2 for regular expressions in schemas and rules. This module rejects features that RE2 lacks, and
- * translates syntax that differs.
+ * The real API server uses RE2 for regular expressions in schemas and rules. This module rejects features that RE2
+ * lacks, and translates syntax that differs.
  */
 import { errorMessage } from "#util/error-message.ts";
 
-/** Matches lookaround and backreferences. It also matches escapes and classes, so that they are not mistaken for those. */
+/**
+ * Matches lookaround and backreferences. It also matches escapes and classes, so that they are not mistaken for those.
+ */
 const unsupported = /\\[\s\S]|\[(?:\\[\s\S]|[^\]\\])*\]|(\(\?(?:=|!|<=|<!))/g;
 
 /** @throws Error with a message that names the problem. */
@@ -30,8 +32,8 @@ export function compileRegex(pattern: string): RegExp {
 }
 
 /**
- * Uses the `u` flag if possible, so that a dot matches a whole character. Omits it for escapes that only RE2 allows, such as
- * `\_`.
+ * Uses the `u` flag if possible, so that a dot matches a whole character. Omits it for escapes that only RE2 allows,
+ * such as `\_`.
  */
 function compile(body: string, flags: string): RegExp {
   try {

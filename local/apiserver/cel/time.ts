@@ -1,6 +1,9 @@
 import { CelError } from "./errors.ts";
 
-/** In expressions, fields with the format `date-time` or `duration` are timestamps and durations, and are compared by value. */
+/**
+ * In expressions, fields with the format `date-time` or `duration` are timestamps and durations, and are compared by
+ * value.
+ */
 
 const dateTime = /^(\d{4}-\d{2}-\d{2})[Tt ](\d{2}:\d{2}:\d{2})(?:\.(\d{1,9}))?([Zz]|[+-]\d{2}:\d{2})$/;
 

@@ -2,8 +2,8 @@ import { isObject } from "../json.ts";
 import { CelError } from "./errors.ts";
 
 /**
- * CEL values are the object's own JSON values. Numbers represent both int and double (the static type distinguishes them), and
- * absent members stay absent. Map literals are `Map`s, because their keys need not be strings.
+ * CEL values are the object's own JSON values. Numbers represent both int and double (the static type distinguishes
+ * them), and absent members stay absent. Map literals are `Map`s, because their keys need not be strings.
  */
 
 /** A value that may be absent. This is the type of `oldSelf` under `optionalOldSelf`. */

@@ -19,8 +19,8 @@ import type { SchemaSource } from "./types.ts";
 const taken: ReadonlySet<string> = new Set([...reserved, "true", "false", "null", "in"]);
 
 /**
- * Escapes a member name that is reserved or is not an identifier. Returns undefined if it cannot be escaped (k8s.io/apiserver
- * cel.Escape).
+ * Escapes a member name that is reserved or is not an identifier. Returns undefined if it cannot be escaped
+ * (k8s.io/apiserver cel.Escape).
  */
 export function escapeName(name: string): string | undefined {
   if (taken.has(name)) return `__${name}__`;
@@ -44,7 +44,10 @@ const metadata: CelType = {
 
 const types = new WeakMap<SchemaSource, CelType>();
 
-/** Returns the type that expressions see. The same node always yields the same object, so types can be compared by identity. */
+/**
+ * Returns the type that expressions see. The same node always yields the same object, so types can be compared by
+ * identity.
+ */
 export function celTypeOf(source: SchemaSource, root = false): CelType {
   let type = types.get(source);
   if (type === undefined) {

@@ -3,8 +3,8 @@ import { isObject, type JsonObject } from "../json.ts";
 import type { SchemaNode } from "./schema-node.ts";
 
 /**
- * Returns the value with the schema's defaults applied. As on the real server, null counts as absent in members that are not
- * nullable. Unchanged parts and defaults are shared, so treat the result as frozen.
+ * Returns the value with the schema's defaults applied. As on the real server, null counts as absent in members that
+ * are not nullable. Unchanged parts and defaults are shared, so treat the result as frozen.
  */
 export function applyDefaults(node: SchemaNode, value: unknown): unknown {
   if (Array.isArray(value)) {

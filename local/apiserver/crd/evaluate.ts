@@ -8,8 +8,8 @@ import { childPath, entryPath } from "./validate.ts";
 /**
  * Evaluates the rules of a node and its descendants.
  *
- * @param old the previous value, if it can be correlated; undefined on creation. Rules that do not use it are skipped for parts
- * that are identical to the previous object.
+ * @param old the previous value, if it can be correlated; undefined on creation. Rules that do not use it are skipped
+ * for parts that are identical to the previous object.
  */
 export function evaluateRules(
   node: SchemaNode,

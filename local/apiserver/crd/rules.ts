@@ -118,7 +118,9 @@ function checkFieldPath(text: string, path: string, scope: RuleScope): string {
 
 const ruleText = (rule: ValidationRule): string => (rule.message ?? rule.rule).trim();
 
-/** Returns the result of the message expression if it is usable. Falls back to the message, and then to the rule itself. */
+/**
+ * Returns the result of the message expression if it is usable. Falls back to the message, and then to the rule itself.
+ */
 function messageOf(rule: ValidationRule, expression: Program | undefined, values: readonly unknown[]): string {
   try {
     const text = expression?.run(values);

@@ -4,7 +4,9 @@ import type { SchemaSource } from "./types.ts";
 
 /** Tests transition rules: `oldSelf`, and the kind of rule that enforces a statechart's phases. */
 
-/** The rule as generated from statecharts, with transitions within an attempt and transitions that start a new attempt. */
+/**
+ * The rule as generated from statecharts, with transitions within an attempt and transitions that start a new attempt.
+ */
 const moves = "{'Pending': ['Pending', 'Running', 'Failed'], 'Running': ['Running', 'Failed'], 'Failed': ['Failed']}";
 const reopens = "{'Failed': ['Pending']}";
 const rule =

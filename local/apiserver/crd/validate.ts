@@ -6,8 +6,8 @@ import type { SchemaNode } from "./schema-node.ts";
 /**
  * Collects all schema violations of a value, with the API server's paths and messages.
  *
- * @param old the previous value. A part that is the same object as before was already valid and is skipped (the real server's
- * ratcheting).
+ * @param old the previous value. A part that is the same object as before was already valid and is skipped (the real
+ * server's ratcheting).
  */
 export function validateNode(node: SchemaNode, value: unknown, old: unknown, path: string, errors: FieldError[]): void {
   if (value === old && typeof value === "object" && value !== null) return;
@@ -29,7 +29,10 @@ export function childPath(path: string, name: string): string {
   return path === "" ? name : `${path}.${name}`;
 }
 
-/** Returns the path of a map entry for rules and list types. The key is in brackets, because it can contain any character. */
+/**
+ * Returns the path of a map entry for rules and list types. The key is in brackets, because it can contain any
+ * character.
+ */
 export function entryPath(path: string, key: string): string {
   return `${path}[${key}]`;
 }

@@ -1,7 +1,10 @@
 import type { Kind } from "#apiserver/index.ts";
 import { isReview } from "#apiserver/kinds/access-review.ts";
 
-/** The verbs that each kind supports. This is the single source for discovery and for the operations in OpenAPI documents. */
+/**
+ * The verbs that each kind supports. This is the single source for discovery and for the operations in OpenAPI
+ * documents.
+ */
 
 const allVerbs = ["create", "delete", "deletecollection", "get", "list", "patch", "update", "watch"] as const;
 

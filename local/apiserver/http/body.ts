@@ -93,8 +93,8 @@ function readYaml(text: string): Body {
 function parseYaml(text: string, lineCounter: LineCounter) {
   try {
     checkYamlNesting(text);
-    // A list used as a key would become a string that doubles with each level. Pretty errors each copy their line, however many
-    // errors there are.
+    // A list used as a key would become a string that doubles with each level. Pretty errors each copy their line,
+    // however many errors there are.
     return parseDocument(text, { strict: true, uniqueKeys: true, stringKeys: true, prettyErrors: false, lineCounter });
   } catch (error) {
     throw invalidYaml(error);

@@ -10,8 +10,8 @@ export function memberOffsets(text: string): ReadonlyMap<string, readonly number
   let at = 0;
 
   /**
-   * @param isDuplicate whether the enclosing object already had this member. An object that is itself duplicated counts as two
-   * objects.
+   * @param isDuplicate whether the enclosing object already had this member. An object that is itself duplicated counts
+   * as two objects.
    */
   const note = (path: string, isDuplicate: boolean) => {
     const offsets = found.get(path);

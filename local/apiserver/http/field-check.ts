@@ -14,8 +14,8 @@ export interface FieldCheckResult {
 }
 
 /**
- * Checks a body for duplicate and unknown fields. Unknown fields of built-in kinds are detected here, because the embedded API
- * server lacks their full schemas. For custom kinds, the server detects them from the CRD.
+ * Checks a body for duplicate and unknown fields. Unknown fields of built-in kinds are detected here, because the
+ * embedded API server lacks their full schemas. For custom kinds, the server detects them from the CRD.
  *
  * @param method POST, PUT or PATCH; a JSON patch is not inspected
  * @throws StatusError 400 or 422 with `fieldValidation=Strict`
@@ -60,8 +60,8 @@ function combineDuplicates(duplicates: readonly string[]): readonly string[] {
 }
 
 /**
- * The API server decodes the JSON of a built-in kind in one pass, and reports problems in document order. It reads everything
- * else twice, and reports duplicates first.
+ * The API server decodes the JSON of a built-in kind in one pass, and reports problems in document order. It reads
+ * everything else twice, and reports duplicates first.
  */
 function inOrder(
   kind: Kind,

@@ -40,8 +40,8 @@ export interface FrontOptions {
 }
 
 /**
- * Creates the HTTP layer of the API server, which handles media types, tables, discovery and status codes. It converts every
- * failure to a Status.
+ * Creates the HTTP layer of the API server, which handles media types, tables, discovery and status codes. It converts
+ * every failure to a Status.
  *
  * @returns a handler that only rejects with TransportError, when the connection must be closed without a response
  */

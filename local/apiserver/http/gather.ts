@@ -2,8 +2,8 @@
 const flushBytes = 64 * 1024;
 
 /**
- * Joins chunks that are available at the same time. A busy source needs one write for many chunks, while a quiet source is
- * forwarded chunk by chunk within one turn of the event loop.
+ * Joins chunks that are available at the same time. A busy source needs one write for many chunks, while a quiet source
+ * is forwarded chunk by chunk within one turn of the event loop.
  */
 export async function* gather(pieces: AsyncIterable<string>): AsyncGenerator<string> {
   const iterator = pieces[Symbol.asyncIterator]();

@@ -1,6 +1,9 @@
 import { failure, StatusError } from "#kube/transport.ts";
 
-/** Impersonation would require knowing the other user's permissions. Ignoring the header would act as the caller instead. */
+/**
+ * Impersonation would require knowing the other user's permissions. Ignoring the header would act as the caller
+ * instead.
+ */
 export function rejectImpersonation({ headers }: { readonly headers: object }): void {
   const name = Object.keys(headers).find((header) => header.startsWith("impersonate-"));
   if (name === undefined) return;

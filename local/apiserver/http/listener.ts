@@ -27,7 +27,10 @@ export interface ListenOptions {
   readonly tls?: Certificate;
   /** Handles connections that request a protocol upgrade. */
   readonly upgrades?: Upgrades;
-  /** Checks the Authorization header. If it fails, the handler gets the request without its body. By default, all requests pass. */
+  /**
+   * Checks the Authorization header. If it fails, the handler gets the request without its body. By default, all
+   * requests pass.
+   */
   readonly authorized?: (authorization: string | undefined) => boolean;
 }
 
@@ -38,8 +41,8 @@ const maxHeaderSize = 1024 * 1024;
 const bodyBudgetBytes = 128 * 1024 * 1024;
 
 /**
- * Serves a handler over HTTP/1.1 on loopback. Loopback and the handler's token are the only protection, because this server is
- * for one user on one machine.
+ * Serves a handler over HTTP/1.1 on loopback. Loopback and the handler's token are the only protection, because this
+ * server is for one user on one machine.
  */
 export async function listen(
   handler: HttpHandler,

@@ -22,9 +22,9 @@ export interface PortForwardOptions {
 const form = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/portforward$/;
 
 /**
- * Serves `GET /api/v1/namespaces/NS/pods/NAME/portforward?ports=N` as a WebSocket. Each port has a data channel and an error
- * channel, which both start with the port number in two little-endian bytes. The SPDY protocols that kubectl uses are rejected
- * with an explanation.
+ * Serves `GET /api/v1/namespaces/NS/pods/NAME/portforward?ports=N` as a WebSocket. Each port has a data channel and an
+ * error channel, which both start with the port number in two little-endian bytes. The SPDY protocols that kubectl uses
+ * are rejected with an explanation.
  */
 export function portForward(options: PortForwardOptions): Upgrades {
   const server = new WebSocketServer({ noServer: true, perMessageDeflate: false, handleProtocols: () => protocol });

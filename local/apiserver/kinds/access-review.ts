@@ -4,8 +4,8 @@ import type { Kind, VerbRequest, VerbResponse } from "../types.ts";
 import { defineKind } from "./define.ts";
 
 /**
- * Reviews are queries about access and identity that are evaluated but not stored. This server has no RBAC, so everything is
- * allowed.
+ * Reviews are queries about access and identity that are evaluated but not stored. This server has no RBAC, so
+ * everything is allowed.
  */
 const authorization = { group: "authorization.k8s.io", version: "v1" } as const;
 const selfReview = { kind: "SelfSubjectReview", plural: "selfsubjectreviews" } as const;

@@ -7,8 +7,8 @@ import { pod } from "./pod.ts";
 import { replicaSet } from "./replica-set.ts";
 
 /**
- * Returns the Kubernetes kinds that this server supports. They are stored with light validation, and their controllers run
- * elsewhere.
+ * Returns the Kubernetes kinds that this server supports. They are stored with light validation, and their controllers
+ * run elsewhere.
  */
 export function builtinKinds(): readonly Kind[] {
   return [namespaceKind, pod, replicaSet, ...coreKinds, coreEvent, event, ...accessReviews];

@@ -5,8 +5,8 @@ import { type BuiltinKind, defineKind } from "./define.ts";
 import { encodeOnce } from "./encode-once.ts";
 
 /**
- * Events are stored once as core/v1, and served as both `v1` and `events.k8s.io/v1`. Only field names differ. For example,
- * `regarding` and `note` correspond to `involvedObject` and `message`.
+ * Events are stored once as core/v1, and served as both `v1` and `events.k8s.io/v1`. Only field names differ. For
+ * example, `regarding` and `note` correspond to `involvedObject` and `message`.
  */
 
 /** Pairs of the events.k8s.io name and the core name. */

@@ -63,8 +63,8 @@ function customSchema(source: SchemaSource, metadata: string): Schema {
 /**
  * Adds a model and the models that it references.
  *
- * @param merge how a strategic merge patch merges its lists. A model that is reached by two paths is marked if either path
- * requires it, because the rule belongs to the type.
+ * @param merge how a strategic merge patch merges its lists. A model that is reached by two paths is marked if either
+ * path requires it, because the rule belongs to the type.
  */
 export function addModel(components: Components, name: string, models: Models, merge: MergeNode | undefined): string {
   const component = componentName(name);

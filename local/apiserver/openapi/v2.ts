@@ -1,6 +1,7 @@
 /**
- * The OpenAPI v2 document (`/openapi/v2`). kubectl reads it before it sends a `kind: List`, and skips validation for unlisted
- * types. This document lists no types, because the server validates every object in the list. The types are in `/openapi/v3`.
+ * The OpenAPI v2 document (`/openapi/v2`). kubectl reads it before it sends a `kind: List`, and skips validation for
+ * unlisted types. This document lists no types, because the server validates every object in the list. The types are in
+ * `/openapi/v3`.
  */
 const swagger = "2.0";
 const info = { title: "kruntimes local cluster: types are in /openapi/v3", version: "v1" };

@@ -1,6 +1,6 @@
 /**
- * The lists of built-in kinds that a strategic merge patch merges instead of replacing, and the keys that identify their items
- * (the `patchStrategy` and `patchMergeKey` tags of k8s.io/api 1.34).
+ * The lists of built-in kinds that a strategic merge patch merges instead of replacing, and the keys that identify
+ * their items (the `patchStrategy` and `patchMergeKey` tags of k8s.io/api 1.34).
  */
 
 /** How the value at one path in an object is merged. */

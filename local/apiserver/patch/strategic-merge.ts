@@ -169,8 +169,8 @@ function withoutDirectives(value: unknown): unknown {
 type ListRule = NonNullable<MergeNode["list"]>;
 
 /**
- * Orders a merged list according to the patch's `$setElementOrder`. Items that the patch does not mention keep their relative
- * position where possible.
+ * Orders a merged list according to the patch's `$setElementOrder`. Items that the patch does not mention keep their
+ * relative position where possible.
  *
  * @param before the original list, which gives the positions of unmentioned items
  */

@@ -1,8 +1,8 @@
 import { isObject, isStringMap } from "../json.ts";
 
 /**
- * Whether a metav1.LabelSelector matches these labels. An empty selector matches nothing here: the API server rejects an empty
- * selector in a workload, because it would match everything.
+ * Whether a metav1.LabelSelector matches these labels. An empty selector matches nothing here: the API server rejects
+ * an empty selector in a workload, because it would match everything.
  */
 export function selects(selector: unknown, labels: unknown): boolean {
   if (!isObject(selector)) return false;

@@ -51,10 +51,11 @@ const inMemory = ":memory:";
 const formatVersion = 1;
 
 /**
- * Opens or creates the database file, which only its owner can read. It stays locked until it is closed or the process exits.
+ * Opens or creates the database file, which only its owner can read. It stays locked until it is closed or the process
+ * exits.
  *
- * Commits survive a crash of this process at any moment. After a power failure, the last commits may be missing, but the data
- * is consistent (WAL with `synchronous=NORMAL`, so nothing waits for the disk).
+ * Commits survive a crash of this process at any moment. After a power failure, the last commits may be missing, but
+ * the data is consistent (WAL with `synchronous=NORMAL`, so nothing waits for the disk).
  *
  * @throws Error with advice if the file is not a database or has a newer format
  */

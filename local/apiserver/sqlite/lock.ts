@@ -22,12 +22,14 @@ export class StateInUseError extends Error {
 /** Processes that only check the lock hold it very briefly. */
 const lockTimeoutMs = 250;
 
-/** The locks of this process. The garbage collector would close an unreferenced database, which would release its lock. */
+/**
+ * The locks of this process. The garbage collector would close an unreferenced database, which would release its lock.
+ */
 const held = new Set<DatabaseSync>();
 
 /**
- * Locks an existing state directory for the lifetime of the process. The kernel holds the lock (through SQLite, because Node.js
- * has no file locks), so it is released however the process exits.
+ * Locks an existing state directory for the lifetime of the process. The kernel holds the lock (through SQLite, because
+ * Node.js has no file locks), so it is released however the process exits.
  *
  * @throws StateInUseError
  */
@@ -51,7 +53,10 @@ export function lockState(directory: string): StateLock {
   };
 }
 
-/** Returns the process that holds a state directory: undefined if there is none, or `"unknown"` if it cannot be identified. */
+/**
+ * Returns the process that holds a state directory: undefined if there is none, or `"unknown"` if it cannot be
+ * identified.
+ */
 export function stateHolder(directory: string): number | "unknown" | undefined {
   if (!existsSync(lockFile(directory))) return undefined;
   const database = new DatabaseSync(lockFile(directory), { readOnly: true, timeout: 0 });

@@ -1,11 +1,13 @@
 import { chmodSync, closeSync, openSync } from "node:fs";
 
-/** The companion files of a database. SQLite creates them with the database's mode (findCreateFileMode in os_unix.c). */
+/**
+ * The companion files of a database. SQLite creates them with the database's mode (findCreateFileMode in os_unix.c).
+ */
 const companionSuffixes = ["-wal", "-shm", "-journal"];
 
 /**
- * Creates the database file before SQLite does, because SQLite would make it world-readable. An existing file and its companion
- * files are restricted to their owner.
+ * Creates the database file before SQLite does, because SQLite would make it world-readable. An existing file and its
+ * companion files are restricted to their owner.
  *
  * An existing file is never opened, because closing a file releases all of the process's locks on it (fcntl(2)).
  */

@@ -3,8 +3,8 @@ import { dirname } from "node:path";
 import type { Cancel, Clock } from "#system/ports.ts";
 
 /**
- * Disk space that is held in reserve until the disk is full. Releasing it lets existing objects be updated, finish and be
- * deleted, which frees more space.
+ * Disk space that is held in reserve until the disk is full. Releasing it lets existing objects be updated, finish and
+ * be deleted, which frees more space.
  */
 export interface Reserve {
   /** Frees the reserved space. */
@@ -21,7 +21,10 @@ const sizeBytes = 16 << 20;
 /** How long to wait before checking a full disk again, in milliseconds. */
 const pauseMs = 1000;
 
-/** Creates a reserve backed by a file of zeros. If the file already exists, this process can release it when the disk is full. */
+/**
+ * Creates a reserve backed by a file of zeros. If the file already exists, this process can release it when the disk is
+ * full.
+ */
 export function fileReserve(file: string, clock: Clock): Reserve {
   let cancel: Cancel | undefined;
   const isAllocated = () => statSync(file, { throwIfNoEntry: false })?.size === sizeBytes;

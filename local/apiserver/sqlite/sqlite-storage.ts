@@ -25,14 +25,15 @@ export interface SqliteStorageOptions {
 }
 
 /**
- * Serves reads from memory, and writes every change to a file. Changes that arrive close together share a commit, and {@link
- * DurableStorage.settled} reports when it is done.
+ * Serves reads from memory, and writes every change to a file. Changes that arrive close together share a commit, and
+ * {@link DurableStorage.settled} reports when it is done.
  *
- * While the disk is full, new objects are rejected with 503 and a retry delay. Existing objects can still be updated and
- * deleted, using the reserve.
+ * While the disk is full, new objects are rejected with 503 and a retry delay. Existing objects can still be updated
+ * and deleted, using the reserve.
  *
- * If the file cannot be written for another reason, `soon` receives a callback that throws, which ends the process, because
- * memory then holds changes that will never be stored. No acknowledged change is lost, and no further change is acknowledged.
+ * If the file cannot be written for another reason, `soon` receives a callback that throws, which ends the process,
+ * because memory then holds changes that will never be stored. No acknowledged change is lost, and no further change is
+ * acknowledged.
  */
 export function createSqliteStorage({ database, watchHistory, soon, reserve }: SqliteStorageOptions): DurableStorage {
   const memory = createMemoryStorage(watchHistory, {

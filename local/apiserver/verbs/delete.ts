@@ -20,7 +20,9 @@ export interface DeleteOptions {
   readonly preconditions?: { readonly uid?: string; readonly resourceVersion?: string };
   /** Only rehearse. */
   readonly dryRun?: boolean;
-  /** `orphanDependents: false`, the deprecated form of Background. Such a request gets a 202 if the object still exists. */
+  /**
+   * `orphanDependents: false`, the deprecated form of Background. Such a request gets a 202 if the object still exists.
+   */
   readonly respondsAccepted?: boolean;
 }
 
@@ -67,8 +69,8 @@ export async function removeCollection(context: Context, request: VerbRequest): 
 }
 
 /**
- * Deletes an object by the API server's rules: immediately, or by setting a deletionTimestamp if there is a grace period or a
- * finalizer. It is synchronous, and the caller has already checked preconditions and admission.
+ * Deletes an object by the API server's rules: immediately, or by setting a deletionTimestamp if there is a grace
+ * period or a finalizer. It is synchronous, and the caller has already checked preconditions and admission.
  *
  * @returns the updated object, or its last state if it was removed
  */
@@ -112,8 +114,8 @@ export function deleteObject(
 }
 
 /**
- * Returns the grace period that this request sets, in seconds. Returns `pending` if the object is already being deleted and the
- * request does not shorten the period, and undefined for kinds without grace periods.
+ * Returns the grace period that this request sets, in seconds. Returns `pending` if the object is already being deleted
+ * and the request does not shorten the period, and undefined for kinds without grace periods.
  */
 function graceOf(kind: Kind, old: StoredObject, options: DeleteOptions): number | "pending" | undefined {
   if (kind.gracePeriod === undefined) return undefined;
@@ -140,7 +142,9 @@ function collectionFinalizers(old: StoredObject, options: DeleteOptions): string
   return others;
 }
 
-/** Shortens the grace period, which is counted from the start of the deletion. The deadline never moves into the past. */
+/**
+ * Shortens the grace period, which is counted from the start of the deletion. The deadline never moves into the past.
+ */
 function shortenGrace({ metadata }: Draft, grace: number, now: number): void {
   const requestedAt = Date.parse(metadata.deletionTimestamp ?? "") - (metadata.deletionGracePeriodSeconds ?? 0) * 1000;
   const end = requestedAt + grace * 1000;

@@ -33,8 +33,8 @@ export function isDryRun(query: VerbRequest["query"], options: string): boolean 
 }
 
 /**
- * Turns a draft into the object that an update of `old` would store. It keeps the fields that the server owns, shares unchanged
- * parts by reference, updates the generation, and validates the result.
+ * Turns a draft into the object that an update of `old` would store. It keeps the fields that the server owns, shares
+ * unchanged parts by reference, updates the generation, and validates the result.
  *
  * @returns `old` itself when the update changes nothing.
  * @throws StatusError 422
@@ -82,7 +82,10 @@ function changesNothing(draft: Draft, old: StoredObject): boolean {
   return jsonEqual({ ...draft.metadata, resourceVersion: "" }, { ...old.metadata, resourceVersion: "" });
 }
 
-/** Runs the admission rules for a write, synchronously if the rules are synchronous. @param warnings receives their warnings */
+/**
+ * Runs the admission rules for a write, synchronously if the rules are synchronous. @param warnings receives their
+ * warnings
+ */
 export function admitWrite(
   context: Context,
   request: Pick<VerbRequest, "target" | "user">,

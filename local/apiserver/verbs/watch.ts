@@ -10,7 +10,9 @@ import { EventQueue, type ServerEvent } from "../watcher.ts";
 import { encode } from "./prepare.ts";
 import { readVersion } from "./read.ts";
 
-/** A watch without a timeout lasts between one and two times this value, as on the real server (min-request-timeout). */
+/**
+ * A watch without a timeout lasts between one and two times this value, as on the real server (min-request-timeout).
+ */
 const minLifetimeMs = 1_800_000;
 
 /**

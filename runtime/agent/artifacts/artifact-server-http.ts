@@ -17,8 +17,8 @@ export interface ArtifactListener {
 }
 
 /**
- * Serves artifacts on 127.0.0.1, or on a Unix socket that only its owner can use. If the port is in use, for example by a Run's
- * program, it retries until the port is free. Nothing else in the agent depends on this server.
+ * Serves artifacts on 127.0.0.1, or on a Unix socket that only its owner can use. If the port is in use, for example by
+ * a Run's program, it retries until the port is free. Nothing else in the agent depends on this server.
  */
 export function listenForArtifacts(
   address: AgentAddress,
@@ -41,7 +41,8 @@ export function listenForArtifacts(
     handler(request)
       .then((response) => send(response, outgoing))
       .catch((error: unknown) => {
-        // The client disconnected, or the store failed partway. Breaking the connection signals that the download is incomplete.
+        // The client disconnected, or the store failed partway. Breaking the connection signals that the download is
+        // incomplete.
         logger.info("an artifact download was interrupted", { error });
         outgoing.destroy();
       });

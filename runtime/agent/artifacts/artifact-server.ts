@@ -51,8 +51,9 @@ export interface ArtifactServerDeps {
 const maxDownloads = 16;
 
 /**
- * Serves stored artifacts. It serves only artifacts that a live read finds in the status of a Run or WorkflowRun in the agent's
- * namespace, so guessing a path does not work. The store also rejects artifacts that another cluster or namespace owns.
+ * Serves stored artifacts. It serves only artifacts that a live read finds in the status of a Run or WorkflowRun in the
+ * agent's namespace, so guessing a path does not work. The store also rejects artifacts that another cluster or
+ * namespace owns.
  */
 export function createArtifactServer(
   deps: ArtifactServerDeps,

@@ -25,7 +25,9 @@ export interface SweepDeps {
   readonly logger: Logger;
   readonly store: ArtifactStore;
   readonly namespace: string;
-  /** Set by the controller. An agent cannot discover this, because a missing API may also be an outage or an upgrade. */
+  /**
+   * Set by the controller. An agent cannot discover this, because a missing API may also be an outage or an upgrade.
+   */
   readonly hasArchive?: boolean | undefined;
 }
 
@@ -41,16 +43,17 @@ const maxStartingMs = 86_400_000;
 const { runs, workflowruns, persistentworkspaces, ...otherKinds } = kindRecords;
 
 /**
- * References can move during the scan, from a WorkflowRun to the Run that consumes them, or from a Run to the WorkflowRun that
- * records its result. They are written to the new holder before the old holder is deleted. So a reference that was in no
- * WorkflowRun before the Runs were listed, and in no listed Run, is either in a WorkflowRun afterwards or does not exist.
+ * References can move during the scan, from a WorkflowRun to the Run that consumes them, or from a Run to the
+ * WorkflowRun that records its result. They are written to the new holder before the old holder is deleted. So a
+ * reference that was in no WorkflowRun before the Runs were listed, and in no listed Run, is either in a WorkflowRun
+ * afterwards or does not exist.
  */
 export const scanOrder: readonly KindRecord[] = [workflowruns, runs, workflowruns, ...Object.values(otherKinds)];
 
 /**
- * Removes the store entries that are not among the `storedReferences` of any object, in the cluster or in the archive. The sweep
- * considers only entries whose owner marker names this cluster and namespace, and skips those stored in the last `minAgeMs`. An
- * entry is removed only if every read that could have found a reference to it has succeeded.
+ * Removes the store entries that are not among the `storedReferences` of any object, in the cluster or in the archive.
+ * The sweep considers only entries whose owner marker names this cluster and namespace, and skips those stored in the
+ * last `minAgeMs`. An entry is removed only if every read that could have found a reference to it has succeeded.
  *
  * @returns the number of entries that were removed
  */
@@ -93,7 +96,9 @@ async function removeUnreferenced(
   return removed;
 }
 
-/** A client may have reused an upload or a source during the scan, so its age is checked again just before its removal. */
+/**
+ * A client may have reused an upload or a source during the scan, so its age is checked again just before its removal.
+ */
 async function* notReused(
   { clock, store }: SweepDeps,
   entries: ReadonlySet<string>,

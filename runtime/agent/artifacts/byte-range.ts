@@ -6,8 +6,8 @@ export interface ByteRange {
 
 /**
  * Parses a Range header (RFC 9110, 14.2).
- * @returns undefined if the whole file should be sent, because the header is missing or invalid, uses another unit, or has
- * several ranges
+ * @returns undefined if the whole file should be sent, because the header is missing or invalid, uses another unit, or
+ * has several ranges
  */
 export function parseRange(header: string | undefined, size: number): ByteRange | "unsatisfiable" | undefined {
   const [, first, last] = /^bytes=(\d{0,15})-(\d{0,15})$/.exec(header?.trim() ?? "") ?? [];

@@ -14,8 +14,9 @@ const prefix = "kruntimes-collecting-";
 const heapFullExitCode = 134;
 
 /**
- * Keeps marks in the agent's private directory, which survives a container restart and which no Run can access. If the previous
- * agent ran out of memory, the artifacts that it was storing are not stored again, because the crash would repeat.
+ * Keeps marks in the agent's private directory, which survives a container restart and which no Run can access. If the
+ * previous agent ran out of memory, the artifacts that it was storing are not stored again, because the crash would
+ * repeat.
  */
 export function collectionMarks(
   deps: Pick<AgentDeps, "client" | "clock" | "logger" | "self">,

@@ -10,11 +10,12 @@ import { timestamp } from "#util/time.ts";
 import { chunks, entriesPerScan, objectsOf, pages, type SweepDeps, scanOrder } from "./artifact-sweep.ts";
 
 /**
- * Removes the artifacts that have expired or that users have deleted, and leaves the logs of their Runs. Nothing is removed
- * unless every read that could have found a use of it has succeeded.
+ * Removes the artifacts that have expired or that users have deleted, and leaves the logs of their Runs. Nothing is
+ * removed unless every read that could have found a use of it has succeeded.
  *
- * The controller rejects a Retry that needs an artifact from the moment of its expiry, and this sweep waits `marginMs` longer.
- * A Retry that was accepted has therefore reopened its run before the scan begins, and an unfinished run holds its artifacts.
+ * The controller rejects a Retry that needs an artifact from the moment of its expiry, and this sweep waits `marginMs`
+ * longer. A Retry that was accepted has therefore reopened its run before the scan begins, and an unfinished run holds
+ * its artifacts.
  *
  * @returns the number of artifacts that were removed
  */

@@ -96,7 +96,10 @@ const failedRetryMs = 30_000;
 /** The upload of a stopped program delays a termination, or the removal of its files, only for this long. */
 const stoppedUploadMs = 10_000;
 
-/** Returns the deadline for storing artifacts, in milliseconds since the epoch. A Run without a time limit has no deadline. */
+/**
+ * Returns the deadline for storing artifacts, in milliseconds since the epoch. A Run without a time limit has no
+ * deadline.
+ */
 function uploadDeadline(run: Run, now: number): number {
   return Math.max((deadlineOf(run) ?? Number.POSITIVE_INFINITY) + afterLimitMs, now + minUploadMs);
 }
@@ -202,8 +205,8 @@ function retentionFor({ spec }: Run, { artifactRetentionMs }: AgentDeps): Retent
 }
 
 /**
- * The minimum time before giving up on a stalled store, in milliseconds, so that even a Run that has timed out can store its
- * result.
+ * The minimum time before giving up on a stalled store, in milliseconds, so that even a Run that has timed out can
+ * store its result.
  */
 const minStallMs = 60_000;
 

@@ -29,7 +29,10 @@ import { type PreparedAttempt, prepare } from "./prepare.ts";
 import type { CreateRunMode, RunMode } from "./run-mode.ts";
 import { isAssignedHere } from "./run-status-writer.ts";
 
-/** Enough to end the running commands of a session and then its background processes, even if all of them ignore SIGTERM. */
+/**
+ * Enough to end the running commands of a session and then its background processes, even if all of them ignore
+ * SIGTERM.
+ */
 const endingTimeoutMs = 2 * killGraceMs + 1000;
 
 export interface RunnerContext extends AttemptContext {
@@ -39,8 +42,9 @@ export interface RunnerContext extends AttemptContext {
 }
 
 /**
- * Runs one assignment of a Run to this Pod. The attempt statechart makes every decision: the runner performs its effects and sends
- * their results back as events. A result that arrives too late is ignored, because the current state has no transition for it.
+ * Runs one assignment of a Run to this Pod. The attempt statechart makes every decision: the runner performs its
+ * effects and sends their results back as events. A result that arrives too late is ignored, because the current state
+ * has no transition for it.
  */
 export class AttemptRunner {
   readonly runUid: string;
@@ -67,7 +71,10 @@ export class AttemptRunner {
   #graceMs: number | undefined;
   /** Describes how the program ended when it was killed, for the status message. */
   #howKilled: string | undefined;
-  /** The message of a requested termination. It is saved because the statechart ignores CANCEL while the claim is in flight. */
+  /**
+   * The message of a requested termination. It is saved because the statechart ignores CANCEL while the claim is in
+   * flight.
+   */
   #termination: string | undefined;
   readonly #terminated = new AbortController();
   #ending: Promise<void> | undefined;
@@ -120,8 +127,8 @@ export class AttemptRunner {
   }
 
   /**
-   * Set when a session or function begins to end. Resolves when its processes have exited, or after a few seconds, because a drain
-   * can take any length of time.
+   * Set when a session or function begins to end. Resolves when its processes have exited, or after a few seconds,
+   * because a drain can take any length of time.
    */
   get ending(): Promise<void> | undefined {
     return this.#ending;
@@ -350,7 +357,10 @@ export class AttemptRunner {
     return phase === "Scheduled" || phase === "Running" ? this.#opened.promise : undefined;
   }
 
-  /** Handles the executor's health. A service has lost its processes if it has exceeded a limit or the executor has restarted. */
+  /**
+   * Handles the executor's health. A service has lost its processes if it has exceeded a limit or the executor has
+   * restarted.
+   */
   noteExecutor(health: ExecutorHealth): void {
     if (this.mode.host === undefined) return;
     const breach = this.#attempt.breachIn(health);

@@ -53,8 +53,8 @@ export class Attempt {
   }
 
   /**
-   * Records the response to a status write. The watch can deliver a later change of the spec before that response, and does not
-   * deliver it again.
+   * Records the response to a status write. The watch can deliver a later change of the spec before that response, and
+   * does not deliver it again.
    */
   noteWrite(run: Run): void {
     if ((run.metadata.generation ?? 0) >= (this.run.metadata.generation ?? 0)) this.run = run;

@@ -10,8 +10,8 @@ import type { AgentDeps } from "../deps.ts";
 import type { Attempt } from "./attempt.ts";
 
 /**
- * Reads the program's outputs and counts the artifacts to store. Neither the outputs nor an error that quotes them may reveal a
- * Secret in the status.
+ * Reads the program's outputs and counts the artifacts to store. Neither the outputs nor an error that quotes them may
+ * reveal a Secret in the status.
  */
 export async function collect(deps: AgentDeps, attempt: Attempt): Promise<AttemptEvent> {
   const event = await readResults(deps, attempt);

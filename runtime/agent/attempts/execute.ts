@@ -118,7 +118,8 @@ export async function follow(
     throw error;
   }
   signal.throwIfAborted();
-  // A previous agent may have acknowledged the exit event. Acknowledged events are not sent again, but List still reports the exit.
+  // A previous agent may have acknowledged the exit event. Acknowledged events are not sent again, but List still
+  // reports the exit.
   exit ??= await new ExecutorCalls(deps, signal).retry((executor) => exitOf(executor, id));
   return exit === undefined ? { lost: "the executor has no record of how the program exited" } : { exit };
 }
@@ -127,8 +128,8 @@ export async function follow(
 const restartMs = 10_000;
 
 /**
- * Resolves when a new executor responds, which shows that only its container was restarted and the Pod is still running. Also
- * resolves after 10 seconds, because the kubelet delays the restart of a container in a crash loop.
+ * Resolves when a new executor responds, which shows that only its container was restarted and the Pod is still
+ * running. Also resolves after 10 seconds, because the kubelet delays the restart of a container in a crash loop.
  */
 export async function nextExecutor(
   { clock, executor }: Pick<AgentDeps, "clock" | "executor">,
@@ -173,7 +174,10 @@ function howKilled(exit: ExecutionExit | undefined): string | undefined {
   return `the program exited with code ${exit.exitCode} after SIGTERM`;
 }
 
-/** Returns the event for an attempt that was lost with its executor. After an OOM kill, it reports whether this Run used the most memory. */
+/**
+ * Returns the event for an attempt that was lost with its executor. After an OOM kill, it reports whether this Run used
+ * the most memory.
+ */
 export async function lossEvent(
   deps: AgentDeps,
   run: Run,

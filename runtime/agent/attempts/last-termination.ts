@@ -3,7 +3,9 @@ import { sleep } from "#system/ports.ts";
 import { parseTime } from "#util/time.ts";
 import type { AgentDeps } from "../deps.ts";
 
-/** The kubelet usually reports a container's termination within two seconds. After this time, the cause stays unknown. */
+/**
+ * The kubelet usually reports a container's termination within two seconds. After this time, the cause stays unknown.
+ */
 const timeoutMs = 30_000;
 
 /**

@@ -1,4 +1,7 @@
-/** Adapter: limits an isolated Pod to one user in its lifetime, by recording it in a file that only the agent can access. */
+/**
+ * Adapter: limits an isolated Pod to one user in its lifetime, by recording it in a file that only the agent can
+ * access.
+ */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import type { OneRun } from "../deps.ts";
 

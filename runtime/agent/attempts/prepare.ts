@@ -39,7 +39,10 @@ export function layoutOf(deps: AgentDeps, run: Run, attempt: number): RunLayout 
   return runLayout(deps.files.root, { runUid, attempt, ...(workspace && { workspace }), ...(home && { home }) });
 }
 
-/** A function's source is in its working directory, except that a clone or folder is kept separate from the files of a workspace. */
+/**
+ * A function's source is in its working directory, except that a clone or folder is kept separate from the files of a
+ * workspace.
+ */
 export const sourceDirectory = ({ source }: Run["spec"], layout: RunLayout): string =>
   isTree(source) && layout.workspace !== undefined ? layout.source : layout.workingDirectory;
 
@@ -55,7 +58,9 @@ export interface PreparedAttempt {
   readonly shared?: SharedVariables;
 }
 
-/** Reads the Run's Secrets and ConfigMaps, creates the attempt's directories, and writes, unpacks or clones the source. */
+/**
+ * Reads the Run's Secrets and ConfigMaps, creates the attempt's directories, and writes, unpacks or clones the source.
+ */
 export async function prepare(
   { deps, pools, workspaces }: AttemptDeps & { readonly workspaces: Workspaces },
   stored: Run,

@@ -12,14 +12,17 @@ import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 
 /**
- * The result of a status write. `written` means that this call, or an earlier call whose response was lost, stored the status.
- * `fenced` means that this agent may no longer write it. `basis` is the resourceVersion that the write replaced, if known.
+ * The result of a status write. `written` means that this call, or an earlier call whose response was lost, stored the
+ * status. `fenced` means that this agent may no longer write it. `basis` is the resourceVersion that the write
+ * replaced, if known.
  */
 export type WriteResult =
   | { readonly kind: "written"; readonly run: Run; readonly basis: string | undefined }
   | { readonly kind: "fenced" };
 
-/** Whether a request should be retried. This includes 401 and 403, because a missing permission may be granted later. */
+/**
+ * Whether a request should be retried. This includes 401 and 403, because a missing permission may be granted later.
+ */
 export const isTransientApiError = (error: unknown): boolean =>
   error instanceof TransportError ||
   isConflict(error) ||
@@ -37,8 +40,9 @@ export function isAssignedHere(run: Run, deps: AgentDeps, epoch: number): boolea
 }
 
 /**
- * Writes the transition that `eventAt` causes, with the resourceVersion that the decision was based on. After a conflict or a lost
- * response, it reads the Run from the API server. It retries while the Run is assigned here and the transition is still possible.
+ * Writes the transition that `eventAt` causes, with the resourceVersion that the decision was based on. After a
+ * conflict or a lost response, it reads the Run from the API server. It retries while the Run is assigned here and the
+ * transition is still possible.
  *
  * @param isDone checks whether the Run from the API server shows that an earlier try was stored
  */

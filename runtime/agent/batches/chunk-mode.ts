@@ -1,4 +1,7 @@
-/** Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the Batch. */
+/**
+ * Connects the runner of a chunk to its attempt. The agent knows the chunk's items, but nothing about the rest of the
+ * Batch.
+ */
 
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import { controllingBatch, firstSegmentOf } from "#api/batches/children.ts";
@@ -157,7 +160,10 @@ async function sourceLinksOf({ deps }: AttemptContext, { run, layout }: Attempt)
   return initialInputOf(run.spec) && SourceLinks.read(deps.files, layout.workingDirectory, deps.artifactLimits.tree);
 }
 
-/** Reading a worker less often saves CPU time. A handler prints results faster, and must not fill its pipe in one interval. */
+/**
+ * Reading a worker less often saves CPU time. A handler prints results faster, and must not fill its pipe in one
+ * interval.
+ */
 function readIntervalOf({ handler, itemTimeout, maxFailed }: ChunkSpec): number {
   // More items would start after the limit was reached.
   if (maxFailed !== undefined) return 0;

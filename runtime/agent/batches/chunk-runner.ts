@@ -29,7 +29,10 @@ interface SucceededItem {
   readonly attempts: number;
 }
 
-/** A chunk starts no more items when its results have this size, so that the agent's memory does not depend on the output. */
+/**
+ * A chunk starts no more items when its results have this size, so that the agent's memory does not depend on the
+ * output.
+ */
 const fullBytes = 4 * 1024 * 1024;
 /** An item is slow if it still runs this long after the chunk has stopped starting items. */
 const slowMs = 1000;
@@ -37,8 +40,8 @@ const firstRetryMs = 100;
 const maxRetryMs = 10_000;
 
 /**
- * Runs the items of a chunk until its time slice ends, and then retries the items that failed. Items that it has not started return
- * to the Batch. A report includes an item only after its result is stored.
+ * Runs the items of a chunk until its time slice ends, and then retries the items that failed. Items that it has not
+ * started return to the Batch. A report includes an item only after its result is stored.
  */
 export class ChunkRunner {
   readonly #context: ChunkContext;
@@ -123,8 +126,8 @@ export class ChunkRunner {
   }
 
   /**
-   * Ends the chunk, because only that removes its files. Earlier items may have written them, so the item then runs again in
-   * another chunk. Each chunk finishes at least one item, so the Batch makes progress.
+   * Ends the chunk, because only that removes its files. Earlier items may have written them, so the item then runs
+   * again in another chunk. Each chunk finishes at least one item, so the Batch makes progress.
    */
   #stopForDisk(item: Item, end: ItemEnd): void {
     if (!this.#hasResult && this.#held?.has(item.index) !== false) this.#finish(item, end);
@@ -151,7 +154,9 @@ export class ChunkRunner {
     void this.#worker?.stop().catch(() => {}); // the worker's run fails with the same error
   }
 
-  /** Ends the time slice. If a slow item then holds up the chunk, it reports the other items, so that they do not wait. */
+  /**
+   * Ends the time slice. If a slow item then holds up the chunk, it reports the other items, so that they do not wait.
+   */
   async #supervise(finished: AbortSignal): Promise<void> {
     const { deps, spec } = this.#context;
     const { clock } = deps;

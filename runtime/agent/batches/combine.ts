@@ -27,7 +27,9 @@ export interface CombineRequest extends Pick<ChunkSpec, "number" | "attempt">, N
   readonly clock: Clock;
 }
 
-/** @throws ArtifactInvalidError if two items have written the same path, or a limit is exceeded; the errors of the store */
+/**
+ * @throws ArtifactInvalidError if two items have written the same path, or a limit is exceeded; the errors of the store
+ */
 export async function combine(store: ArtifactStore, request: CombineRequest): Promise<ArtifactRef[]> {
   const { batchUid, number, limits, clock } = request;
   async function put(name: string, type: ArtifactRef["type"], bytes: AsyncIterable<Uint8Array>): Promise<ArtifactRef> {

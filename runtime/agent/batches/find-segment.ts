@@ -1,7 +1,7 @@
 /**
- * Finds the segment that has the result of an item. Chunks take the lowest pending indexes, so the segments of each attempt are
- * almost sorted. A binary search therefore ends near the segment, and the search then widens in both directions. It would reach
- * every segment eventually, so only its speed depends on the order.
+ * Finds the segment that has the result of an item. Chunks take the lowest pending indexes, so the segments of each
+ * attempt are almost sorted. A binary search therefore ends near the segment, and the search then widens in both
+ * directions. It would reach every segment eventually, so only its speed depends on the order.
  */
 
 import type { SegmentHeader } from "#stores/batch-results.ts";
@@ -18,7 +18,9 @@ export interface RecordedSegments {
   readonly failed: IndexSet;
 }
 
-/** The number of the segment or, if the page has to end first, the numbers that a later page does not need to search. */
+/**
+ * The number of the segment or, if the page has to end first, the numbers that a later page does not need to search.
+ */
 export type Search = { readonly found: number } | { readonly searched: IndexSet };
 
 /** The search begins in the first attempt and in the latest ones, up to this many in total. */
@@ -62,7 +64,8 @@ function startsOf({ reader, numbers, attempt: latest, failed }: RecordedSegments
       while (high - low > concurrentReads / attempts.length && !reader.isExhausted) {
         const middle = (low + high) >> 1;
         const header = await reader.header(numbers[middle] ?? 0);
-        // The highest index is the better guide, because a chunk also takes the low indexes that other chunks have returned.
+        // The highest index is the better guide, because a chunk also takes the low indexes that other chunks have
+        // returned.
         const end = Math.max(header.succeeded.at(-1) ?? 0, header.failed.at(-1) ?? 0);
         if (header.attempt === attempt ? end <= index : header.attempt < attempt) low = middle + 1;
         else high = middle + 1;

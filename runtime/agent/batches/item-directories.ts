@@ -1,4 +1,6 @@
-/** Gives each item a separate working directory with its input file, and stores the files that the item leaves there. */
+/**
+ * Gives each item a separate working directory with its input file, and stores the files that the item leaves there.
+ */
 
 import { createHash } from "node:crypto";
 import type { UploadRef } from "#api/artifacts/upload-api.ts";
@@ -50,8 +52,8 @@ export class ItemDirectories {
   }
 
   /**
-   * Reads a list in the format `Files`, and returns the paths as the items. It returns only as many items as fit into `maxBytes`,
-   * but at least one.
+   * Reads a list in the format `Files`, and returns the paths as the items. It returns only as many items as fit into
+   * `maxBytes`, but at least one.
    *
    * @throws ArtifactInvalidError
    */
@@ -183,7 +185,9 @@ export class ItemDirectories {
     }
   }
 
-  /** Some programs restore the modification time of a file that they have changed, but they cannot restore `changedAt`. */
+  /**
+   * Some programs restore the modification time of a file that they have changed, but they cannot restore `changedAt`.
+   */
   #isUnchangedInput(index: number, { path, info }: TreeEntry): boolean {
     const input = this.#inputs.get(index);
     return (

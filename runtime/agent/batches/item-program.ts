@@ -1,4 +1,7 @@
-/** Builds the worker of a chunk: one process that runs the items in order, so that an item costs no request to the executor. */
+/**
+ * Builds the worker of a chunk: one process that runs the items in order, so that an item costs no request to the
+ * executor.
+ */
 
 import { itemPlaceholder } from "#api/batches/children.ts";
 import { maxItemOutputBytes } from "#api/batches/limits.ts";
@@ -45,7 +48,10 @@ function argumentProblem(argument: string): string | undefined {
   return argument.isWellFormed() ? undefined : "the item is not valid Unicode, so it cannot be an argument";
 }
 
-/** Encodes one line for each item, in slices. A string for each of many items would survive until a full garbage collection. */
+/**
+ * Encodes one line for each item, in slices. A string for each of many items would survive until a full garbage
+ * collection.
+ */
 function bytesOf(items: ItemList, lineOf: (item: Item) => string): Buffer {
   const parts: Buffer[] = [];
   let text = "";
@@ -86,7 +92,10 @@ ${programs["handler.sh"]}
 [[ -z $__krt_error ]] || { echo "$__krt_error" >&2; exit 127; }
 "$__krt_function" "$__krt_item" <<<"$__krt_item"`;
 
-/** Calls a handler for each item. A Bash function gets the item as its argument and, as in a Function, on standard input. */
+/**
+ * Calls a handler for each item. A Bash function gets the item as its argument and, as in a Function, on standard
+ * input.
+ */
 export function handlerProgram({ program, interpreter, args, pathPrefix, installation }: Handler): ItemProgram {
   if (program === "worker.sh") return commandProgram(["bash", "-c", bashCall, ...args], []);
   const name = program === "worker.py" ? "items.py" : "items.mjs";

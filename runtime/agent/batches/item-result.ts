@@ -61,7 +61,8 @@ export function textOf(printed: ItemOutput | undefined, { secrets, mask }: Secre
   if (printed === undefined || printed.bytes === "") return "";
   const text = mask(decoded(printed.bytes));
   if (!printed.isTruncated || secrets.length === 0) return text;
-  // The cut may have left the start of a Secret, which cannot be recognized. Escaping makes a value up to six times as long.
+  // The cut may have left the start of a Secret, which cannot be recognized. Escaping makes a value up to six times as
+  // long.
   return text.slice(0, -6 * Math.max(1, ...secrets.map(({ length }) => length)));
 }
 

@@ -1,5 +1,6 @@
 /**
- * Splits one output stream of a worker into items. After each item, the worker prints a line that begins with a random mark:
+ * Splits one output stream of a worker into items. After each item, the worker prints a line that begins with a random
+ * mark:
  *
  * | Standard output | Standard error | Meaning |
  * | --- | --- | --- |
@@ -8,8 +9,8 @@
  * | `INDEX vJSON`, `INDEX eJSON`, `INDEX l` | `INDEX` | The handler returned a value, threw an error, or returned too much. |
  * | `end` | | The worker starts no more items. |
  *
- * A handler's worker does not mark its last item on standard error. Its exit completes that item, so that output and errors
- * during the final flush are part of a result.
+ * A handler's worker does not mark its last item on standard error. Its exit completes that item, so that output and
+ * errors during the final flush are part of a result.
  *
  * User code can print anything, so everything that is kept has a limit.
  */

@@ -1,7 +1,10 @@
 import { showBytes } from "#runtime/artifacts/limits.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 
-/** Limits the paths that the agent holds in memory. A limit on their number is not enough, because each path can have 4 KiB. */
+/**
+ * Limits the paths that the agent holds in memory. A limit on their number is not enough, because each path can have 4
+ * KiB.
+ */
 export class PathBudget {
   readonly #maxBytes: number;
   #bytes = 0;

@@ -14,7 +14,9 @@ const upTo = (length: number): number[] => Array.from({ length }, (_, index) => 
 const ascending = (numbers: readonly number[]): number[] => numbers.toSorted((a, b) => a - b);
 const orders = ["index", "finished"] as const;
 
-/** Stores a Batch whose items ran in the given order. `failures` returns the number of attempts in which an item fails. */
+/**
+ * Stores a Batch whose items ran in the given order. `failures` returns the number of attempts in which an item fails.
+ */
 async function storedBatch(
   order: readonly number[],
   chunkSize: number,

@@ -1,4 +1,7 @@
-/** Reads one page of a Batch's results. Only the segments in the Batch's ledger count, so a lost chunk's results are never seen. */
+/**
+ * Reads one page of a Batch's results. Only the segments in the Batch's ledger count, so a lost chunk's results are
+ * never seen.
+ */
 
 import { firstSegmentOf, segmentsPerChunk } from "#api/batches/children.ts";
 import { type Ledger, readLedger, unfinishedOf } from "#api/batches/ledger.ts";
@@ -110,7 +113,9 @@ function segmentsInCursor(packed: string | undefined): IndexSet {
   }
 }
 
-/** Returns the segments that can have selected results. If finding them takes more than one page, returns all segments. */
+/**
+ * Returns the segments that can have selected results. If finding them takes more than one page, returns all segments.
+ */
 async function selectedSegments(source: Source): Promise<IndexSet> {
   const { ledger, selected, selectsAll, reader } = source;
   const allIndexes = span(0, unlimited);
@@ -146,14 +151,15 @@ async function asFinished(source: Source, cursor: string | undefined): Promise<P
     if (results.length > pageBytes || reader.isExhausted) break;
   }
   const left = intersect(unread, ledger.segments);
-  // Segments that will never be recorded are dropped only up to the next unread segment, so that the cursor has few ranges.
+  // Segments that will never be recorded are dropped only up to the next unread segment, so that the cursor has few
+  // ranges.
   const next = intersect(unread, unite(expectedSegments(ledger), span(left[0] ?? unlimited, unlimited)));
   return { results, cursor: packIndexes(next), more: left.length > 0 };
 }
 
 /**
- * The cursor is `INDEX.0`, with the next index. Older agents scan from the segment after the dot. If a page ends before it has
- * found its first result, a third part lists the segments that it has searched.
+ * The cursor is `INDEX.0`, with the next index. Older agents scan from the segment after the dot. If a page ends before
+ * it has found its first result, a third part lists the segments that it has searched.
  */
 async function inOrder(source: Source, cursor = "0.0"): Promise<Page> {
   const { ledger, selected, hasEnded, reader } = source;

@@ -9,8 +9,8 @@ interface Piece {
 }
 
 /**
- * Collects the results of a segment. They are kept as bytes, because an object for each item would survive until a full garbage
- * collection, and the agent's memory would then grow with the size of the Batch.
+ * Collects the results of a segment. They are kept as bytes, because an object for each item would survive until a full
+ * garbage collection, and the agent's memory would then grow with the size of the Batch.
  */
 export class ResultBuffer {
   #bytes = Buffer.alloc(0);

@@ -1,4 +1,7 @@
-/** Keeps the caches of a namespace in the artifact store. The content of an entry is opaque, so the agent never unpacks anything. */
+/**
+ * Keeps the caches of a namespace in the artifact store. The content of an entry is opaque, so the agent never unpacks
+ * anything.
+ */
 import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/schema/check.ts";
@@ -71,7 +74,8 @@ export class CacheKeeper {
    * @throws ArtifactInvalidError if the entry is damaged, ArtifactMissingError if it has just been evicted
    */
   async *read({ id, record }: Match): AsyncGenerator<Uint8Array> {
-    // This comes first, so that the entry is not evicted during the transfer. A full store must still serve its entries.
+    // This comes first, so that the entry is not evicted during the transfer. A full store must still serve its
+    // entries.
     await this.#writeRecord(id, record).catch(() => {});
     const data = await this.#store.open(objectsOf(id)[1]);
     const hash = createHash("sha256");

@@ -1,4 +1,7 @@
-/** Serves the requests of one attempt, as `api/artifacts/cache-api.ts` describes. The program controls every file in the directory. */
+/**
+ * Serves the requests of one attempt, as `api/artifacts/cache-api.ts` describes. The program controls every file in the
+ * directory.
+ */
 
 import { CacheRequest, type CacheResponse } from "#api/artifacts/cache-api.ts";
 import { checkSchema } from "#api/schema/check.ts";
@@ -35,7 +38,10 @@ const maxRequestBytes = 64 * 1024;
 const retryMs = 10_000;
 const stallMs = 60_000;
 
-/** Serves one request at a time until the signal is aborted. Never rejects. A request that a previous agent left is served again. */
+/**
+ * Serves one request at a time until the signal is aborted. Never rejects. A request that a previous agent left is
+ * served again.
+ */
 export async function serveCaches(deps: CacheServerDeps, signal: AbortSignal): Promise<void> {
   const { files, directory, clock } = deps;
   while (!signal.aborted) {

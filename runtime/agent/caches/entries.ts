@@ -1,7 +1,7 @@
 /**
- * The names of cache entries, and the decisions that need only a listing of the store. An entry has two objects: `ID.data`, and the
- * record `ID.json`. The record is written last, so it marks the entry as complete, and it is written again whenever the entry is
- * restored. No ID is used twice, so Pods need no lock.
+ * The names of cache entries, and the decisions that need only a listing of the store. An entry has two objects:
+ * `ID.data`, and the record `ID.json`. The record is written last, so it marks the entry as complete, and it is written
+ * again whenever the entry is restored. No ID is used twice, so Pods need no lock.
  */
 
 import type { CacheObject } from "#stores/port.ts";
@@ -50,7 +50,10 @@ export function entriesIn(objects: readonly CacheObject[]): Entry[] {
   return entries.sort((a, b) => b.savedAt - a.savedAt || a.id.localeCompare(b.id));
 }
 
-/** Returns the objects to remove: the entries that are unused or do not fit, least recently used last, and the remains of failed saves. */
+/**
+ * Returns the objects to remove: the entries that are unused or do not fit, least recently used last, and the remains
+ * of failed saves.
+ */
 export function surplus(objects: readonly CacheObject[], budgetBytes: number, now: number): string[] {
   const entries = entriesIn(objects).sort((a, b) => b.usedAt - a.usedAt);
   let total = 0;

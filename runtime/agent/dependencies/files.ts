@@ -1,7 +1,10 @@
 /** The files that describe a project's dependencies, and the plan that is derived from them. */
 import { errorMessage } from "#util/error-message.ts";
 
-/** The dependencies cannot be installed. The message explains why and what to do. The Run fails with the reason InstallFailed. */
+/**
+ * The dependencies cannot be installed. The message explains why and what to do. The Run fails with the reason
+ * InstallFailed.
+ */
 export class InstallFailedError extends Error {
   override readonly name = "InstallFailedError";
 }
@@ -57,7 +60,9 @@ export interface InstallPlan {
   readonly write: Readonly<Record<string, string>>;
   /** What to do if the image does not have the installer. */
   readonly withoutTool: string;
-  /** The installer writes into the project or links to its files, so it runs in `project`, a copy that outlives the Run. */
+  /**
+   * The installer writes into the project or links to its files, so it runs in `project`, a copy that outlives the Run.
+   */
   readonly needsCopy?: boolean;
   /** A command that checks what only the container knows. If it fails, another plan applies. */
   readonly precondition?: { readonly command: readonly string[]; fallbackPlan(): InstallPlan };

@@ -1,6 +1,6 @@
 /**
- * Applies the package sources in a project's pip.conf, which pip does not look for. They become options, because with PIP_CONFIG_FILE,
- * a mirror in the Runtime's PIP_INDEX_URL would replace the project's index.
+ * Applies the package sources in a project's pip.conf, which pip does not look for. They become options, because with
+ * PIP_CONFIG_FILE, a mirror in the Runtime's PIP_INDEX_URL would replace the project's index.
  */
 import { type DependencyFiles, InstallFailedError, type InstallPlan } from "./files.ts";
 import { managerOf, withoutPyPI } from "./python-managers.ts";

@@ -1,4 +1,6 @@
-/** Plans the installation of JavaScript packages. npm does not read the lock files and registries of most other tools. */
+/**
+ * Plans the installation of JavaScript packages. npm does not read the lock files and registries of most other tools.
+ */
 import { parseJson } from "#util/json.ts";
 import { at, type DependencyFiles, type FileName, InstallFailedError, type InstallPlan, parse } from "./files.ts";
 
@@ -57,7 +59,8 @@ export function planNode(files: DependencyFiles): InstallPlan | undefined {
   const hasLocalPackages = has("workspaces") || /"(file:|workspace:|link:)/.test(files["package.json"] ?? "");
   const mayNeedDevelopment =
     hasLocalPackages || (has("devDependencies") && scripts.some(({ kept }) => kept !== "true"));
-  // A Runtime's mirror of the public registry would override the project's registry. With a lock file, checksums detect that.
+  // A Runtime's mirror of the public registry would override the project's registry. With a lock file, checksums detect
+  // that.
   const overridesMirror = lock === undefined && settings.some((file) => privateRegistry.test(files[file] ?? ""));
   const prefix = overridesMirror ? ["env", ...registryVariables.flatMap((variable) => ["-u", variable])] : [];
   const plan: InstallPlan = {

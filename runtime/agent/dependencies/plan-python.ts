@@ -1,6 +1,6 @@
 /**
- * Plans the installation of Python packages. pip does not read the indexes of other tools, and would install a public package in
- * place of a private package with the same name. It is therefore used only where that cannot happen.
+ * Plans the installation of Python packages. pip does not read the indexes of other tools, and would install a public
+ * package in place of a private package with the same name. It is therefore used only where that cannot happen.
  */
 import { parse as parseToml } from "smol-toml";
 import { at, type DependencyFiles, InstallFailedError, type InstallPlan, listOf, packagesIn, parse } from "./files.ts";
@@ -137,7 +137,8 @@ function lockedVersions(file: string, text: string): string[] {
     const name = at(entry, "name");
     const version = at(entry, "version");
     if (typeof name !== "string" || typeof version !== "string") return [];
-    // A package has several entries if its version depends on the platform. Poetry may have a marker for each dependency group.
+    // A package has several entries if its version depends on the platform. Poetry may have a marker for each
+    // dependency group.
     const marker = at(entry, "marker") ?? at(entry, "markers", "main") ?? at(entry, "markers");
     const markers = [marker, ...listOf(at(entry, "resolution-markers"))].filter((one) => typeof one === "string");
     const line = `${name}==${version}${markers.length === 0 ? "" : ` ; (${markers.join(") or (")})`}`;

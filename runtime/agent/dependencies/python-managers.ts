@@ -18,7 +18,10 @@ export interface Manager {
   readonly isRequired: boolean;
   /** Whether the project assigns packages to sources. */
   readonly hasPins?: boolean;
-  /** The variable that makes the tool use pip's index in place of PyPI. It is not set if it would override the project's index. */
+  /**
+   * The variable that makes the tool use pip's index in place of PyPI. It is not set if it would override the project's
+   * index.
+   */
   readonly mirrorVariable?: string | undefined;
   /** @param file the file that lists the requirements */
   args(file: string): readonly string[];

@@ -78,7 +78,10 @@ for program in os.listdir(f"{target}/bin"):
         os.symlink(f"{target}/bin/{program}", f"packages/bin/{program}")
 `;
 
-/** Runs a project's tool in a new virtual environment. Its arguments are `DIRECTORY INDEXES MIRROR_VARIABLE REQUIREMENT TOOL ARG...`. */
+/**
+ * Runs a project's tool in a new virtual environment. Its arguments are `DIRECTORY INDEXES MIRROR_VARIABLE REQUIREMENT
+ * TOOL ARG...`.
+ */
 export const runManager: readonly string[] = ["python3", "-c", installWithManager];
 
 const pipWithoutProject = `import sys

@@ -23,8 +23,9 @@ const maxUnread = 2;
 /**
  * Sends concurrent requests to a web application in one worker. Each message names the `channel` of its request.
  *
- * The agent sends `call`, then `more` after each chunk, `stop` if the client leaves, and `cancel` if the call times out. The worker
- * sends an `answer`, or `chunk`s and an `end`, or at any point an `error`. Its last message is always `done`.
+ * The agent sends `call`, then `more` after each chunk, `stop` if the client leaves, and `cancel` if the call times
+ * out. The worker sends an `answer`, or `chunk`s and an `end`, or at any point an `error`. Its last message is always
+ * `done`.
  */
 export class AppLink {
   readonly #connection: WorkerConnection;

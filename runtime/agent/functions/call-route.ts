@@ -162,7 +162,10 @@ const codes: Readonly<Record<CallFailure, number>> = {
 const maxMessageChars = 4000;
 const maxTraceChars = 8000;
 
-/** The Status that reports a failed call. Text is masked before it is shortened, because a part of a Secret is not recognized. */
+/**
+ * The Status that reports a failed call. Text is masked before it is shortened, because a part of a Secret is not
+ * recognized.
+ */
 function callStatus(error: unknown, mask: TextMask): ApiStatus {
   if (!(error instanceof CallFailedError)) return failure(500, "InternalError", "the call failed inside the agent");
   const { reason, message, trace } = error;

@@ -25,7 +25,9 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
   readonly changed: () => void;
 }
 
-/** A function whose handler stays loaded in warm workers and is called many times. Calls create no Kubernetes objects. */
+/**
+ * A function whose handler stays loaded in warm workers and is called many times. Calls create no Kubernetes objects.
+ */
 export class FunctionService implements Service {
   readonly #deps: FunctionDeps;
   readonly #shutdown = new AbortController();

@@ -29,7 +29,10 @@ interface Language {
   readonly interpreter: readonly string[];
   /** The file name suffixes that can follow the module name. */
   readonly suffixes: readonly string[];
-  /** Whether dots in the name of the module can lead into folders, as in Python. A file with dots in its name is the fallback. */
+  /**
+   * Whether dots in the name of the module can lead into folders, as in Python. A file with dots in its name is the
+   * fallback.
+   */
   readonly dots?: boolean;
 }
 

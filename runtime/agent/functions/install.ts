@@ -30,8 +30,8 @@ export interface InstallDeps extends InstallSettings, Omit<InstallerDeps, "timeo
 const languages: Partial<Record<Handler["program"], Language>> = { "worker.py": "python", "worker.mjs": "node" };
 
 /**
- * Runs a worker with the packages in the directory that is its first argument. They come after the standard library and before the
- * image's packages. Unlike PYTHONPATH alone, this also processes their .pth files.
+ * Runs a worker with the packages in the directory that is its first argument. They come after the standard library and
+ * before the image's packages. Unlike PYTHONPATH alone, this also processes their .pth files.
  */
 const withPythonPackages = `
 import sys

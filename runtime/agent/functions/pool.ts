@@ -50,9 +50,9 @@ const maxFailedStarts = 3;
 const cancelMs = 5000;
 
 /**
- * The warm workers of one function. The pool starts with one worker, and adds more when calls would have to wait. It prefers
- * the most recently used worker, so that the others become idle. A worker has one slot for a call, except that a web application
- * has all slots in one worker.
+ * The warm workers of one function. The pool starts with one worker, and adds more when calls would have to wait. It
+ * prefers the most recently used worker, so that the others become idle. A worker has one slot for a call, except that
+ * a web application has all slots in one worker.
  */
 export class WorkerPool {
   readonly #deps: PoolDeps;
@@ -160,7 +160,8 @@ export class WorkerPool {
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
-    const tracked = work.catch(() => {}).finally(() => this.#inFlight.delete(tracked)); // the owner of the work handles its errors
+    // the owner of the work handles its errors
+    const tracked = work.catch(() => {}).finally(() => this.#inFlight.delete(tracked));
     this.#inFlight.add(tracked);
     return work;
   }
@@ -175,7 +176,10 @@ export class WorkerPool {
     }
   }
 
-  /** Also releases the worker at the call's timeout, because a stalled reader would never notice that its worker was stopped. */
+  /**
+   * Also releases the worker at the call's timeout, because a stalled reader would never notice that its worker was
+   * stopped.
+   */
   #release(taken: StartedWorker, free: Promise<void>, timeout: Promise<never>, cancelTimer: Cancel): void {
     let isReleased = false;
     const release = () => {

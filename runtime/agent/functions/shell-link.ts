@@ -13,7 +13,9 @@ export interface ShellLinkDeps {
 
 const ready = "ready\n";
 
-/** Calls a function in one warm bash process that has loaded the function's file. The program is `programs/worker.sh`. */
+/**
+ * Calls a function in one warm bash process that has loaded the function's file. The program is `programs/worker.sh`.
+ */
 export class ShellLink implements Worker {
   readonly #deps: ShellLinkDeps;
   readonly #disconnected = Promise.withResolvers<string>();

@@ -9,8 +9,8 @@ import type { Worker, WorkerConnection } from "./worker.ts";
 const bytesType = "application/octet-stream";
 
 /**
- * Calls the handler in one worker process, one call at a time. The worker runs user code, so every message is validated, and a
- * worker that violates the protocol is disconnected.
+ * Calls the handler in one worker process, one call at a time. The worker runs user code, so every message is
+ * validated, and a worker that violates the protocol is disconnected.
  */
 export class WorkerLink implements Worker {
   /** Takes over the calls if the handler is a web application. */
@@ -130,7 +130,10 @@ export class WorkerLink implements Worker {
     }
   }
 
-  /** The worker continues only when the reader asks for more, so data never piles up. An abandoned stream cancels its handler. */
+  /**
+   * The worker continues only when the reader asks for more, so data never piles up. An abandoned stream cancels its
+   * handler.
+   */
   async *#chunks(first: Frame, free: () => void): AsyncGenerator<Buffer> {
     let frame = first;
     try {
@@ -172,7 +175,8 @@ export class WorkerLink implements Worker {
       this.close("the worker violated the protocol: malformed response");
       return new CallFailedError("WorkerLost", "the worker violated the protocol");
     }
-    // The body holds the message and then the trace. Workers never shorten them, so that Secrets can still be recognized.
+    // The body holds the message and then the trace. Workers never shorten them, so that Secrets can still be
+    // recognized.
     const traceAt = typeof head.messageBytes === "number" ? head.messageBytes : body.byteLength;
     const message = body.toString("utf8", 0, traceAt) || "the handler failed";
     switch (head.reason) {

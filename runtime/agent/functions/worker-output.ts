@@ -6,7 +6,10 @@ import type { RunLog } from "#runtime/logs/run-log.ts";
 const maxHeldBytes = 8 * 1024;
 const newline = 0x0a;
 
-/** Writes one worker's output to the function's shared log in complete lines, so that concurrent calls do not mix within a line. */
+/**
+ * Writes one worker's output to the function's shared log in complete lines, so that concurrent calls do not mix within
+ * a line.
+ */
 export class WorkerOutput {
   readonly #log: RunLog;
   readonly #offset: number;

@@ -30,8 +30,8 @@ const maxUnauthenticated = 64;
 /**
  * Listens on a Unix socket that only its owner may use.
  *
- * @param isAbstract whether to use an abstract socket instead, which only the secrets of the workers protect. Its name is random,
- * so that no program can take the name while the agent restarts.
+ * @param isAbstract whether to use an abstract socket instead, which only the secrets of the workers protect. Its name
+ * is random, so that no program can take the name while the agent restarts.
  */
 export async function listenForWorkers(
   path: string,

@@ -37,12 +37,18 @@ export interface StarterDeps {
   readonly signal: AbortSignal;
 }
 
-/** How long a worker has to flush and exit after its connection closes. A Python worker waits up to six seconds for leftovers. */
+/**
+ * How long a worker has to flush and exit after its connection closes. A Python worker waits up to six seconds for
+ * leftovers.
+ */
 const flushMs = 8000;
 /** How long a failed call waits to learn whether its worker exceeded a limit. */
 const breachWaitMs = 2000;
 
-/** Starts the workers of one function. They are operations of its attempt, so the executor tracks and stops their processes. */
+/**
+ * Starts the workers of one function. They are operations of its attempt, so the executor tracks and stops their
+ * processes.
+ */
 export class WorkerStarter {
   readonly #deps: StarterDeps;
   readonly #calls: ExecutorCalls;
@@ -53,8 +59,8 @@ export class WorkerStarter {
   constructor(deps: StarterDeps) {
     this.#deps = deps;
     this.#calls = new ExecutorCalls(deps, deps.signal, { outlivesSignal: true });
-    // This exceeds what an earlier agent can have logged at half a megabyte per second, and fits in the 15 digits of a log
-    // cursor.
+    // This exceeds what an earlier agent can have logged at half a megabyte per second, and fits in the 15 digits of a
+    // log cursor.
     this.#offset = Math.floor(deps.clock.now() / 1000) * 500_000;
   }
 
@@ -151,7 +157,8 @@ export class WorkerStarter {
             .retry(() => executor.input({ ...id, offset: at, data }))
             .catch((error: unknown) => link.close(`the worker is not accepting calls: ${errorMessage(error)}`));
         },
-        destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}), // the worker has already exited
+        // the worker has already exited
+        destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}),
       },
       maxAnswerBytes,
       mark: () => random.uuid(),

@@ -1,4 +1,7 @@
-/** The programs that run handlers. `worker.*` and the `web` files serve a Function, `items.*` serves a Batch, and both share the rest. */
+/**
+ * The programs that run handlers. `worker.*` and the `web` files serve a Function, `items.*` serves a Batch, and both
+ * share the rest.
+ */
 import { programs } from "./gen/programs.gen.ts";
 
 export type WorkerProgram = "worker.py" | "worker.mjs" | "worker.sh";

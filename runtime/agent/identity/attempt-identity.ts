@@ -14,7 +14,9 @@ const retryAfterMs = 10_000;
 const maxMaskedTokens = 32;
 const maxMasksBytes = 128 * 1024;
 
-/** Keeps a valid token in the directory of an attempt. Neither a saved workspace nor a snapshot includes that directory. */
+/**
+ * Keeps a valid token in the directory of an attempt. Neither a saved workspace nor a snapshot includes that directory.
+ */
 export class AttemptIdentity {
   readonly #deps: AgentDeps;
   readonly #attempt: Attempt;

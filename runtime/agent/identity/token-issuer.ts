@@ -4,7 +4,9 @@ import { isForbidden, isNotFound, type Transport } from "#kube/transport.ts";
 import { MissingReferenceError } from "#runtime/references/port.ts";
 import { BoundedMap } from "#util/bounded-map.ts";
 
-/** The shortest lifetime that Kubernetes allows. A token cannot be bound to a Pod that has a different ServiceAccount. */
+/**
+ * The shortest lifetime that Kubernetes allows. A token cannot be bound to a Pod that has a different ServiceAccount.
+ */
 export const tokenLifetimeSeconds = 600;
 
 export interface IssuerDeps extends Pick<HttpTransportOptions, "server" | "credentials"> {
@@ -52,10 +54,11 @@ export class TokenIssuer {
   }
 
   /**
-   * Returns the files with which a client reaches the API server, by name. The kubeconfig uses a credential plugin, because the
-   * JavaScript client ignores `tokenFile`, and the Python client reads that file only once.
+   * Returns the files with which a client reaches the API server, by name. The kubeconfig uses a credential plugin,
+   * because the JavaScript client ignores `tokenFile`, and the Python client reads that file only once.
    *
-   * @param requestedAt when the token was requested, in milliseconds since the epoch. Without it, clients do not cache the token.
+   * @param requestedAt when the token was requested, in milliseconds since the epoch. Without it, clients do not cache
+   * the token.
    */
   async clientFiles(directory: string, token: string, requestedAt = 0): Promise<Record<string, string>> {
     const { server, credentials, namespace, printCommand = ["cat"] } = this.#deps;

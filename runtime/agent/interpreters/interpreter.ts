@@ -109,7 +109,10 @@ export class Interpreter {
     await done.promise;
   }
 
-  /** Flushes the open files of an idle Python interpreter, within a time limit. Node.js writes its buffers automatically. */
+  /**
+   * Flushes the open files of an idle Python interpreter, within a time limit. Node.js writes its buffers
+   * automatically.
+   */
   async flush(): Promise<void> {
     if (this.#language !== "python" || this.#count === 0 || this.#call !== undefined || this.#end !== undefined) return;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -245,7 +248,10 @@ export class Interpreter {
   }
 }
 
-/** Kills the processes of an interpreter, and removes it from the executor. If that fails, the end of the session does both. */
+/**
+ * Kills the processes of an interpreter, and removes it from the executor. If that fails, the end of the session does
+ * both.
+ */
 export async function discard(executor: ExecutorClient, id: ExecutionId): Promise<void> {
   await executor
     .cancel(id, 0)

@@ -1,6 +1,7 @@
 /**
- * How to start an interpreter in any image that has the language. The program arrives on standard input, before the requests, so
- * it needs no file. The shell moves that input to descriptor 3, where the user's code does not read it by accident.
+ * How to start an interpreter in any image that has the language. The program arrives on standard input, before the
+ * requests, so it needs no file. The shell moves that input to descriptor 3, where the user's code does not read it by
+ * accident.
  */
 import type { CodeLanguage } from "#api/sessions/code.ts";
 import { readProgram } from "./program-files.ts";

@@ -1,4 +1,7 @@
-/** Adapter that reads the programs of the interpreters. In the compiled agent, scripts/build/interpreters.ts embeds them instead. */
+/**
+ * Adapter that reads the programs of the interpreters. In the compiled agent, scripts/build/interpreters.ts embeds them
+ * instead.
+ */
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";

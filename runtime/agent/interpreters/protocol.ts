@@ -1,13 +1,14 @@
 /**
  * The messages between the agent and an interpreter.
  *
- * The agent writes requests as lines of JSON. The interpreter shares its standard output and standard error with the user's code
- * and its subprocesses, so that no output is lost in a crash, and results stay in order with the output. It sends each message as
- * frames of the form `RS marker flag JSON LF`. The flag is `+` if the message continues in the next frame, and `.` otherwise. A
- * frame is small enough for a pipe to write it atomically.
+ * The agent writes requests as lines of JSON. The interpreter shares its standard output and standard error with the
+ * user's code and its subprocesses, so that no output is lost in a crash, and results stay in order with the output. It
+ * sends each message as frames of the form `RS marker flag JSON LF`. The flag is `+` if the message continues in the
+ * next frame, and `.` otherwise. A frame is small enough for a pipe to write it atomically.
  *
- * The interpreter sends `ready` once. It responds to `run` with `started`, any results, an optional `error`, and then `done` on both
- * streams. The marker is not a secret: user code can send any message, so every message is validated and bounded.
+ * The interpreter sends `ready` once. It responds to `run` with `started`, any results, an optional `error`, and then
+ * `done` on both streams. The marker is not a secret: user code can send any message, so every message is validated and
+ * bounded.
  */
 
 import { StringDecoder } from "node:string_decoder";

@@ -39,7 +39,9 @@ export class AttemptLog {
     return this.#secrets ?? [];
   }
 
-  /** The Secret values that outputs and artifact names must not contain. Values from `::add-mask::` are allowed there. */
+  /**
+   * The Secret values that outputs and artifact names must not contain. Values from `::add-mask::` are allowed there.
+   */
   get allSecrets(): readonly string[] {
     return [...this.secrets, ...this.#tokens, ...this.#maskedSecretValues];
   }
@@ -85,7 +87,9 @@ export class AttemptLog {
     return this.#log;
   }
 
-  /** Opens the log of a running program. If another agent started the program, the current values are used for masking. */
+  /**
+   * Opens the log of a running program. If another agent started the program, the current values are used for masking.
+   */
   async openFor(run: Run, id: ExecutionId): Promise<RunLog> {
     const { references, self } = this.#deps;
     const reloadedSecrets = this.#secrets

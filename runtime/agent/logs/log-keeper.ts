@@ -21,7 +21,10 @@ export interface KeeperDeps extends BasePorts {
 
 /** The number of concurrent log uploads. This is separate from artifact uploads, which Runs wait for. */
 const uploads = 4;
-/** How long a log waits for its store, in milliseconds. This bounds the spool when the store is down or slower than the Runs. */
+/**
+ * How long a log waits for its store, in milliseconds. This bounds the spool when the store is down or slower than the
+ * Runs.
+ */
 const uploadTimeoutMs = 600_000;
 /** The space in the spool for finished logs that are not stored. Beyond it, the oldest logs are removed. */
 const maxUnstoredBytes = 80 * 1024 * 1024;
@@ -120,8 +123,9 @@ export class LogKeeper {
   }
 
   /**
-   * Removes the logs of the oldest Runs until the rest is within the budget. With an archive, there can be too many logs to sort in
-   * memory, so the first listing finds the hour in which the budget runs out, and only the logs of that hour are sorted.
+   * Removes the logs of the oldest Runs until the rest is within the budget. With an archive, there can be too many
+   * logs to sort in memory, so the first listing finds the hour in which the budget runs out, and only the logs of that
+   * hour are sorted.
    */
   async sweep(signal: AbortSignal): Promise<void> {
     const { store, budgetBytes } = this.#deps;

@@ -40,7 +40,9 @@ export function fingerprintOf(project: Project): string {
   return hash.digest("hex");
 }
 
-/** Returns what the build of an editable project uses from a file. It maps the names of packages and top-level modules. */
+/**
+ * Returns what the build of an editable project uses from a file. It maps the names of packages and top-level modules.
+ */
 function editableInput({ hashes }: Project, path: string): string {
   if (dataFile.test(path)) return "";
   if (!path.endsWith(".py")) return JSON.stringify([path, hashes.get(path)]);

@@ -1,4 +1,6 @@
-/** Gives a Run with `spec.install` the packages of its project. The first Run that needs them on a Pod installs them. */
+/**
+ * Gives a Run with `spec.install` the packages of its project. The first Run that needs them on a Pod installs them.
+ */
 import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { isInstalling } from "#api/runs/spec.ts";

@@ -82,7 +82,10 @@ function parseRequest(bytes: Buffer): PortRequest {
   return request as PortRequest;
 }
 
-/** A server that binds to `localhost` may listen on either address. A name is never resolved, because it could lead elsewhere. */
+/**
+ * A server that binds to `localhost` may listen on either address. A name is never resolved, because it could lead
+ * elsewhere.
+ */
 async function connectLoopback(port: number): Promise<Socket> {
   try {
     return await connectTo("127.0.0.1", port).catch((error: unknown) =>

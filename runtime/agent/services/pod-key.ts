@@ -6,8 +6,8 @@ import type { Clock, Random } from "#system/ports.ts";
 import { type Certificate, loopbackCertificate } from "#tls/certificate.ts";
 
 /**
- * Returns the Pod's key. It is stored in the agent's private directory, which survives a container restart, so the certificate
- * in the status of its Runs stays valid.
+ * Returns the Pod's key. It is stored in the agent's private directory, which survives a container restart, so the
+ * certificate in the status of its Runs stays valid.
  */
 export async function podKey(clock: Clock, random: Random): Promise<Certificate> {
   const file = join(tmpdir(), "kruntimes-agent-key.json");
@@ -15,7 +15,8 @@ export async function podKey(clock: Clock, random: Random): Promise<Certificate>
     return JSON.parse(await readFile(file, "utf8")) as Certificate;
   } catch {
     const certificate = loopbackCertificate(clock.now(), random, "agent");
-    await writeFile(file, JSON.stringify(certificate), { mode: 0o600 }).catch(() => {}); // the next agent then publishes a new key
+    // the next agent then publishes a new key
+    await writeFile(file, JSON.stringify(certificate), { mode: 0o600 }).catch(() => {});
     return certificate;
   }
 }

@@ -70,8 +70,8 @@ export type ServiceEnd =
   | { readonly kind: "saved"; readonly snapshot: ArtifactRef };
 
 /**
- * The logic that sessions and functions share. It executes the effects of the `session` statechart for one {@link Service}, from
- * when its files are ready until it is drained, expires, is paused or is aborted.
+ * The logic that sessions and functions share. It executes the effects of the `session` statechart for one
+ * {@link Service}, from when its files are ready until it is drained, expires, is paused or is aborted.
  */
 export class ServiceHost {
   readonly service: Service;

@@ -105,7 +105,10 @@ export class ServiceMode implements RunMode {
     );
   }
 
-  /** Waits until the service has drained, expired or been saved for a pause. After an agent restart, this opens the service again first. */
+  /**
+   * Waits until the service has drained, expired or been saved for a pause. After an agent restart, this opens the
+   * service again first.
+   */
   async #follow(control: AttemptControl): Promise<void> {
     const { deps, shutdownSignal } = this.#context;
     const attempt = this.#attempt;

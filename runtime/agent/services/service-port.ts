@@ -69,7 +69,10 @@ export type ServiceAddress =
   | { readonly socket: string }
   | { readonly host: string; readonly port: number; readonly pair: KeyPair; readonly identify: IdentifyCaller };
 
-/** Returns the server, and a check of whether a request comes from one of the given callers. Unknown callers are disconnected. */
+/**
+ * Returns the server, and a check of whether a request comes from one of the given callers. Unknown callers are
+ * disconnected.
+ */
 function guardedServer(
   address: ServiceAddress,
   logger: Logger,

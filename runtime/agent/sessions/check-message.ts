@@ -6,7 +6,10 @@ import { isObject } from "#util/json.ts";
 import { checkSessionPath } from "./paths.ts";
 
 const { send } = clientMessages;
-/** An invalid message closes the connection, but an invalid operation only fails. The operation is therefore checked separately. */
+/**
+ * An invalid message closes the connection, but an invalid operation only fails. The operation is therefore checked
+ * separately.
+ */
 const messages = new Map<unknown, TSchema>(Object.entries(clientMessages)).set("send", {
   ...send,
   properties: { ...send.properties, operation: Type.Object({}) },

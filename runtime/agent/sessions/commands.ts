@@ -116,7 +116,8 @@ export class Commands {
   }
 
   forget(operation: Operation): void {
-    this.#deps.executor.forget(this.#id(operation)).catch(() => {}); // ending the session discards all operations anyway
+    // ending the session discards all operations anyway
+    this.#deps.executor.forget(this.#id(operation)).catch(() => {});
   }
 
   /** If the executor cannot be reached, the end of the session kills the command. */
@@ -124,7 +125,9 @@ export class Commands {
     this.#calls.cancel(this.#id(operation), killGraceMs, cause).catch(() => {});
   }
 
-  /** Sends STARTED to the operation when the executor has accepted the command, or ends the operation with a failure. */
+  /**
+   * Sends STARTED to the operation when the executor has accepted the command, or ends the operation with a failure.
+   */
   async execute(operation: Operation, command: CommandOperation): Promise<void> {
     const { base } = this.#deps;
     const { directory, terminal, input } = command;

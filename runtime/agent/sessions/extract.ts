@@ -19,7 +19,10 @@ const otherFormats: Readonly<Record<string, string>> = {
   "425a6839": "bzip2",
 };
 
-/** Unpacks one tar archive into a directory of a session. Unlike an artifact, the archive may contain links and replace files. */
+/**
+ * Unpacks one tar archive into a directory of a session. Unlike an artifact, the archive may contain links and replace
+ * files.
+ */
 export class Extraction {
   readonly #files: Files;
   readonly #paths: SessionPaths;
@@ -98,7 +101,10 @@ export class Extraction {
     return normalized;
   }
 
-  /** This check only gives an early error. Each operation that later follows the link checks where it leads at that time. */
+  /**
+   * This check only gives an early error. Each operation that later follows the link checks where it leads at that
+   * time.
+   */
   #checkLink(name: string, path: string, target: string): void {
     if (target === "" || /[\0\uFFFD]/.test(target)) throw invalidEntry(name, "is a link with an invalid target");
     if (this.#paths.contains(posix.resolve(posix.dirname(path), target))) return;
@@ -108,7 +114,10 @@ export class Extraction {
     );
   }
 
-  /** Creates the directories above a file or link, and returns its path. An existing link at that path is replaced, as tar does. */
+  /**
+   * Creates the directories above a file or link, and returns its path. An existing link at that path is replaced, as
+   * tar does.
+   */
   async #destination(name: string): Promise<string> {
     const parentName = posix.dirname(name);
     if (this.#lastParent?.name !== parentName) {

@@ -36,8 +36,8 @@ export interface FileOperationsDeps {
 type Request<Name extends keyof SessionOperation> = NonNullable<SessionOperation[Name]>;
 
 /**
- * Performs the file operations of a session. Its files are hostile to the agent, so {@link SessionPaths} resolves every path and
- * all access goes through {@link Files}.
+ * Performs the file operations of a session. Its files are hostile to the agent, so {@link SessionPaths} resolves every
+ * path and all access goes through {@link Files}.
  */
 export class FileOperations {
   readonly paths: SessionPaths;

@@ -23,8 +23,8 @@ export interface TreeOptions {
 }
 
 /**
- * Reads a tree level by level, so that a huge subdirectory such as `node_modules` does not displace the files above it. Links are
- * never followed.
+ * Reads a tree level by level, so that a huge subdirectory such as `node_modules` does not displace the files above it.
+ * Links are never followed.
  *
  * @throws FilesError if the directory itself cannot be read
  */

@@ -23,8 +23,8 @@ interface Snapshot {
 }
 
 /**
- * Lists directories page by page. The first page reads and sorts the names, and the following pages reuse them, so the cost of a
- * whole listing is linear. A page whose snapshot is no longer kept reads the names again.
+ * Lists directories page by page. The first page reads and sorts the names, and the following pages reuse them, so the
+ * cost of a whole listing is linear. A page whose snapshot is no longer kept reads the names again.
  */
 export class Listings {
   readonly #files: Files;
@@ -101,8 +101,8 @@ export async function describeFile(files: Files, directory: string, entry: Entry
 const latin1 = (text: string): string => Buffer.from(text).toString("latin1");
 
 /**
- * Returns the sort key of a name: the bytes of the name that the client sees. Several names that are not UTF-8 can look the same
- * to the client, so their keys end with a NUL and the real bytes in hexadecimal.
+ * Returns the sort key of a name: the bytes of the name that the client sees. Several names that are not UTF-8 can look
+ * the same to the client, so their keys end with a NUL and the real bytes in hexadecimal.
  */
 function keyOf(rawName: string): string {
   if (!/[\x80-\xff]/.test(rawName)) return rawName;
@@ -117,7 +117,8 @@ function rawNameOf(key: string): string {
 }
 
 function positionAfter(keys: readonly string[], after: string): number {
-  // A client that sends a plain name continues after every entry with that name. "g" sorts after all hexadecimal digits.
+  // A client that sends a plain name continues after every entry with that name. "g" sorts after all hexadecimal
+  // digits.
   const cursor = latin1(after.includes("\0") ? after : `${after}\0g`);
   return partitionPoint(keys, (key) => key <= cursor);
 }

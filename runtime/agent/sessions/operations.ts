@@ -32,7 +32,9 @@ export interface Rejection {
 const maxUnacknowledged = 64;
 /** Unfinished operations of all kinds. Each takes memory of the agent, which other Runs need as well. */
 const maxUnfinished = 256;
-/** Suffixes of a command's name at the executor. After a restart, the name is all that the agent knows about a command. */
+/**
+ * Suffixes of a command's name at the executor. After a restart, the name is all that the agent knows about a command.
+ */
 const terminalSuffix = "+tty";
 const backgroundSuffix = "+bg";
 

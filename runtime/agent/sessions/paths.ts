@@ -44,9 +44,9 @@ export function checkSessionPath(path: string): string | undefined {
 /**
  * Translates the paths that clients send into paths below the directories of one session.
  *
- * Security does not depend on links staying as they were read. {@link Files} reads each link, and later opens the result, through
- * a held handle of the parent directory, and it never follows a link itself. If a process swaps in a link between the two
- * steps, the operation fails.
+ * Security does not depend on links staying as they were read. {@link Files} reads each link, and later opens the
+ * result, through a held handle of the parent directory, and it never follows a link itself. If a process swaps in a
+ * link between the two steps, the operation fails.
  */
 export class SessionPaths {
   readonly #files: Files;
@@ -76,8 +76,8 @@ export class SessionPaths {
   }
 
   /**
-   * Returns the directory that a command starts in. The executor follows links in it, with the permissions of the command. In a
-   * session whose working directory has an alias, it can be any directory of the container.
+   * Returns the directory that a command starts in. The executor follows links in it, with the permissions of the
+   * command. In a session whose working directory has an alias, it can be any directory of the container.
    *
    * @throws InvalidExecuteRequestError
    */
@@ -163,7 +163,10 @@ export class SessionPaths {
     return `${this.#workingDirectory}/${path}`;
   }
 
-  /** The volume may be reached through a link, as `/tmp` is on macOS. Commands then print paths that start with its real path. */
+  /**
+   * The volume may be reached through a link, as `/tmp` is on macOS. Commands then print paths that start with its real
+   * path.
+   */
   #belowRoot(path: string): string {
     const alias = this.#alias;
     if (alias !== undefined && isWithin(alias, path)) return `${this.#workingDirectory}${path.slice(alias.length)}`;

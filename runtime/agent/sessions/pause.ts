@@ -9,8 +9,8 @@ import type { Session } from "./session.ts";
 import { clientRetryMs, requireStore, saveSession } from "./snapshots.ts";
 
 /**
- * Stops the operations of a session and saves its files. The attempt stays open at the executor until then, so that the session
- * can continue if the save fails.
+ * Stops the operations of a session and saves its files. The attempt stays open at the executor until then, so that the
+ * session can continue if the save fails.
  *
  * @returns undefined if the save failed. The Run's status then reports why.
  */

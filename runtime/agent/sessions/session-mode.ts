@@ -51,12 +51,16 @@ export function sessionMode(context: AttemptContext, attempt: Attempt, spec: Ses
 /** Gives a session with `spec.mode.session.home` one directory as its home and its working directory. */
 
 /**
- * Creates a link unless the path is mounted, and succeeds if the path leads to the working directory. The kubelet sets the variable in every container.
- * Without it, the executor belongs to a local cluster, and must not change the machine's directories.
+ * Creates a link unless the path is mounted, and succeeds if the path leads to the working directory. The kubelet sets
+ * the variable in every container. Without it, the executor belongs to a local cluster, and must not change the
+ * machine's directories.
  */
 const linkScript = '[ -n "$KUBERNETES_SERVICE_HOST" ] && [ ! -e "$1" ] && ln -s "$PWD" "$1"; [ "$1" -ef . ]';
 
-/** Returns the settings for the session's processes. The agent cannot see the runtime container's files, so a command creates the link. */
+/**
+ * Returns the settings for the session's processes. The agent cannot see the runtime container's files, so a command
+ * creates the link.
+ */
 async function withHome(
   deps: Pick<AgentDeps, "clock" | "random" | "executor" | "logger">,
   { metadata, spec }: Pick<Run, "metadata" | "spec">,

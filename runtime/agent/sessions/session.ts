@@ -24,7 +24,9 @@ export interface SessionDeps extends OperationsDeps {
   readonly isNew?: boolean;
 }
 
-/** A command whose output a stalled client does not read is never reported as finished, so a pause waits only this long. */
+/**
+ * A command whose output a stalled client does not read is never reported as finished, so a pause waits only this long.
+ */
 const stopTimeoutMs = killGraceMs + 3000;
 const stopCheckMs = 10;
 const pausing = {
@@ -33,9 +35,9 @@ const pausing = {
 } as const;
 
 /**
- * A session. The executor runs its commands, and the agent handles its files. The executor buffers a command's output until the
- * client has received it, and remembers which IDs it has started. A restarted agent therefore resumes where it stopped, and no
- * command runs twice.
+ * A session. The executor runs its commands, and the agent handles its files. The executor buffers a command's output
+ * until the client has received it, and remembers which IDs it has started. A restarted agent therefore resumes where
+ * it stopped, and no command runs twice.
  */
 export class Session implements Service {
   readonly #deps: SessionDeps;
@@ -50,7 +52,10 @@ export class Session implements Service {
     this.#operations = new Operations(deps, this.#shutdown.signal);
   }
 
-  /** Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is connected. */
+  /**
+   * Background commands may never end, so they do not delay a drain, and they prevent idling only while a client is
+   * connected.
+   */
   get busy(): number {
     const countsBackground = !this.#operations.isDraining && this.connected > 0;
     const operations = this.#operations.unfinished.filter(({ background }) => countsBackground || !background);
@@ -246,7 +251,10 @@ export class Session implements Service {
   }
 }
 
-/** Masks the text that the platform writes. Output, file contents and file names are the client's data, and stay unchanged. */
+/**
+ * Masks the text that the platform writes. Output, file contents and file names are the client's data, and stay
+ * unchanged.
+ */
 function maskMessage(message: ServerMessage, mask: TextMask): ServerMessage {
   if (message.type === "failed") return { ...message, message: mask(message.message) };
   if (message.type !== "completed" || message.result.message === undefined) return message;

@@ -3,8 +3,8 @@ import type { Run } from "#api/kinds/run.ts";
 import type { Logger } from "#system/ports.ts";
 
 /**
- * On Kubernetes, the workspace volume has the same path in every Pod. The Pods of a local cluster have no mounts, so a session
- * reaches the volume through a link, which follows the session when it resumes on another Pod.
+ * On Kubernetes, the workspace volume has the same path in every Pod. The Pods of a local cluster have no mounts, so a
+ * session reaches the volume through a link, which follows the session when it resumes on another Pod.
  *
  * @param directory the directory of these links, which all Pods share
  * @returns the link, or undefined for a Run that cannot move

@@ -11,8 +11,8 @@ const minPauseMs = 100;
 /** The watches of a session together pause this many times as long as they read. */
 const pauseFactor = 4;
 /**
- * File times advance in steps of up to 10 ms. Waiting this long before a report ensures that a write which reacts to the report
- * gets a later time than the one that was read.
+ * File times advance in steps of up to 10 ms. Waiting this long before a report ensures that a write which reacts to
+ * the report gets a later time than the one that was read.
  */
 const timeStepMs = 20;
 /** A watch ends when it has had no client for between one and two of these periods. */
@@ -29,8 +29,8 @@ interface Watcher {
 }
 
 /**
- * Watches directories by reading them repeatedly. inotify is not an option: under gVisor it does not report the writes of another
- * container, and its limits are shared by all Pods on a node.
+ * Watches directories by reading them repeatedly. inotify is not an option: under gVisor it does not report the writes
+ * of another container, and its limits are shared by all Pods on a node.
  */
 export class Watches {
   readonly #files: Files;
@@ -43,7 +43,10 @@ export class Watches {
     this.#clock = clock;
   }
 
-  /** Prints JSON arrays of events until it fails or the signal is aborted. The first array means that the watch is ready. */
+  /**
+   * Prints JSON arrays of events until it fails or the signal is aborted. The first array means that the watch is
+   * ready.
+   */
   async watch(
     operation: Operation,
     directory: string,

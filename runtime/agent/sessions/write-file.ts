@@ -56,8 +56,8 @@ export class Appender {
   }
 
   /**
-   * Receives all content before it changes the file, so a cancelled upload adds nothing and concurrent appends do not interleave.
-   * Returns the new size of the file.
+   * Receives all content before it changes the file, so a cancelled upload adds nothing and concurrent appends do not
+   * interleave. Returns the new size of the file.
    */
   append(path: string, content: Bytes, mode: number | undefined): Promise<number> {
     return withTemporaryFile(this.#files, path, content, { mode: 0o600 }, (received, sizeBytes) => {

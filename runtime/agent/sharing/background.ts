@@ -1,6 +1,6 @@
 /**
- * Processes that Runs with `shared` leave behind keep running until their workspace is deleted or gets a TTL, which signals
- * that its users have finished.
+ * Processes that Runs with `shared` leave behind keep running until their workspace is deleted or gets a TTL, which
+ * signals that its users have finished.
  */
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -23,7 +23,10 @@ export async function endBackground({ executor }: AgentDeps, name: string): Prom
   if (backgroundOwners?.includes(name)) await executor.cancel({ runUid: name, attempt: 1 }, killGraceMs);
 }
 
-/** Creates a queue of workspace names, which stops the background processes of finished workspaces, and then removes their TMPDIR. */
+/**
+ * Creates a queue of workspace names, which stops the background processes of finished workspaces, and then removes
+ * their TMPDIR.
+ */
 export function createBackgroundCleaner(
   deps: AgentDeps,
   workspaces: {

@@ -14,9 +14,9 @@ interface MaskedSecrets {
 }
 
 /**
- * Returns the additional values to mask in the log of a Run with `shared`. These are the secrets that an earlier Run may have
- * written to a file, and the values that the workspace's Runs have registered. Registered values are stored next to the
- * workspace, so they survive an agent restart and are removed with its files.
+ * Returns the additional values to mask in the log of a Run with `shared`. These are the secrets that an earlier Run
+ * may have written to a file, and the values that the workspace's Runs have registered. Registered values are stored
+ * next to the workspace, so they survive an agent restart and are removed with its files.
  *
  * @param hasToken whether a value contains a token of the Run's identity, which must not be saved with the workspace
  */
@@ -52,7 +52,9 @@ export async function sharedMasks(
   };
 }
 
-/** Only the listed keys count, because a Secret often also has values such as a host name, which outputs may contain. */
+/**
+ * Only the listed keys count, because a Secret often also has values such as a host name, which outputs may contain.
+ */
 async function maskedValues(
   references: AgentDeps["references"],
   { maskedSecret, maskedKeys = [] }: MaskedSecrets,

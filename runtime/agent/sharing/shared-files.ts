@@ -1,6 +1,7 @@
 /**
- * Reads `$KRUNTIME_ENV` and `$KRUNTIME_PATH`. The files are checked twice. The check at the end of a Run reports a problem.
- * The check at the start of the next Run removes the entries, so they are also removed after a lost attempt or an agent restart.
+ * Reads `$KRUNTIME_ENV` and `$KRUNTIME_PATH`. The files are checked twice. The check at the end of a Run reports a
+ * problem. The check at the start of the next Run removes the entries, so they are also removed after a lost attempt or
+ * an agent restart.
  */
 import { hash } from "node:crypto";
 import type { WorkspaceLayout } from "#files/layout.ts";

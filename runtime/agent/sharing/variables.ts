@@ -12,8 +12,8 @@ import { readShared, readSharedFiles, recordWriter, replaceShared } from "./shar
 export type SharedVariables = Pick<ExecuteRequest, "env" | "platformEnv" | "pathPrefix">;
 
 /**
- * Returns the variables of a Run with `shared`. Values that earlier Runs wrote override its `env`, and its `ownEnv` overrides
- * both.
+ * Returns the variables of a Run with `shared`. Values that earlier Runs wrote override its `env`, and its `ownEnv`
+ * overrides both.
  *
  * @param env the Run's variables
  * @throws SharedFileError
@@ -71,8 +71,8 @@ export async function sharedVariables(
 }
 
 /**
- * Returns the content of a shared file from before the Run's first attempt, or undefined during that attempt. The first attempt keeps
- * a copy in the workspace, so that the copy survives a restart of the agent.
+ * Returns the content of a shared file from before the Run's first attempt, or undefined during that attempt. The first
+ * attempt keeps a copy in the workspace, so that the copy survives a restart of the agent.
  */
 async function beforeFirstAttempt(
   files: Files,

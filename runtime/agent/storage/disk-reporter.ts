@@ -149,8 +149,8 @@ export class DiskReporter {
   }
 
   /**
-   * Trusting a stale `activeRuns` would delete more valuable files instead. The controller checks the count again before it evicts.
-   * A count that persists belongs to a Run that is waiting for this Pod.
+   * Trusting a stale `activeRuns` would delete more valuable files instead. The controller checks the count again
+   * before it evicts. A count that persists belongs to a Run that is waiting for this Pod.
    */
   #isInUse(workspace: PersistentWorkspace): boolean {
     if (this.#view.isReferenced(workspace.metadata.name)) return true;

@@ -37,8 +37,8 @@ export class DiskSpace {
   /** Undefined until the executor has responded. */
   #storages: readonly StorageUsage[] | undefined;
   /**
-   * The free space after all grants. The executor can take a minute to notice new files, so its report alone would grant the same
-   * space twice. This value only falls, until a request does not fit and the volume is measured.
+   * The free space after all grants. The executor can take a minute to notice new files, so its report alone would
+   * grant the same space twice. This value only falls, until a request does not fit and the volume is measured.
    */
   #leftBytes = Number.POSITIVE_INFINITY;
   #grantedBytes = 0;

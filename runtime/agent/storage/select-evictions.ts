@@ -19,7 +19,10 @@ export const bytesAbove = (threshold: EvictionThreshold, { usedBytes, capacityBy
 export const totalBytes = (items: readonly { readonly bytes: number }[]): number =>
   items.reduce((sum, { bytes }) => sum + bytes, 0);
 
-/** Returns the UIDs of the workspaces to delete. Small workspaces come last, and only if they free notable space together. */
+/**
+ * Returns the UIDs of the workspaces to delete. Small workspaces come last, and only if they free notable space
+ * together.
+ */
 export function selectEvictions(usage: Usage, candidates: readonly EvictionCandidate[]): string[] {
   const reserve = reserveOf(usage.capacityBytes);
   const selected: string[] = [];

@@ -8,8 +8,8 @@ import type { AgentDeps } from "../deps.ts";
 import { retryTransient } from "../retry.ts";
 
 /**
- * How soon to recheck files that could not be removed yet, in milliseconds. This is not urgent, because they only use disk
- * space.
+ * How soon to recheck files that could not be removed yet, in milliseconds. This is not urgent, because they only use
+ * disk space.
  */
 const retryDelayMs = 60_000;
 
@@ -20,9 +20,10 @@ const batchSize = 10_000;
 const pageSize = 500;
 
 /**
- * Removes the Run directories that a previous agent process left, each once its Run has finished. An unfinished Run keeps its
- * directory, whichever Pod it is on: Pods may share a volume (a claim that several Pods mount), so another Pod may be using the
- * directory, or may start to. The promise therefore resolves only when all remaining directories belong to this agent.
+ * Removes the Run directories that a previous agent process left, each once its Run has finished. An unfinished Run
+ * keeps its directory, whichever Pod it is on: Pods may share a volume (a claim that several Pods mount), so another
+ * Pod may be using the directory, or may start to. The promise therefore resolves only when all remaining directories
+ * belong to this agent.
  *
  * @param isOwned whether the Run with that UID is running here, and will remove its own directory
  */
@@ -68,8 +69,8 @@ async function removeEnded(strays: ReadonlySet<string>, deps: AgentDeps, signal:
 }
 
 /**
- * Returns which of the given Runs are unfinished. It lists in pages, because an agent has little memory and the queue may be
- * long.
+ * Returns which of the given Runs are unfinished. It lists in pages, because an agent has little memory and the queue
+ * may be long.
  */
 async function unfinishedOf(
   uids: ReadonlySet<string>,

@@ -37,9 +37,9 @@ const maxExpiryMarginMs = 900_000;
 export const sweepLease = (runtime: string): string => `runtime-${runtime}-sweep`;
 
 /**
- * Sweeps the artifacts of this agent's Runtime periodically, until `signal` is aborted. The agent that writes the Lease sweeps,
- * and no other agent sweeps until the Lease expires. The Lease is not renewed during a sweep. Concurrent sweeps are harmless,
- * because each removes only artifacts that nothing needs.
+ * Sweeps the artifacts of this agent's Runtime periodically, until `signal` is aborted. The agent that writes the Lease
+ * sweeps, and no other agent sweeps until the Lease expires. The Lease is not renewed during a sweep. Concurrent sweeps
+ * are harmless, because each removes only artifacts that nothing needs.
  */
 export async function runSweeper(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   const { clock, random, logger, intervalMs } = deps;
@@ -92,7 +92,8 @@ async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
 
 async function maySweep(deps: SweeperDeps, signal: AbortSignal): Promise<boolean> {
   const { client, clock, namespace, runtime, intervalMs } = deps;
-  // A Pod that was restored from a backup has the UID of its original cluster, but would find none of that cluster's Runs.
+  // A Pod that was restored from a backup has the UID of its original cluster, but would find none of that cluster's
+  // Runs.
   const live = await ignoreNotFound(client.of(runtimes).get({ namespace, name: runtime.name }, signal));
   if (live?.metadata.uid !== runtime.uid) {
     deps.logger.info("not sweeping artifacts, because the Runtime that created this Pod does not exist");

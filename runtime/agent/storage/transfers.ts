@@ -36,7 +36,9 @@ const errorIntervalMs = 30_000;
 /** The controller requests the last save in the write that marks a workspace as lost. */
 const isUndecided = ({ status }: PersistentWorkspace) => status?.phase === "Bound";
 
-/** Performs the saves and restores that this Pod's workspaces request. See `api/workspaces/save.ts` for the protocol. */
+/**
+ * Performs the saves and restores that this Pod's workspaces request. See `api/workspaces/save.ts` for the protocol.
+ */
 export class WorkspaceTransfers {
   readonly #context: TransferContext;
   readonly #view: WorkspaceView;
@@ -52,7 +54,9 @@ export class WorkspaceTransfers {
     this.#shutdownSignal = shutdownSignal;
   }
 
-  /** Starts or cancels the transfer of a workspace. Call this when the workspace changes, and when one of its Runs ends. */
+  /**
+   * Starts or cancels the transfer of a workspace. Call this when the workspace changes, and when one of its Runs ends.
+   */
   sync(name: string): void {
     const workspace = this.#view.get(name);
     const request = workspace && this.#openRequest(workspace);
@@ -179,7 +183,10 @@ export class WorkspaceTransfers {
     };
   }
 
-  /** Keeps a marker in the store while saves are pending. The included store delays its shutdown while it sees a recent marker. */
+  /**
+   * Keeps a marker in the store while saves are pending. The included store delays its shutdown while it sees a recent
+   * marker.
+   */
   async #announceSaves(): Promise<void> {
     const { clock, logger, self, savedWorkspaces: store } = this.#context.deps;
     if (this.#isAnnouncing || store === undefined) return;

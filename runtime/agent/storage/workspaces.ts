@@ -25,8 +25,8 @@ export interface WorkspaceView {
 }
 
 /**
- * Manages the directories of this Pod's workspaces. Claiming a Run and removing its workspace directory are mutually exclusive,
- * because both go through this class in one process.
+ * Manages the directories of this Pod's workspaces. Claiming a Run and removing its workspace directory are mutually
+ * exclusive, because both go through this class in one process.
  */
 export class Workspaces {
   readonly #deps: AgentDeps;
@@ -35,7 +35,10 @@ export class Workspaces {
   readonly #used = new Set<string>();
   /** Names of workspaces whose directory is being removed. */
   readonly #removing = new Set<string>();
-  /** Names of workspaces that were removed after a save. A scheduler with a stale cache may still assign their Runs here. */
+  /**
+   * Names of workspaces that were removed after a save. A scheduler with a stale cache may still assign their Runs
+   * here.
+   */
   readonly #moved = new Set<string>();
   /** The preparation in progress for each workspace, by UID, so that two Runs cannot both treat it as new. */
   readonly #preparing = new Map<string, Promise<unknown>>();
@@ -89,7 +92,10 @@ export class Workspaces {
     });
   }
 
-  /** Removes the shared TMPDIR of a workspace whose users have finished. Call this again when a Run of the workspace ends. */
+  /**
+   * Removes the shared TMPDIR of a workspace whose users have finished. Call this again when a Run of the workspace
+   * ends.
+   */
   async removeTmp({ metadata, status }: PersistentWorkspace): Promise<void> {
     const { client, files, self } = this.#deps;
     if (status?.boundPodUID !== self.podUid) return;
@@ -121,7 +127,10 @@ export class Workspaces {
     }
   }
 
-  /** Lets another Pod remove the files if this Pod is lost. Without the record they only remain, so a failure does not fail the Run. */
+  /**
+   * Lets another Pod remove the files if this Pod is lost. Without the record they only remain, so a failure does not
+   * fail the Run.
+   */
   async #recordBinding(workspace: PersistentWorkspace): Promise<void> {
     const { files, logger, self } = this.#deps;
     const { name, uid: workspaceUid } = workspace.metadata;
@@ -131,11 +140,11 @@ export class Workspaces {
   }
 
   /**
-   * Whether a Run has used the workspace. `lastUsedTime` shows only that a Run referenced it, and that Run may have ended
-   * before it started. If this process has seen no Run, the only proof is a finished Run that was claimed here.
+   * Whether a Run has used the workspace. `lastUsedTime` shows only that a Run referenced it, and that Run may have
+   * ended before it started. If this process has seen no Run, the only proof is a finished Run that was claimed here.
    *
-   * The common case needs no request: the workspace is newer than this process, and has no directory and no `lastUsedTime`.
-   * All other cases are checked, because the controller may not have recorded the use yet.
+   * The common case needs no request: the workspace is newer than this process, and has no directory and no
+   * `lastUsedTime`. All other cases are checked, because the controller may not have recorded the use yet.
    */
   async #wasUsed({ metadata, status }: PersistentWorkspace, exists: boolean): Promise<boolean> {
     if (this.#used.has(metadata.uid) || status?.restoreTime !== undefined) return true;
@@ -145,8 +154,8 @@ export class Workspaces {
     const fieldSelector = `status.assignedPod=${self.pod}`;
     const { items } = await client.of(runs).list({ namespace: self.namespace, fieldSelector });
     const bound = parseTime(status?.boundTime) ?? 0;
-    // This process would know if a Run that it claimed had created the directory. Such a Run was cancelled or failed before that
-    // point.
+    // This process would know if a Run that it claimed had created the directory. Such a Run was cancelled or failed
+    // before that point.
     const endedEarly = ({ status }: Run) =>
       !exists && status?.attempt === 1 && (parseTime(status.startTime) ?? 0) > this.#since;
     return items.some(
@@ -156,17 +165,17 @@ export class Workspaces {
         isTerminal(run.status.phase) &&
         run.status.startTime !== undefined &&
         !endedEarly(run) &&
-        // Exclude Runs of an earlier workspace with the same name. A Run that waited across the replacement was created earlier,
-        // and can only be recognized using clocks that may differ. For all other Runs, both creation times come from the API
-        // server.
+        // Exclude Runs of an earlier workspace with the same name. A Run that waited across the replacement was created
+        // earlier, and can only be recognized using clocks that may differ. For all other Runs, both creation times
+        // come from the API server.
         ((parseTime(run.metadata.creationTimestamp) ?? 0) >= createdAt ||
           (parseTime(run.status.startTime) ?? 0) >= bound),
     );
   }
 
   /**
-   * Removes the directory of a workspace that is being deleted and then its finalizer, unless a Run still refers to it. It
-   * writes no status, because the controller owns that.
+   * Removes the directory of a workspace that is being deleted and then its finalizer, unless a Run still refers to it.
+   * It writes no status, because the controller owns that.
    */
   async cleanUp(cached: PersistentWorkspace): Promise<void> {
     const { name, uid } = cached.metadata;

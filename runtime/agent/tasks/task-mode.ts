@@ -36,7 +36,10 @@ function cacheServerOf({ deps, pools }: AttemptContext, { run, layout }: Attempt
   return { ...deps, caches, scopes, transfers: pools.transfer, disk: pools.disk, directory: layout.cache };
 }
 
-/** Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is logged. */
+/**
+ * Logs a task's output and reports its exit. This continues while the program is being killed, so its last output is
+ * logged.
+ */
 async function followTask(context: AttemptContext, attempt: Attempt, control: AttemptControl): Promise<void> {
   const { deps, shutdownSignal } = context;
   try {
@@ -56,8 +59,8 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
       await nextExecutor(deps, attempt.bootId, shutdownSignal);
       shutdownSignal.throwIfAborted();
     }
-    // The agent does not know whether the Pod was evicted, deleted or lost. As after an agent crash, the status stays unchanged
-    // until the controller has seen what happened to the Pod.
+    // The agent does not know whether the Pod was evicted, deleted or lost. As after an agent crash, the status stays
+    // unchanged until the controller has seen what happened to the Pod.
     if (context.isLeaving() && ("lost" in end || end.exit.cause === "executor-stopped")) return control.onAbandoned();
     if ("lost" in end) return control.send(await lossEvent(deps, attempt.run, end.lost, shutdownSignal));
     if (end.exit.cause === "cancelled" || end.exit.cause === "timed-out") control.onKilled(end.exit.cause);

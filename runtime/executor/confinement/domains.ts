@@ -21,7 +21,9 @@ export class Domains {
     this.#shared = shared;
   }
 
-  /** The operations of an attempt share a domain, so that a command of a session can find and stop an earlier command. */
+  /**
+   * The operations of an attempt share a domain, so that a command of a session can find and stop an earlier command.
+   */
   of({
     runUid,
     attempt: number,

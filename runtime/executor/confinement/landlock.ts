@@ -16,7 +16,8 @@ export interface Landlock {
   readonly abi: number;
   /**
    * @param allowed the files and directory trees that programs can use
-   * @param parent if set, programs can signal all programs below this domain, instead of only the programs of the new domain
+   * @param parent if set, programs can signal all programs below this domain, instead of only the programs of the new
+   * domain
    */
   createDomain(allowed: readonly OpenPath[], parent?: Domain): Domain;
 }
@@ -34,7 +35,9 @@ const PR_SET_NO_NEW_PRIVS = 38;
 const contentAccess = 0x7n;
 /** EXECUTE and READ_FILE. */
 const readAccess = 0x5n;
-/** REMOVE_*, MAKE_* and REFER. READ_DIR is not restricted: a rule covers a whole tree, so `ls /` would have to fail too. */
+/**
+ * REMOVE_*, MAKE_* and REFER. READ_DIR is not restricted: a rule covers a whole tree, so `ls /` would have to fail too.
+ */
 const entryAccess = 0x3ff0n;
 const truncateAccess = 0x4000n;
 
@@ -61,7 +64,8 @@ export async function loadLandlock(): Promise<Landlock> {
   if (abi < landlockAbis.files)
     throw new Error("before Linux 5.19, Landlock prevents moving files between directories");
   const threads = await loadThreads();
-  // A program shares its domain with a thread of the executor, and could otherwise read the executor's memory through that thread.
+  // A program shares its domain with a thread of the executor, and could otherwise read the executor's memory through
+  // that thread.
   checked(prctl(PR_SET_DUMPABLE, 0, 0, 0, 0));
   const fileAccess = contentAccess | (abi >= landlockAbis.truncation ? truncateAccess : 0n);
   const allAccess = fileAccess | entryAccess;

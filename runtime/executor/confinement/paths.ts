@@ -31,7 +31,10 @@ export function withDirectories<T>(paths: readonly string[], use: (opened: reado
 
 const ancestorsOf = (path: string): string[] => (path === "/" ? [] : [dirname(path), ...ancestorsOf(dirname(path))]);
 
-/** All files except some directories. A rule cannot exclude a directory, so these are the other entries of its ancestors. */
+/**
+ * All files except some directories. A rule cannot exclude a directory, so these are the other entries of its
+ * ancestors.
+ */
 export class SharedPaths {
   readonly #excluded: readonly string[];
   readonly #ancestors: readonly string[];

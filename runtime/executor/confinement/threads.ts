@@ -1,10 +1,10 @@
 /**
  * Adapter: threads that run only C library calls.
  *
- * Landlock restricts a thread permanently, and a program inherits the restrictions of the thread that starts it. Each set of
- * restrictions therefore needs a thread. A Worker would cost megabytes and tens of milliseconds, and an add-on would need a compiler.
- * Instead, makecontext(3) describes each call as a context that links to the next one, and the thread's start routine is
- * setcontext(3). Between requests, the thread waits for a semaphore.
+ * Landlock restricts a thread permanently, and a program inherits the restrictions of the thread that starts it. Each
+ * set of restrictions therefore needs a thread. A Worker would cost megabytes and tens of milliseconds, and an add-on
+ * would need a compiler. Instead, makecontext(3) describes each call as a context that links to the next one, and the
+ * thread's start routine is setcontext(3). Between requests, the thread waits for a semaphore.
  */
 import { constants } from "node:os";
 
@@ -31,7 +31,10 @@ export interface Threads {
   stringList(strings: readonly string[]): Buffer;
 }
 
-/** The contexts of a thread form a ring. A request takes at most five, while the thread can still be in the previous two. */
+/**
+ * The contexts of a thread form a ring. A request takes at most five, while the thread can still be in the previous
+ * two.
+ */
 const slots = 8;
 /** A slot holds a `ucontext_t` (4,560 bytes on arm64), and then the stack of its call. */
 const contextBytes = 4608;

@@ -1,6 +1,6 @@
 /**
- * Adapter: reads memory statistics from cgroup v2 and /proc (Linux: Documentation/admin-guide/cgroup-v2.rst). All sizes are in
- * bytes.
+ * Adapter: reads memory statistics from cgroup v2 and /proc (Linux: Documentation/admin-guide/cgroup-v2.rst). All sizes
+ * are in bytes.
  */
 import { readFileSync } from "node:fs";
 import { tryOrUndefined } from "#util/fallback.ts";
@@ -11,8 +11,8 @@ export function textOf(file: string): string {
 }
 
 /**
- * Returns the directory of this process's cgroup if the kernel kills all its processes together, as the kubelet configures since
- * 1.28.
+ * Returns the directory of this process's cgroup if the kernel kills all its processes together, as the kubelet
+ * configures since 1.28.
  */
 export function oomGroup(): string | undefined {
   const [, path] = /^0::(.*)$/m.exec(textOf("/proc/self/cgroup")) ?? [];
@@ -23,7 +23,10 @@ export function oomGroup(): string | undefined {
 export const sumOf = (text: string, lines: RegExp): number =>
   text.matchAll(lines).reduce((sum, [, size]) => sum + Number(size), 0);
 
-/** Returns the memory that the kernel cannot reclaim, and the limit. Without a cgroup limit, the limit is the machine's memory. */
+/**
+ * Returns the memory that the kernel cannot reclaim, and the limit. Without a cgroup limit, the limit is the machine's
+ * memory.
+ */
 export function usageOf(cgroup: string): { readonly used: number; readonly limit: number } {
   const stat = textOf(`${cgroup}/memory.stat`);
   // Linux has the line `kernel` since 5.18.

@@ -5,8 +5,8 @@ import { guardedMemory } from "./guard.ts";
 const mebibyte = 2 ** 20;
 
 /**
- * Creates a container with 512 MiB. Process 1 is Run a, process 2 is Run b, and process 3 is an unmarked child of 2. Sizes are
- * in MiB.
+ * Creates a container with 512 MiB. Process 1 is Run a, process 2 is Run b, and process 3 is an unmarked child of 2.
+ * Sizes are in MiB.
  */
 function container() {
   const clock = new VirtualClock();

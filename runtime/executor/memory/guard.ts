@@ -1,6 +1,7 @@
 /**
- * Kills the largest execution shortly before the kernel would kill the whole container. It must poll, because the kernel's
- * notifications (`memory.high`, pressure) are configured by writing to the cgroup, which a container may not do.
+ * Kills the largest execution shortly before the kernel would kill the whole container. It must poll, because the
+ * kernel's notifications (`memory.high`, pressure) are configured by writing to the cgroup, which a container may not
+ * do.
  */
 
 import { membersOf } from "#runtime/executor/kill.ts";
@@ -15,13 +16,15 @@ export interface GuardDeps {
   /** Returns the container's usage, in bytes. */
   usage(): { readonly used: number; readonly limit: number };
   sizeOf(pid: number): number;
-  /** Records the UID of the largest Run, or none, for the next executor in case the kernel kills the container first. */
+  /**
+   * Records the UID of the largest Run, or none, for the next executor in case the kernel kills the container first.
+   */
   note(runUid: string): void;
 }
 
 /**
- * The assumed rate at which a program fills memory, in bytes per millisecond. The next check happens before the rest can be used
- * up.
+ * The assumed rate at which a program fills memory, in bytes per millisecond. The next check happens before the rest
+ * can be used up.
  */
 const fillRate = 4 * 2 ** 20;
 const minIntervalMs = 5;

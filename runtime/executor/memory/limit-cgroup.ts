@@ -1,4 +1,7 @@
-/** Adapter that lets the kernel enforce the limits on memory and processes. A limit's cgroup is the parent of its executions. */
+/**
+ * Adapter that lets the kernel enforce the limits on memory and processes. A limit's cgroup is the parent of its
+ * executions.
+ */
 import { mkdirSync, writeFileSync } from "node:fs";
 import type { LimitAmounts } from "#api/runs/limits.ts";
 import { memoryBreach, processBreach } from "#runtime/executor/usage/breaches.ts";

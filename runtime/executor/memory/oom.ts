@@ -7,14 +7,14 @@ import type { Memory } from "./port.ts";
 const countFiles = ["/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control"];
 
 /**
- * Returns a reader for the OOM kill count. It returns undefined if the count is unavailable (no container, or another cgroup
- * layout).
+ * Returns a reader for the OOM kill count. It returns undefined if the count is unavailable (no container, or another
+ * cgroup layout).
  */
 export function oomCounter(files: readonly string[] = countFiles): () => number | undefined {
   const file = files.find((candidate) => countIn(candidate) !== undefined);
   if (file === undefined) return () => undefined;
-  // Keep the file open, because it is read at each process start. The kernel regenerates its contents for each read from the
-  // beginning.
+  // Keep the file open, because it is read at each process start. The kernel regenerates its contents for each read
+  // from the beginning.
   const fd = openSync(file, "r");
   const text = Buffer.alloc(512);
   return () => countOf(() => text.toString("latin1", 0, readSync(fd, text, 0, text.length, 0)));
@@ -35,8 +35,8 @@ const isKilled = (end: { readonly exitCode?: number; readonly signal?: string })
   end.signal === "SIGKILL" || end.exitCode === 137;
 
 /**
- * Returns whether an exit looks like an OOM kill. That is the case if the OOM killer acted in the meantime, and the process, or
- * its last command if it is a shell, got SIGKILL (128 + 9).
+ * Returns whether an exit looks like an OOM kill. That is the case if the OOM killer acted in the meantime, and the
+ * process, or its last command if it is a shell, got SIGKILL (128 + 9).
  */
 export function looksOutOfMemory(
   before: number | undefined,
@@ -47,8 +47,8 @@ export function looksOutOfMemory(
 }
 
 /**
- * For environments where the kernel kills only the largest process: cgroup v1, the kubelet's `singleProcessOOMKill`, or no
- * container.
+ * For environments where the kernel kills only the largest process: cgroup v1, the kubelet's `singleProcessOOMKill`, or
+ * no container.
  */
 export function countedMemory(count = oomCounter()): Memory {
   return {

@@ -1,6 +1,6 @@
 /**
- * Adapter that creates a cgroup for each execution, if the container can write to its own cgroup. The kernel then kills all of
- * the execution that ran out of memory, and no other.
+ * Adapter that creates a cgroup for each execution, if the container can write to its own cgroup. The kernel then kills
+ * all of the execution that ran out of memory, and no other.
  */
 
 import { mkdirSync, rmdirSync, writeFileSync } from "node:fs";
@@ -32,8 +32,8 @@ export function ownCgroups(root: string): Memory | undefined {
     writeFileSync(`${root}/cgroup.subtree_control`, "+memory");
     mkdirSync(runs);
     writeFileSync(`${runs}/cgroup.subtree_control`, "+memory");
-    // The kernel kills the largest process in the cgroup that hit its limit. Among many small processes, that would be the
-    // executor.
+    // The kernel kills the largest process in the cgroup that hit its limit. Among many small processes, that would be
+    // the executor.
     const { used, limit } = usageOf(root);
     writeFileSync(`${runs}/memory.max`, `${limit - used - reserveOf(limit)}`);
     writeFileSync(`${root}/memory.oom.group`, "0");

@@ -14,7 +14,9 @@ export interface MemoryAccount {
 export interface Memory {
   /** @param shared the limits that all executions with the same scope share */
   open(id: ExecutionId, shared?: { readonly scope: string; readonly limits: LimitAmounts }): MemoryAccount;
-  /** Returns the limit of a scope that the kernel has enforced since the last call. Absent if the kernel enforces none. */
+  /**
+   * Returns the limit of a scope that the kernel has enforced since the last call. Absent if the kernel enforces none.
+   */
   takeBreach?(scope: string): Breach | undefined;
   stop?(): void;
 }

@@ -11,8 +11,8 @@ import { ownCgroups } from "./own-cgroups.ts";
 import type { Memory } from "./port.ts";
 
 /**
- * @param notePath a path that outlives the container. The note is a symbolic link that is never followed, so its size is
- * bounded and reading it cannot block.
+ * @param notePath a path that outlives the container. The note is a symbolic link that is never followed, so its size
+ * is bounded and reading it cannot block.
  * @returns the memory port, and the details that Health reports
  */
 export function systemMemory(
@@ -20,7 +20,8 @@ export function systemMemory(
   { clock, processes }: KillDeps,
   log: Logger,
 ): { readonly memory: Memory } & Pick<ExecutorHealth, "oomGroup" | "largestBefore"> {
-  // If the parent is not PID 1, the executor does not have a dedicated container. This happens with a local cluster inside a Pod.
+  // If the parent is not PID 1, the executor does not have a dedicated container. This happens with a local cluster
+  // inside a Pod.
   const cgroup = process.ppid <= 1 ? oomGroup() : undefined;
   if (cgroup === undefined) return { memory: countedMemory() };
   const cgroupMemory = ownCgroups(cgroup);

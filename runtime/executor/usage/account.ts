@@ -14,7 +14,10 @@ const total = (counters: readonly Counters[]): Counters =>
 
 export class Account {
   readonly id: ExecutionId;
-  /** Accounts with the same scope share their limits, like a step and the servers that earlier steps of its job left running. */
+  /**
+   * Accounts with the same scope share their limits, like a step and the servers that earlier steps of its job left
+   * running.
+   */
   readonly scope: string;
   readonly limits: LimitAmounts;
   readonly directories: readonly string[];
@@ -62,8 +65,8 @@ export class Account {
   }
 
   /**
-   * Replaces the known processes. A parent that waits for its child takes over the child's counters. The counters of any other
-   * process that has exited, such as a daemon or the child of a killed shell, are kept here.
+   * Replaces the known processes. A parent that waits for its child takes over the child's counters. The counters of
+   * any other process that has exited, such as a daemon or the child of a killed shell, are kept here.
    *
    * @param reaped the PID and the final counters of a main process that has exited
    */

@@ -173,7 +173,8 @@ function breachOf(members: readonly Account[]): Breach | undefined {
   const memberProcesses = members.flatMap((account) => account.processes);
   const threads = memberProcesses.reduce((sum, one) => sum + one.threads, 0);
   if (processes && threads > processes) return processBreach(threads, processes);
-  // When a process exits or forks during a measurement, shared pages count twice. A second measurement must therefore agree.
+  // When a process exits or forks during a measurement, shared pages count twice. A second measurement must therefore
+  // agree.
   const used = memory && memoryOf(memberProcesses, memory) > memory ? memoryOf(memberProcesses, memory) : 0;
   return memory && used > memory ? memoryBreach(used, memory) : undefined;
 }

@@ -54,7 +54,8 @@ export class DirectoryMeter {
     this.#before = { written: new Map(writers.map((writer) => [writer, writer.counters.writtenBytes])), headroom };
     this.wasUsed = writers.length > 0;
     const { bytes, recentBytes, entries } = await read();
-    // A Run is not charged for the files that its workspace already had, even if they were not measured before it started.
+    // A Run is not charged for the files that its workspace already had, even if they were not measured before it
+    // started.
     const growth = Math.min(bytes - this.bytes, recentBytes);
     // The agent restores a workspace before any Run uses it.
     this.wasUsed ||= bytes > this.bytes;

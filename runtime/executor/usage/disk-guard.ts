@@ -1,6 +1,6 @@
 /**
- * Enforces the disk limits of Runs, and stops a Run before it fills storage that the whole Pod needs. Each Run and workspace is
- * measured separately, so a directory with a million files does not delay the others.
+ * Enforces the disk limits of Runs, and stops a Run before it fills storage that the whole Pod needs. Each Run and
+ * workspace is measured separately, so a directory with a million files does not delay the others.
  */
 import type { StorageBudget } from "#api/runs/limits.ts";
 import { runParents, workspaceParents } from "#files/layout.ts";
@@ -23,7 +23,10 @@ export interface DiskGuardDeps {
 const maxMeasurements = 32;
 /** No program writes faster than this, so a brief task that is far from its limit needs no measurement. */
 const maxBytesPerCpuMs = 10 * 2 ** 20;
-/** A directory that takes longer than this to measure is large. When a task ends, it is measured only if it may be too full. */
+/**
+ * A directory that takes longer than this to measure is large. When a task ends, it is measured only if it may be too
+ * full.
+ */
 const largeMs = 100;
 /** A Run that starts above its limit can still write this much, so that a cleanup step can run. */
 const toleratedBytes = 2 ** 20;
@@ -185,7 +188,9 @@ export class DiskGuard {
     this.#checkedAt = now;
   }
 
-  /** A Run must not fail for files that are about to be deleted. Only the agent knows which workspaces are still needed. */
+  /**
+   * A Run must not fail for files that are about to be deleted. Only the agent knows which workspaces are still needed.
+   */
   #waitsForSpace(storage: SharedStorage, filler: Account, now: number): boolean {
     const { root } = this.#deps;
     if (!storage.budget.paths.includes(root)) return false;
@@ -292,6 +297,8 @@ export class DiskGuard {
 
 const sizeOf = (meters: readonly DirectoryMeter[]) => meters.reduce((sum, { bytes }) => sum + bytes, 0);
 
-/** The kernel does not report where a process writes. The growth of a Run's directories explains a part of its writes. */
+/**
+ * The kernel does not report where a process writes. The growth of a Run's directories explains a part of its writes.
+ */
 const shareWrittenElsewhere = ({ grownBytes, counters }: Account) =>
   Math.max(0, 1 - grownBytes / (counters.writtenBytes + 1));

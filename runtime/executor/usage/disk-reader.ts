@@ -1,4 +1,7 @@
-/** Adapter that measures directories and file systems. Programs change them at the same time, so unreadable entries are skipped. */
+/**
+ * Adapter that measures directories and file systems. Programs change them at the same time, so unreadable entries are
+ * skipped.
+ */
 import type { Stats } from "node:fs";
 import { readdir, readlink, realpath, stat, statfs } from "node:fs/promises";
 import { diskOf } from "#files/direct-disk.ts";
@@ -93,7 +96,9 @@ async function measureDirectory(
   return { ...found, bytes: found.bytes + deleted, recentBytes: found.recentBytes + deleted };
 }
 
-/** @param startTime when the container started, in milliseconds since the epoch. Older files in `/` belong to the image. */
+/**
+ * @param startTime when the container started, in milliseconds since the epoch. Older files in `/` belong to the image.
+ */
 export const systemDiskReader = (startTime: number): DiskReader => ({
   measure: (path, options) => measureDirectory(path, options, startTime),
   list: (path) =>

@@ -2,8 +2,8 @@ import type { Processes } from "#runtime/executor/proc-scan.ts";
 import type { Account } from "./account.ts";
 
 /**
- * Pauses the accounts that are not cleaning up, continues the rest of `pausedPids`, and returns the PIDs that are now paused.
- * Parents stop first and continue last, so that a shell with job control does not see its child as suspended.
+ * Pauses the accounts that are not cleaning up, continues the rest of `pausedPids`, and returns the PIDs that are now
+ * paused. Parents stop first and continue last, so that a shell with job control does not see its child as suspended.
  */
 export function pauseOnly(
   accounts: readonly Account[],

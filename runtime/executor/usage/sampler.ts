@@ -80,8 +80,8 @@ export class ProcessSampler {
 }
 
 /**
- * Returns the memory of processes, and counts the pages that they share once, as after a fork. The kernel must walk all of their
- * pages for that, so a rough sum that is at most `relevantBytes` is returned unchanged.
+ * Returns the memory of processes, and counts the pages that they share once, as after a fork. The kernel must walk all
+ * of their pages for that, so a rough sum that is at most `relevantBytes` is returned unchanged.
  */
 export function memoryOf(processes: readonly ProcessSample[], relevantBytes: number): number {
   const estimate = processes.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
@@ -95,7 +95,10 @@ export function memoryOf(processes: readonly ProcessSample[], relevantBytes: num
 const slackBytes = 4 * 2 ** 20;
 let ownPeakBytes = 0;
 
-/** At exec, the kernel starts a program's `ru_maxrss` at the peak of the executor. Only a higher value describes the program. */
+/**
+ * At exec, the kernel starts a program's `ru_maxrss` at the peak of the executor. Only a higher value describes the
+ * program.
+ */
 export function exceedsOwnPeak(bytes: number): boolean {
   if (bytes > ownPeakBytes + slackBytes) ownPeakBytes = sumOf(textOf("/proc/self/status"), /^VmHWM:\s*(\d+)/gm) * 1024;
   return bytes > ownPeakBytes + slackBytes;

@@ -15,7 +15,10 @@ export class SharedStorage {
   measuredAt = 0;
   /** Since when Runs have been paused for this storage, on the monotonic clock. */
   pausedSince: number | undefined;
-  /** How much of the reserve each Run has used. What a Run wrote before that does not count, so a large but quiet Run is safe. */
+  /**
+   * How much of the reserve each Run has used. What a Run wrote before that does not count, so a large but quiet Run is
+   * safe.
+   */
   readonly #shares = new Map<Account, number>();
   #quietUntil = 0;
 

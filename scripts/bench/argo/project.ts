@@ -1,4 +1,7 @@
-/** Compares the engines on examples/revenue. Argo's image always has the packages, and the time to build it is not measured. */
+/**
+ * Compares the engines on examples/revenue. Argo's image always has the packages, and the time to build it is not
+ * measured.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { copyRevenueProject, orderDate, regions } from "../revenue.ts";

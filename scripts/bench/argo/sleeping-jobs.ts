@@ -14,8 +14,8 @@ const runningPodCount = ({ status }: ArgoWorkflow): number =>
   Object.values(status?.nodes ?? {}).filter(({ type, phase }) => type === "Pod" && phase === "Running").length;
 
 /**
- * As for kruntimes, the clock starts when the background jobs are running. A job's steps share one container. All measured jobs
- * belong to one Workflow, because separate Workflows would also have to wait for a semaphore.
+ * As for kruntimes, the clock starts when the background jobs are running. A job's steps share one container. All
+ * measured jobs belong to one Workflow, because separate Workflows would also have to wait for a semaphore.
  */
 async function runWithArgo(comparison: Comparison, workload: Workload, cleanup: AsyncDisposableStack): Promise<number> {
   const { client, namespace, settings } = comparison;

@@ -1,7 +1,7 @@
 /**
- * Measures the first call to a Function that has scaled to zero, and the first request to a Deployment that scales from zero.
- * Both go through the API server. The Deployment uses the Runtime's image, which is already on the node, and is scaled up
- * directly, so its time includes no autoscaler.
+ * Measures the first call to a Function that has scaled to zero, and the first request to a Deployment that scales from
+ * zero. Both go through the API server. The Deployment uses the Runtime's image, which is already on the node, and is
+ * scaled up directly, so its time includes no autoscaler.
  */
 import { aggregatedCallPath } from "#api/functions/api.ts";
 import { replicaSelector } from "#api/functions/replicas.ts";

@@ -1,6 +1,6 @@
 /**
- * Measures calls to an empty handler through the gateway and agent of a local cluster. The same run
- * measures two baselines, a bare HTTP handler and a new interpreter per call. All calls use persistent HTTPS connections.
+ * Measures calls to an empty handler through the gateway and agent of a local cluster. The same run measures two
+ * baselines, a bare HTTP handler and a new interpreter per call. All calls use persistent HTTPS connections.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -20,7 +20,10 @@ const kubernetesJobs: ResourceType<KubernetesJob> = {
   namespaced: true,
 };
 
-/** The fastest ordinary setup: an Indexed Job whose Pods have no volumes, and run all steps in one container of a pulled image. */
+/**
+ * The fastest ordinary setup: an Indexed Job whose Pods have no volumes, and run all steps in one container of a pulled
+ * image.
+ */
 function specOf(jobs: readonly SleepingJob[], parallelism: number, image: string): object {
   const scripts = jobs.map(scriptOf);
   const container = {

@@ -2,8 +2,8 @@
 import type { RuntimeSpec } from "#api/kinds/runtime.ts";
 import { runtimes } from "#api/resources.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
-import { createPool } from "../pool.ts";
 import type { BenchContext } from "../context.ts";
+import { createPool } from "../pool.ts";
 import { runAsWorkflows } from "./workflow-runs.ts";
 import { podCount, slotsPerPod, type Workload } from "./workloads.ts";
 
@@ -24,7 +24,10 @@ export async function readInstalledRuntime({ client, namespace }: Target, name: 
   return { image, spec };
 }
 
-/** Starts a warm copy of the Runtime `bash`. The returned function measures a workload in seconds, and deletes its objects. */
+/**
+ * Starts a warm copy of the Runtime `bash`. The returned function measures a workload in seconds, and deletes its
+ * objects.
+ */
 export async function startWorkloadPool(
   target: Target,
   cleanup: AsyncDisposableStack,

@@ -9,14 +9,17 @@ import { systemClock as clock, silentLogger as logger, systemRandom as random } 
 import { until } from "#test/integration/support/until.ts";
 import { podStartMs, replayBursts } from "../autoscaling/bursts.ts";
 import { plot } from "../autoscaling/plot.ts";
-import { createPool, createTracker, timesTo } from "../pool.ts";
 import type { BenchContext } from "../context.ts";
+import { createPool, createTracker, timesTo } from "../pool.ts";
 import type { Table } from "../table.ts";
 import { percentile } from "../timing.ts";
 
 const timeoutMs = 180_000;
 
-/** The kubelet checks containers once per second. Without a pause, each sample would start at the same point in that cycle. */
+/**
+ * The kubelet checks containers once per second. Without a pause, each sample would start at the same point in that
+ * cycle.
+ */
 const randomPause = () => setTimeout(1000 * random.next());
 
 const agentOf = ({ status }: Pod) => status?.initContainerStatuses?.find(({ name }) => name === podContainers.agent);

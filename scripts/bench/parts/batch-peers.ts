@@ -1,6 +1,6 @@
 /**
- * Other tools that run many short commands, each in its fastest ordinary configuration. Each returns items per second, or undefined
- * if it is not installed.
+ * Other tools that run many short commands, each in its fastest ordinary configuration. Each returns items per second,
+ * or undefined if it is not installed.
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
@@ -30,8 +30,8 @@ export const xargs = (count: number, slots: number) =>
   rateOf("xargs", count, timed(`seq ${count} | ${minimal("xargs")} -n1 -P${slots} ${program}`));
 
 /**
- * Copies the directory `in` with tar, runs `gzip -1` for each file, and copies the results back with tar. Nothing is compressed or
- * encrypted on the way, as it would be with ssh.
+ * Copies the directory `in` with tar, runs `gzip -1` for each file, and copies the results back with tar. Nothing is
+ * compressed or encrypted on the way, as it would be with ssh.
  */
 export const tarAndXargs = (directory: string, count: number, slots: number) =>
   rateOf(
@@ -64,7 +64,10 @@ export const hyperQueue = (count: number, slots: number) =>
       ${timed(`hq submit --wait --array 1-${count} --stdout none --stderr none ${program}`)}'`,
   );
 
-/** `client.map` makes one task of each item. A bag groups the items into partitions, as a Batch does. Both are warmed up. */
+/**
+ * `client.map` makes one task of each item. A bag groups the items into partitions, as a Batch does. Both are warmed
+ * up.
+ */
 export const dask = (api: "map" | "bag", count: number, slots: number) =>
   rateOf(
     "Dask",

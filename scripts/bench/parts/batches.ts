@@ -1,4 +1,6 @@
-/** Measures Batches with four slots, next to other tools on the benchmark's machine. All results are read by the client. */
+/**
+ * Measures Batches with four slots, next to other tools on the benchmark's machine. All results are read by the client.
+ */
 import { execFile } from "node:child_process";
 import { chmod } from "node:fs/promises";
 import { join } from "node:path";
@@ -7,10 +9,10 @@ import { runs } from "#api/resources.ts";
 import { persistentVolumeClaims } from "#kube/builtin.ts";
 import { type BatchWork, connect } from "#sdk/index.ts";
 import type { ClientReport, ClientRequest } from "../batch-client.ts";
+import type { BenchContext } from "../context.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { createPool, createTracker } from "../pool.ts";
 import { tempDirectory } from "../setup.ts";
-import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, repeat, timed } from "../timing.ts";
 import { dask, gnuParallel, hyperQueue, program, xargs } from "./batch-peers.ts";

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { programOf } from "#test/integration/support/entry.ts";
 import compilePrograms from "#test/setup/programs.ts";
+import type { BenchContext } from "../context.ts";
 import { createPool } from "../pool.ts";
 import { startLocalCluster, tempDirectory } from "../setup.ts";
-import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, timed } from "../timing.ts";
 import { program, tarAndXargs, xargs } from "./batch-peers.ts";
@@ -45,7 +45,10 @@ export async function krtStartup(context: BenchContext, table: Table, repeats: n
   }
 }
 
-/** Uses the Runtime `batches` on Kubernetes. Locally, it uses a new cluster with the default Runtime, as a new user does. */
+/**
+ * Uses the Runtime `batches` on Kubernetes. Locally, it uses a new cluster with the default Runtime, as a new user
+ * does.
+ */
 export async function krtMap(context: BenchContext, table: Table, repeats: number, count: number): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(await compilePrograms());

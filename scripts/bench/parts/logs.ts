@@ -1,6 +1,6 @@
 /**
- * Runs a Pod that prints as fast as it can, and a client that follows it through the API server. Works on any cluster in a
- * kubeconfig.
+ * Runs a Pod that prints as fast as it can, and a client that follows it through the API server. Works on any cluster
+ * in a kubeconfig.
  */
 
 import { setTimeout } from "node:timers/promises";
@@ -10,9 +10,9 @@ import { type Pod, pods } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { createLogs, fromStart, type LogItem } from "#sdk/logs/logs.ts";
 import { systemClock, systemRandom } from "#system/adapters.ts";
+import type { BenchContext } from "../context.ts";
 import { createPool } from "../pool.ts";
 import { connectTo, createNamespace } from "../setup.ts";
-import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, poll } from "../timing.ts";
 
@@ -52,9 +52,9 @@ class EndToEnd {
   }
 
   /**
-   * Measures Runs that print lines as fast as they can on one Pod, each with a follower. The Runs are sequential, because a Run
-   * may print only 16 MiB at full speed. The lines are generated in advance, so that only log delivery is measured. The first
-   * Run warms up the JIT compilers and is not counted.
+   * Measures Runs that print lines as fast as they can on one Pod, each with a follower. The Runs are sequential,
+   * because a Run may print only 16 MiB at full speed. The lines are generated in advance, so that only log delivery is
+   * measured. The first Run warms up the JIT compilers and is not counted.
    *
    * @returns MB per second
    */
@@ -76,8 +76,8 @@ class EndToEnd {
   }
 
   /**
-   * Measures the baseline without kruntimes. A separate container prints the lines, and its log is followed through the API
-   * server.
+   * Measures the baseline without kruntimes. A separate container prints the lines, and its log is followed through the
+   * API server.
    *
    * @returns MB per second, from the first line at the node to the last line at the client
    */
@@ -125,7 +125,10 @@ class EndToEnd {
     return { received, seconds: (lastMs - firstMs) / 1000 };
   }
 
-  /** Measures the milliseconds from printing a line to receiving it at the client. The node must share this machine's clock. */
+  /**
+   * Measures the milliseconds from printing a line to receiving it at the client. The node must share this machine's
+   * clock.
+   */
   async delays(count: number): Promise<readonly number[]> {
     const run = await this.#start(`for n in $(seq ${count}); do date +%s%N; sleep 0.05; done`);
     const delays: number[] = [];

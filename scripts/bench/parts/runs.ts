@@ -7,9 +7,9 @@ import { setTimeout } from "node:timers/promises";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { parseTime } from "#util/time.ts";
+import type { BenchContext } from "../context.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
-import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, percentile, rate, repeat, timed } from "../timing.ts";
 
@@ -123,7 +123,9 @@ export async function backlog(context: BenchContext, table: Table, repeats: numb
   }
 }
 
-/** A job with one step writes its WorkflowRun, a workspace and a Run. The baseline is the same number of bare writes. */
+/**
+ * A job with one step writes its WorkflowRun, a workspace and a Run. The baseline is the same number of bare writes.
+ */
 export async function workflows(context: BenchContext, table: Table, repeats: number): Promise<void> {
   await using _ = await createPool(context, "workflows", 64);
   using plain = await createTracker(context, runs);

@@ -1,6 +1,6 @@
 /**
- * Measures sessions under the benchmark load of kubernetes-sigs/agent-sandbox: a burst, then random arrivals that stay for a
- * while.
+ * Measures sessions under the benchmark load of kubernetes-sigs/agent-sandbox: a burst, then random arrivals that stay
+ * for a while.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -11,9 +11,9 @@ import { drainRun, hasEnded } from "#sdk/runs/runs.ts";
 import { openSession } from "#sdk/sessions/open.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { until } from "#test/integration/support/until.ts";
+import type { BenchContext } from "../context.ts";
 import { largestMemory } from "../cpu.ts";
 import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
-import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, percentile, repeat, timed } from "../timing.ts";
 import { floorOf } from "./runs.ts";
@@ -55,7 +55,10 @@ export async function sessions(context: BenchContext, table: Table, repeats: num
   }
 }
 
-/** Measures a client that opens a session and runs `true` in it. The floor is the four writes of a Run without any components. */
+/**
+ * Measures a client that opens a session and runs `true` in it. The floor is the four writes of a Run without any
+ * components.
+ */
 export async function firstCommand(context: BenchContext, table: Table, repeats: number): Promise<void> {
   await using _ = await createPool(context, "first-command", 8);
   using tracker = await createTracker(context, runs);

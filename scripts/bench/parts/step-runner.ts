@@ -1,4 +1,7 @@
-/** The time that the step runner adds to a step of a GitHub workflow, compared with starting the step's program directly. */
+/**
+ * The time that the step runner adds to a step of a GitHub workflow, compared with starting the step's program
+ * directly.
+ */
 import { execFileSync } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -44,7 +47,10 @@ function scriptOf(step: GithubStep): string {
   }).source.inline;
 }
 
-/** Runs the compiled runner as a Pod does, with the bytecode from the build. The floor is the start of Node.js with an empty program. */
+/**
+ * Runs the compiled runner as a Pod does, with the bytecode from the build. The floor is the start of Node.js with an
+ * empty program.
+ */
 export async function stepRunner(table: Table, repeats: number): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const root = await tempDirectory(cleanup);

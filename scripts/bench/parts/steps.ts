@@ -1,13 +1,15 @@
-/** Compares the steps of workflows with plain Runs of the same command on the same pool, and with a Pod for each step. */
+/**
+ * Compares the steps of workflows with plain Runs of the same command on the same pool, and with a Pod for each step.
+ */
 import { setTimeout } from "node:timers/promises";
 import type { WorkflowRun, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { isDraining, isReady } from "#controllers/pods.ts";
 import { pods } from "#kube/builtin.ts";
+import type { BenchContext } from "../context.ts";
 import { countCpu, largestMemory } from "../cpu.ts";
 import { createPool, createTracker, type Observation, timesTo } from "../pool.ts";
-import type { BenchContext } from "../context.ts";
 import type { Table } from "../table.ts";
 import { median, rate, repeat } from "../timing.ts";
 
@@ -19,7 +21,9 @@ function workflowOf(length: number, instances?: number): WorkflowRunSpec {
   return { jobs: { job: { "runs-on": runtime, steps, ...(strategy && { strategy }) } } };
 }
 
-/** Starts a warm pool. The client watches Runs only while it measures plain Runs, because a workflow's client does not. */
+/**
+ * Starts a warm pool. The client watches Runs only while it measures plain Runs, because a workflow's client does not.
+ */
 async function prepare(context: BenchContext, cleanup: AsyncDisposableStack) {
   cleanup.use(await createPool(context, runtime, 64));
   const workflows = cleanup.use(await createTracker(context, workflowRuns));

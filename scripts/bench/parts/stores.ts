@@ -1,4 +1,6 @@
-/** Compares the stores with `cp` and the bare SDK. Each transfer runs in a separate process to isolate its memory use. */
+/**
+ * Compares the stores with `cp` and the bare SDK. Each transfer runs in a separate process to isolate its memory use.
+ */
 import { execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { createReadStream } from "node:fs";

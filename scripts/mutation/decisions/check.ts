@@ -141,7 +141,10 @@ async function failureOf(worker: TestWorker, test: RecordedTest, mutant?: string
   }
 }
 
-/** An earlier mutant may have left a wrong value in a cache, so a failure only counts if the test passes without the mutant. */
+/**
+ * An earlier mutant may have left a wrong value in a cache, so a failure only counts if the test passes without the
+ * mutant.
+ */
 async function isConfirmed(worker: TestWorker, test: RecordedTest, mutant: string): Promise<boolean> {
   if ((await failureOf(worker, test)) === undefined) return true;
   await worker.stop();

@@ -1,4 +1,6 @@
-/** The mutants that do not change behavior, by ID, each with the reason. An ID changes when the mutant's line changes. */
+/**
+ * The mutants that do not change behavior, by ID, each with the reason. An ID changes when the mutant's line changes.
+ */
 export const equivalents: Readonly<Record<string, string>> = {
   "90c5cbf5": "The plan of a run never changes, so every job in the status has a plan.",
   "406796ca": "A `startTime` of undefined is not stored.",

@@ -1,6 +1,6 @@
 /**
- * Puts mutants into a source file, each behind a switch. Stryker's own switches record which tests run a condition. These
- * switches record which tests get a different result from it, which leaves far fewer tests to run.
+ * Puts mutants into a source file, each behind a switch. Stryker's own switches record which tests run a condition.
+ * These switches record which tests get a different result from it, which leaves far fewer tests to run.
  */
 import { type ESTree, parseSync } from "rolldown/utils";
 import type { Mutant } from "./mutants.ts";

@@ -26,8 +26,9 @@ export interface Progress {
 export const nameOf = ({ file, titles }: TestCase): string => [file, ...titles].join(" > ");
 
 /**
- * Orders tests so that the suites share the time equally, and each suite runs its cheapest tests first. Otherwise, hundreds of
- * similar cheap tests would come before the first simulation. Tests that are named after `folder` go first in their suite.
+ * Orders tests so that the suites share the time equally, and each suite runs its cheapest tests first. Otherwise,
+ * hundreds of similar cheap tests would come before the first simulation. Tests that are named after `folder` go first
+ * in their suite.
  */
 export function schedule(tests: readonly RecordedTest[], folder: string): RecordedTest[] {
   const isRelated = ({ titles }: RecordedTest) => Number(titles[0]?.split(":")[0] === folder);

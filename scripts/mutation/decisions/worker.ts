@@ -47,7 +47,10 @@ process.on("unhandledRejection", (reason) => rejections.push(reason));
 
 const collected = new Map<string, ReadonlyMap<string, Declaration>>();
 
-/** Returns the declarations of a file or a `describe` by their titles. Collecting can be expensive, so it happens on demand. */
+/**
+ * Returns the declarations of a file or a `describe` by their titles. Collecting can be expensive, so it happens on
+ * demand.
+ */
 async function childrenOf(file: string, titles: readonly string[]): Promise<ReadonlyMap<string, Declaration>> {
   const key = [file, ...titles].join("\n");
   const known = collected.get(key);

@@ -75,7 +75,10 @@ export async function collect(source: Source, side: Side, diffs: readonly Statec
   return { label: ref ?? "working tree", charts: statecharts, files: Object.fromEntries(texts) };
 }
 
-/** In older commits, `flatten` did not record parent states. The machines of such a commit are loaded with today's version. */
+/**
+ * In older commits, `flatten` did not record parent states. The machines of such a commit are loaded with today's
+ * version.
+ */
 function lifecyclesWithParents(directory: string): readonly Lifecycle[] {
   const flatten = "lib/flatten.ts";
   const machines = join(directory, "machines");

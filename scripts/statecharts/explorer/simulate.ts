@@ -34,8 +34,8 @@ export function replay(
 }
 
 /**
- * Finds sample events that trigger each transition from the current state. If a guard is false, the route can begin with one
- * event that keeps the state and makes the guard true, such as JOBS before JOBS_SUCCEEDED.
+ * Finds sample events that trigger each transition from the current state. If a guard is false, the route can begin
+ * with one event that keeps the state and makes the guard true, such as JOBS before JOBS_SUCCEEDED.
  * @returns the events to send, by the ID of the flattened transition
  */
 export function routesFrom(

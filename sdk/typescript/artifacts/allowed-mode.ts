@@ -1,6 +1,8 @@
 import { statSync } from "node:fs";
 
-/** Returns the permission bits that a download to this path may have. It never gets more than the file that it replaces. */
+/**
+ * Returns the permission bits that a download to this path may have. It never gets more than the file that it replaces.
+ */
 export function allowedMode(path: string): number {
   try {
     return statSync(path).mode & 0o777;

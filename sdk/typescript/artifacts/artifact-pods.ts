@@ -22,15 +22,15 @@ export type Readers =
   | { readonly problem: string };
 
 /**
- * How long a reader Pod is requested for, and how long it has to start, in milliseconds. A longer download requests it again
- * and resumes.
+ * How long a reader Pod is requested for, and how long it has to start, in milliseconds. A longer download requests it
+ * again and resumes.
  */
 const readerMs = 600_000;
 const readerStartMs = 120_000;
 
 /**
- * Returns the Pods whose agents can read an artifact's store: the Pods of the Runtime that stored it, and of every other
- * Runtime in the namespace with the same store. If there are none, it requests a reader Pod from a Runtime.
+ * Returns the Pods whose agents can read an artifact's store: the Pods of the Runtime that stored it, and of every
+ * other Runtime in the namespace with the same store. If there are none, it requests a reader Pod from a Runtime.
  *
  * Pods with a RuntimeClass are returned only if there are no others, and never with `skipSandboxed`.
  */

@@ -46,7 +46,10 @@ export function artifactsOfWorkflowRun(run: WorkflowRun): ArtifactEntry[] {
   );
 }
 
-/** Returns the path and query to request from an agent, or `undefined` if the reference does not point to a Run's artifact. */
+/**
+ * Returns the path and query to request from an agent, or `undefined` if the reference does not point to a Run's
+ * artifact.
+ */
 export function agentPath({ ref, holder }: Pick<ArtifactEntry, "ref" | "holder">): string | undefined {
   const { filesystem, s3 } = ref.location;
   const [, runUid, name] = /(?:^|\/)runs\/([^/]+)\/artifacts\/([^/]+)$/.exec(filesystem?.path ?? s3?.key ?? "") ?? [];

@@ -21,8 +21,8 @@ export interface Artifacts {
   ofRun(run: Run): ArtifactEntry[];
   ofWorkflowRun(run: WorkflowRun): ArtifactEntry[];
   /**
-   * Downloads an artifact to a file. The data is written to a hidden file in the same directory until its size and digest are
-   * verified, so an interrupted download resumes and the file never appears incomplete.
+   * Downloads an artifact to a file. The data is written to a hidden file in the same directory until its size and
+   * digest are verified, so an interrupted download resumes and the file never appears incomplete.
    *
    * @throws ArtifactNotReadableError, ArtifactDamagedError, StatusError, TransportError
    */
@@ -37,7 +37,10 @@ export interface DownloadOptions {
   readonly onProgress?: ((bytes: number, total: number) => void) | undefined;
 }
 
-/** The artifact cannot be read at the moment, or cannot be written to the requested file. The message explains what to do. */
+/**
+ * The artifact cannot be read at the moment, or cannot be written to the requested file. The message explains what to
+ * do.
+ */
 export class ArtifactNotReadableError extends Error {
   override readonly name = "ArtifactNotReadableError";
 }
@@ -49,7 +52,9 @@ export interface ArtifactsDeps {
   readonly random: Random;
 }
 
-/** The maximum number of consecutive attempts that receive no data. It allows time for an agent that has just started. */
+/**
+ * The maximum number of consecutive attempts that receive no data. It allows time for an agent that has just started.
+ */
 const maxEmptyAttempts = 8;
 
 /** The initial and maximum delay between retries, in milliseconds. The delay doubles each time. */
@@ -138,7 +143,8 @@ async function open(
   const path = agentPath(entry);
   if (path === undefined)
     throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
-  const { readersOf } = await import("./artifact-pods.ts"); // imported lazily, because krt does not need the stores at startup
+  // imported lazily, because krt does not need the stores at startup
+  const { readersOf } = await import("./artifact-pods.ts");
   const headers = { "if-match": `"${ref.digest}"`, ...(start > 0 && { range: `bytes=${start}-` }) };
   const { namespace } = holder;
   const request = async (

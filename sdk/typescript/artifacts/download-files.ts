@@ -29,7 +29,9 @@ export const systemDownloadFiles: DownloadFiles = {
   },
 };
 
-/** Windows, some network and FUSE file systems, and directories without read permission fail with one of these codes. */
+/**
+ * Windows, some network and FUSE file systems, and directories without read permission fail with one of these codes.
+ */
 const directorySyncUnsupported: readonly unknown[] = [
   "EPERM",
   "EISDIR",

@@ -4,7 +4,10 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 /** File operations for a download. The adapter is `download-files.ts`. */
 export interface DownloadFiles {
   exists(path: string): Promise<boolean>;
-  /** Opens the partial file for a download to `path`, including data from an earlier attempt. `tag` identifies the contents. */
+  /**
+   * Opens the partial file for a download to `path`, including data from an earlier attempt. `tag` identifies the
+   * contents.
+   */
   openPartial(path: string, tag: string): Promise<PartialFile>;
 }
 

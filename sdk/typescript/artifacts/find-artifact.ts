@@ -6,7 +6,9 @@ export const artifactNotReadable = "ArtifactNotReadable";
 
 const fullName = ({ job, name }: ArtifactEntry) => (job === undefined ? name : `${job}/${name}`);
 
-/** Returns the artifacts that a name can mean. An output of the Workflow takes precedence over the artifacts of jobs. */
+/**
+ * Returns the artifacts that a name can mean. An output of the Workflow takes precedence over the artifacts of jobs.
+ */
 export function artifactsNamed(entries: readonly ArtifactEntry[], name: string): ArtifactEntry[] {
   const output = entries.find(({ outputs }) => outputs?.includes(name));
   return output ? [output] : entries.filter((entry) => entry.name === name || fullName(entry) === name);

@@ -12,7 +12,9 @@ export interface LocalArtifact extends Pick<PackedFolder, "leftOut"> {
   readonly description: Pick<ArtifactRef, "name" | "type" | "executable">;
 }
 
-/** @throws SourceFolderError if the path is empty or exceeds a limit; the error of the file system if it cannot be read */
+/**
+ * @throws SourceFolderError if the path is empty or exceeds a limit; the error of the file system if it cannot be read
+ */
 export async function readLocalArtifact(path: string): Promise<LocalArtifact> {
   const name = basename(resolve(path));
   const info = await stat(path);

@@ -50,7 +50,8 @@ export async function retryBatch(name: string, context: Context): Promise<Batch>
 }
 
 /**
- * A Batch ended before all its items had run, because it was cancelled, too many items failed, or its program could not start.
+ * A Batch ended before all its items had run, because it was cancelled, too many items failed, or its program could not
+ * start.
  *
  * What to do: check `batch.reason` and `batch.message`. To run the remaining items, call `retryBatch`.
  */

@@ -23,11 +23,14 @@ import { OutputFolder } from "./output-folder.ts";
 import { isOutputMasked, type ResultOptions, resultPages } from "./results.ts";
 import { type BatchWork, specOfWork } from "./work.ts";
 
-/** Items that are files on this machine. Each item runs in a separate directory that has its file, and receives the file's path. */
+/**
+ * Items that are files on this machine. Each item runs in a separate directory that has its file, and receives the
+ * file's path.
+ */
 export interface LocalFiles {
   /**
-   * Files, directories, and patterns with `*`, `?` and `**`. Directories and patterns skip hidden files. The paths that the items
-   * receive are relative to `baseDir`.
+   * Files, directories, and patterns with `*`, `?` and `**`. Directories and patterns skip hidden files. The paths that
+   * the items receive are relative to `baseDir`.
    */
   readonly files: string | readonly string[];
   /** The base directory of the files. Default: the deepest directory that contains everything that you specify. */
@@ -50,11 +53,13 @@ export interface MapOptions extends SubmitOptions, Pick<ResultOptions, "outputDi
 /** Runs Batches, which apply one program to many items. A request that the cluster rejects throws a StatusError. */
 export interface BatchClient {
   /**
-   * Runs a program for each item, and yields one result for each. An item that fails does not throw: its result has an `error`.
-   * If you stop iterating, the Batch is cancelled. It is deleted an hour after it ends, unless you set `ttlSecondsAfterFinished`.
+   * Runs a program for each item, and yields one result for each. An item that fails does not throw: its result has an
+   * `error`. If you stop iterating, the Batch is cancelled. It is deleted an hour after it ends, unless you set
+   * `ttlSecondsAfterFinished`.
    *
    * @param items JSON values, local files, or a number to use the indexes from 0 up to that number
-   * @throws BatchFilesError if an input file cannot be used, or after the last result if two items wrote different files with one path
+   * @throws BatchFilesError if an input file cannot be used, or after the last result if two items wrote different
+   * files with one path
    * @throws BatchStoppedError after the last result, if some items did not run
    * @throws StatusError with code 404 if the Runtime does not exist, or with code 409 if it has no artifact store
    */
@@ -79,7 +84,9 @@ export interface BatchClient {
    * @throws WaitTimeoutError after `timeoutSeconds`
    */
   waitForBatch(name: string, options?: WaitForOptions): Promise<BatchInfo>;
-  /** Yields the results of a Batch, and by default follows them until the Batch ends. Items that never ran are skipped. */
+  /**
+   * Yields the results of a Batch, and by default follows them until the Batch ends. Items that never ran are skipped.
+   */
   batchResults(name: string, options?: ResultOptions): AsyncGenerator<ItemResult>;
   /** Stops handing out items. The chunks of items that are running finish first. */
   suspendBatch(name: string): Promise<BatchInfo>;

@@ -1,11 +1,14 @@
-/** A base directory that is inferred from a list of files changes with the list, so an output can get the path of another file. */
+/**
+ * A base directory that is inferred from a list of files changes with the list, so an output can get the path of
+ * another file.
+ */
 import { existsSync } from "node:fs";
 import { join, sep } from "node:path";
 import { BatchFilesError } from "./batches.ts";
 
 /**
- * Whether the output directory has a file at `path`, and also at the path that a base further up would give. With the base
- * `docs/api`, these are `index.md` and `api/index.md`. The first is then not an earlier output for the same input.
+ * Whether the output directory has a file at `path`, and also at the path that a base further up would give. With the
+ * base `docs/api`, these are `index.md` and `api/index.md`. The first is then not an earlier output for the same input.
  */
 export function isAmbiguous(path: string, base: string, outputDir: string): boolean {
   if (!existsSync(join(outputDir, path))) return false;

@@ -38,7 +38,8 @@ const wildcard = (segment: string): RegExp =>
   );
 
 /**
- * Expands files, directories and patterns. The calls are synchronous, because the thread pool would take several times as long.
+ * Expands files, directories and patterns. The calls are synchronous, because the thread pool would take several times
+ * as long.
  *
  * @param outputDir is not searched, so that a second run does not process the results of the first
  * @throws BatchFilesError

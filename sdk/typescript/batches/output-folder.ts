@@ -1,4 +1,6 @@
-/** Adapter: saves the files of a Batch's items in a local directory. The names come from user code, so they are hostile. */
+/**
+ * Adapter: saves the files of a Batch's items in a local directory. The names come from user code, so they are hostile.
+ */
 import { createHash } from "node:crypto";
 import {
   closeSync,
@@ -152,8 +154,8 @@ export class OutputFolder {
   }
 
   /**
-   * Creates the parents of a file, and returns its local path. Returns undefined if anything but a regular file is in the way, or
-   * if the file is repository metadata for a directory that already had files.
+   * Creates the parents of a file, and returns its local path. Returns undefined if anything but a regular file is in
+   * the way, or if the file is repository metadata for a directory that already had files.
    */
   #prepare(path: string): string | undefined {
     const isProtected = (entry: string) =>

@@ -7,14 +7,18 @@ export interface ParsedPage extends Omit<ResultsPage, "results"> {
 }
 
 const opening = '{"results":"';
-/** A backslash after a brace always starts an escape sequence, so this is a real line break and not part of an item's output. */
+/**
+ * A backslash after a brace always starts an escape sequence, so this is a real line break and not part of an item's
+ * output.
+ */
 const lineEnd = "}\\n";
 /** The least number of bytes that are decoded at once. */
 const pieceBytes = 8192;
 
 /**
- * Returns a parser that keeps the current page in one reused buffer, and decodes it in small pieces. A large string that survives
- * garbage collections makes V8 enlarge its young generation, which would add about 100 MB to the client during a long Batch.
+ * Returns a parser that keeps the current page in one reused buffer, and decodes it in small pieces. A large string
+ * that survives garbage collections makes V8 enlarge its young generation, which would add about 100 MB to the client
+ * during a long Batch.
  */
 export function pageParser(): (body: Buffer) => ParsedPage {
   let buffer = Buffer.alloc(0);

@@ -20,8 +20,8 @@ export interface ResultOptions {
   /** Whether to wait for more results until the Batch ends. Default: true. */
   readonly follow?: boolean | undefined;
   /**
-   * The local directory for the files that the items create or change. Each file is saved before its result is yielded, and replaces
-   * an existing file. The Batch needs `keepFiles`, which `map` sets.
+   * The local directory for the files that the items create or change. Each file is saved before its result is yielded,
+   * and replaces an existing file. The Batch needs `keepFiles`, which `map` sets.
    */
   readonly outputDir?: string | undefined;
   /** Aborting this signal stops reading. The Batch continues. */
@@ -53,8 +53,8 @@ export async function* resultPages(
     (query) => requestFromStore(context, batch.spec.runtime, { ...request, query }),
     true,
   );
-  // Asking for the first page before it exists lets the server connect to an agent while the first items run. If this fails,
-  // reading the page again reports any lasting error.
+  // Asking for the first page before it exists lets the server connect to an agent while the first items run. If this
+  // fails, reading the page again reports any lasting error.
   const readEarly = () =>
     client.transport.request<ParsedPage>({ ...request, query: { ...query, wait: "true" } }).catch(() => undefined);
 

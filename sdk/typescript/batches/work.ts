@@ -3,17 +3,21 @@ import { specDuration } from "#sdk/durations.ts";
 import { type CodeReader, specOfCode } from "#sdk/functions/code.ts";
 
 /**
- * What a Batch runs for each item: a command, a script or a handler. Besides these fields, you can set any field of the spec of a
- * Batch, such as `parallelism`, `backoffLimitPerIndex` and `maxFailedIndexes`.
+ * What a Batch runs for each item: a command, a script or a handler. Besides these fields, you can set any field of the
+ * spec of a Batch, such as `parallelism`, `backoffLimitPerIndex` and `maxFailedIndexes`.
  */
 export interface BatchWork extends Omit<BatchSpec, "runtime" | "args" | "env" | "items" | "completions"> {
   /** The Runtime. Default: `bash`, or with `code`, the Runtime for the language of the handler. */
   readonly runtime?: string | undefined;
-  /** The command, or the arguments of the script. `{}` is replaced with the item. Without `{}`, the item is appended. */
+  /**
+   * The command, or the arguments of the script. `{}` is replaced with the item. Without `{}`, the item is appended.
+   */
   readonly args?: readonly string[] | undefined;
   /** The source code of a script. This is short for `source.inline`. */
   readonly script?: string | undefined;
-  /** A file, a folder or a Git repository with a handler, as for `deployFunction`. The default `handler` is `handle`. */
+  /**
+   * A file, a folder or a Git repository with a handler, as for `deployFunction`. The default `handler` is `handle`.
+   */
   readonly code?: string | undefined;
   /** Environment variables, as a map or in the form of a Batch's spec. */
   readonly env?: Readonly<Record<string, string>> | BatchSpec["env"];

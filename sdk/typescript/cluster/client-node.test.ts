@@ -9,7 +9,10 @@ const ca = makeCertificate("ca");
 const serving = makeCertificate("server", ca);
 const identity = makeCertificate("client", ca);
 
-/** Starts a server that requires a client certificate, and returns a KubeConfig with the contexts `dev` and `prod` for it. */
+/**
+ * Starts a server that requires a client certificate, and returns a KubeConfig with the contexts `dev` and `prod` for
+ * it.
+ */
 async function arrange(user: Partial<User>) {
   const server = await new FaultyServer({
     key: serving.key,

@@ -43,8 +43,8 @@ export interface Cluster extends KruntimesClient {
   /**
    * Returns a handle for an existing Run. This method does not send a request.
    *
-   * You can also pass the name of a Function. Then `get` returns one of its replicas, `logs` merges the logs of all replicas, and
-   * `cancel` deletes the Function.
+   * You can also pass the name of a Function. Then `get` returns one of its replicas, `logs` merges the logs of all
+   * replicas, and `cancel` deletes the Function.
    */
   run(name: string): Handle<Run>;
   /** The same as {@link SessionClient.openSession}, but the session also has a handle for its Run. */

@@ -25,8 +25,8 @@ import { errorMessage } from "#util/error-message.ts";
 /** Selects a cluster. */
 export interface ClusterChoice {
   /**
-   * The path of a kubeconfig, or a loaded `KubeConfig` from `@kubernetes/client-node`. Default: the files in `$KUBECONFIG`, then
-   * `~/.kube/config`, then the Pod's service account.
+   * The path of a kubeconfig, or a loaded `KubeConfig` from `@kubernetes/client-node`. Default: the files in
+   * `$KUBECONFIG`, then `~/.kube/config`, then the Pod's service account.
    */
   readonly kubeconfig?: string | KubeConfigLike | undefined;
   /** The kubeconfig context to use. Default: the current context. */
@@ -114,7 +114,8 @@ export function openConnection(choice: ClusterChoice, search: ClusterSearchConte
       return gateway;
     },
     async close() {
-      await Promise.all([transport.close(), gateway?.then((one) => one.close()).catch(() => {})]); // there was no gateway to close
+      // there was no gateway to close
+      await Promise.all([transport.close(), gateway?.then((one) => one.close()).catch(() => {})]);
     },
   };
 }

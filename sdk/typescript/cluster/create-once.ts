@@ -12,8 +12,8 @@ import type { CreateOptions } from "./create-options.ts";
 /** Options for submitting a task or a workflow. */
 export interface SubmitOptions extends Omit<CreateOptions, "signal"> {
   /**
-   * An idempotency key: 1 to 255 letters, digits or any of `. : + / = _ -`. If you submit the same work again with the same key,
-   * it runs only once. By default, the client generates a key, so that its own retries are safe.
+   * An idempotency key: 1 to 255 letters, digits or any of `. : + / = _ -`. If you submit the same work again with the
+   * same key, it runs only once. By default, the client generates a key, so that its own retries are safe.
    */
   readonly key?: string | undefined;
 }
@@ -39,8 +39,8 @@ export function checkKey(key: string): void {
 }
 
 /**
- * Creates an object, or finds the object that an earlier request with the same key has created. The same key yields the same
- * name, so the API server itself admits only one object.
+ * Creates an object, or finds the object that an earlier request with the same key has created. The same key yields the
+ * same name, so the API server itself admits only one object.
  *
  * @throws StatusError 409 if the name belongs to the object of a different request
  */

@@ -54,8 +54,8 @@ export interface Handle<T extends KubeObject & { status?: unknown }> {
    */
   get(): Promise<T>;
   /**
-   * Waits for the object to finish. A failure does not throw, so check `status.phase`. Waiting resumes automatically after a
-   * broken connection or a server restart. If `signal` is aborted, this method throws the signal's reason.
+   * Waits for the object to finish. A failure does not throw, so check `status.phase`. Waiting resumes automatically
+   * after a broken connection or a server restart. If `signal` is aborted, this method throws the signal's reason.
    *
    * @throws DeletedError if the object is deleted
    */

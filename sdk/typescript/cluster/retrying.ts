@@ -7,8 +7,8 @@ import { shortRetryMs, withRetries } from "#sdk/gateway/retry.ts";
 /** How long a client retries. */
 export interface RetrySettings {
   /**
-   * How long to retry a request for a task, a workflow or a Function after a 429, a 5xx or a broken connection. The default is 120,
-   * and 0 turns retries off. Function calls are never retried.
+   * How long to retry a request for a task, a workflow or a Function after a 429, a 5xx or a broken connection. The
+   * default is 120, and 0 turns retries off. Function calls are never retried.
    */
   readonly retryTimeoutSeconds?: number | undefined;
 }

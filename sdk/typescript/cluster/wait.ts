@@ -19,7 +19,8 @@ export interface WaitForOptions {
 export const waitOptionNames = ["timeoutSeconds", "signal"] as const;
 
 /**
- * A task or a WorkflowRun did not reach the state that you were waiting for within `timeoutSeconds`. It was not cancelled.
+ * A task or a WorkflowRun did not reach the state that you were waiting for within `timeoutSeconds`. It was not
+ * cancelled.
  *
  * What to do: wait again, or cancel it.
  */
@@ -49,7 +50,8 @@ export async function withTimeout<T>(
 }
 
 /**
- * Waits until an object meets a condition. The context's transport must retry requests, because a failed read ends the wait.
+ * Waits until an object meets a condition. The context's transport must retry requests, because a failed read ends the
+ * wait.
  *
  * @throws StatusError 404 if the object does not exist or is deleted; the signal's reason
  */

@@ -22,7 +22,8 @@ export interface Change {
 }
 
 /**
- * Yields the selected objects, and then each change until the signal is aborted. The watch resumes after broken connections.
+ * Yields the selected objects, and then each change until the signal is aborted. The watch resumes after broken
+ * connections.
  *
  * @throws any error of the first list, and a later error that a retry cannot fix
  */

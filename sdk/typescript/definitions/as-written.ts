@@ -18,7 +18,9 @@ import { configMaps, secrets } from "#kube/builtin.ts";
 type ScalarMode =
   /** As the string that was typed, so `1.10`, `NO` and `0123` are unchanged. */
   | "text"
-  /** As in YAML 1.2: `yes` is a string and `1.5` is a number. `3.10` is a string, because a number would lose the zero. */
+  /**
+   * As in YAML 1.2: `yes` is a string and `1.5` is a number. `3.10` is a string, because a number would lose the zero.
+   */
   | "any"
   /** As the parser read it. */
   | "typed";
@@ -33,8 +35,8 @@ const freeFormFields: ReadonlyMap<string, ScalarMode> = new Map([
 ]);
 
 /**
- * Restores the typed text of all keys, and of values in string fields. YAML 1.1, which kubectl uses, parses many intended strings as
- * numbers or booleans.
+ * Restores the typed text of all keys, and of values in string fields. YAML 1.1, which kubectl uses, parses many
+ * intended strings as numbers or booleans.
  */
 export function preserveSourceText(document: Document): void {
   keepIn(document.contents, new Visitor(document));
@@ -63,7 +65,10 @@ function keepIn(root: unknown, visitor: Visitor): void {
 
 const keyOf = ({ key }: Pair): string => (isScalar(key) ? (sourceText(key) ?? String(key.value)) : "");
 
-/** Returns the source text of an unquoted scalar that was parsed as a number or boolean, and undefined for any other scalar. */
+/**
+ * Returns the source text of an unquoted scalar that was parsed as a number or boolean, and undefined for any other
+ * scalar.
+ */
 function sourceText(scalar: Scalar): string | undefined {
   const { value, source, type, tag } = scalar;
   if (typeof value !== "number" && typeof value !== "boolean" && typeof value !== "bigint") return undefined;

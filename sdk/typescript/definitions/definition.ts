@@ -41,7 +41,9 @@ export const isTemplate = (definition: Definition): boolean =>
 export const isWork = ({ resource }: Definition): boolean =>
   [runs, batches, workflowRuns, workflowActions].some(({ kind }) => kind === resource.kind);
 
-/** Removes the server-set fields that `kubectl get -o yaml` prints, because they describe a different or earlier object. */
+/**
+ * Removes the server-set fields that `kubectl get -o yaml` prints, because they describe a different or earlier object.
+ */
 export function asNew(value: object): { readonly metadata: object } {
   const { status: _, ...content } = value as { readonly status?: unknown; readonly metadata?: object };
   const userMetadata = Object.entries(content.metadata ?? {}).filter(([name]) => !serverFields.has(name));

@@ -1,8 +1,8 @@
 import { isScalar, type Scalar } from "yaml";
 
 /**
- * Parses YAML as kubectl does: YAML 1.1 without timestamps, base-60 numbers, or types that JSON lacks. `keepWritten` then
- * restores the typed text in string fields.
+ * Parses YAML as kubectl does: YAML 1.1 without timestamps, base-60 numbers, or types that JSON lacks. `keepWritten`
+ * then restores the typed text in string fields.
  */
 export const yamlOptions = {
   version: "1.1",

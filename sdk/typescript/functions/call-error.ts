@@ -12,8 +12,8 @@ const callReasons: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * A function call failed, for example because the handler threw an error, timed out or crashed. Test for it with `instanceof`,
- * because its `name` is `StatusError`.
+ * A function call failed, for example because the handler threw an error, timed out or crashed. Test for it with
+ * `instanceof`, because its `name` is `StatusError`.
  *
  * What to do: check `reason`. You can repeat the call after `TooManyCalls`.
  */

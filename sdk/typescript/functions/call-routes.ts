@@ -1,4 +1,7 @@
-/** Chooses between the gateway and the API server for a call. A call takes the second way only if it provably has not started. */
+/**
+ * Chooses between the gateway and the API server for a call. A call takes the second way only if it provably has not
+ * started.
+ */
 import { aggregatedCallPath } from "#api/functions/api.ts";
 import { failureHeader } from "#api/gateway/api.ts";
 import { StatusError, type Transport } from "#kube/transport.ts";
@@ -27,7 +30,9 @@ const unservedCodes = [403, 404, 405];
 
 const isUnauthorized = (error: unknown): boolean => error instanceof StatusError && error.code === 401;
 
-/** Calls through the aggregated API. A call throws {@link CallsNotServedError} if the cluster does not have that API. */
+/**
+ * Calls through the aggregated API. A call throws {@link CallsNotServedError} if the cluster does not have that API.
+ */
 export function throughApiServer(transport: Transport, clock: Clock): CallRoute {
   return {
     send(request, target) {

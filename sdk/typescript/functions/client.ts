@@ -31,8 +31,8 @@ export interface RollbackOptions extends RolloutOptions {
 /** Deploys, calls and manages functions. A request that the cluster rejects throws a StatusError. */
 export interface FunctionClient {
   /**
-   * Deploys a file, a folder, a Git repository or the spec of a Run, and waits until the new code receives all calls. The previous
-   * revision serves until then, and keeps serving if the new code cannot be loaded.
+   * Deploys a file, a folder, a Git repository or the spec of a Run, and waits until the new code receives all calls.
+   * The previous revision serves until then, and keeps serving if the new code cannot be loaded.
    *
    * @param options the options, or only the signal
    * @returns the Function, or undefined if the code was deployed as a single Run
@@ -45,10 +45,11 @@ export interface FunctionClient {
     options?: DeployOptions | AbortSignal,
   ): Promise<FunctionInfo | undefined>;
   /**
-   * Calls a function. Bytes are sent unchanged, and any other input is sent as JSON. With a kubeconfig, the call goes through the
-   * gateway if the client can reach it, and otherwise through the API server.
+   * Calls a function. Bytes are sent unchanged, and any other input is sent as JSON. With a kubeconfig, the call goes
+   * through the gateway if the client can reach it, and otherwise through the API server.
    *
-   * @returns the parsed value for a JSON response, a string for text, an array if the handler yields JSON values, or else bytes
+   * @returns the parsed value for a JSON response, a string for text, an array if the handler yields JSON values, or
+   * else bytes
    * @throws CallError if the call fails, with a `reason` such as `HandlerFailed`, `CallTimeout` or `TooManyCalls`
    * @throws FunctionAnswerError if the handler responds with an HTTP status of 400 or higher
    * @throws NoGatewayError if the cluster has neither a gateway nor the extension API
@@ -140,7 +141,10 @@ export function functionClient(route: FunctionRoute, namespace: string): Functio
   };
 }
 
-/** Unlike a Function, a Run installs no dependencies by default. A spec must mean the same whichever of the two is created. */
+/**
+ * Unlike a Function, a Run installs no dependencies by default. A spec must mean the same whichever of the two is
+ * created.
+ */
 function withRunDefaults(spec: RunSpec): RunSpec {
   if (spec.mode?.function === undefined || spec.source?.repoURL === undefined) return spec;
   return { ...spec, mode: { ...spec.mode, function: { installDependencies: false, ...spec.mode.function } } };

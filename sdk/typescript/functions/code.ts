@@ -9,11 +9,14 @@ export interface FunctionCode {
   /** The path of a file or a folder, or the URL of a Git repository. */
   readonly from: string;
   /**
-   * The function to call, as `FUNCTION`, `FILE.FUNCTION` or `FILE:FUNCTION`, where `FILE` has no extension. The default function is `handle`. The
-   * default file of a folder is `main`, `index`, `handler`, `app` or Django's `wsgi`. The default file of a repository is `main`.
+   * The function to call, as `FUNCTION`, `FILE.FUNCTION` or `FILE:FUNCTION`, where `FILE` has no extension. The default
+   * function is `handle`. The default file of a folder is `main`, `index`, `handler`, `app` or Django's `wsgi`. The
+   * default file of a repository is `main`.
    */
   readonly handler?: string | undefined;
-  /** The Runtime. Default: `python`, `node` or `bash`, depending on the handler's file. A Git repository requires it. */
+  /**
+   * The Runtime. Default: `python`, `node` or `bash`, depending on the handler's file. A Git repository requires it.
+   */
   readonly runtime?: string | undefined;
   /** The branch, tag or commit of a Git repository. Default: its default branch. */
   readonly ref?: string | undefined;

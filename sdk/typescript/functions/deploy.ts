@@ -25,7 +25,10 @@ import { deploySingleRun } from "./single-run.ts";
 
 /** Options for deploying a function. */
 export interface DeployOptions extends Scaling, RolloutOptions {
-  /** Called if a deployment removes something, such as a variable that you did not repeat. Default: `process.emitWarning`. */
+  /**
+   * Called if a deployment removes something, such as a variable that you did not repeat. Default:
+   * `process.emitWarning`.
+   */
   readonly onWarning?: ((text: string) => void) | undefined;
 }
 
@@ -73,7 +76,10 @@ export async function deployFunction(
   return { function: current, replacedRun: await removeFunctionRun(name, context, signal) };
 }
 
-/** Waits for a rollout. If the Runtime stays full, a function Run of the same name gives up its slot, and calls wait meanwhile. */
+/**
+ * Waits for a rollout. If the Runtime stays full, a function Run of the same name gives up its slot, and calls wait
+ * meanwhile.
+ */
 async function rolloutBesideRun(
   applied: FunctionResource,
   options: RolloutOptions,

@@ -32,8 +32,9 @@ export function requireFunctionRun(run: Run): void {
 }
 
 /**
- * Deploys a function as a single Run, and waits until it accepts calls. An existing Run with the same name finishes its calls first, and
- * no calls are served in between. The existing function is kept if the cluster would reject the new one.
+ * Deploys a function as a single Run, and waits until it accepts calls. An existing Run with the same name finishes its
+ * calls first, and no calls are served in between. The existing function is kept if the cluster would reject the new
+ * one.
  *
  * @param signal ends only the wait for the new Run, because an earlier end would leave no function at all
  * @returns the Run, which is Ready, or has ended because its handler cannot be loaded
@@ -54,7 +55,9 @@ export async function deployFunctionRun(run: New<Run>, context: ClientContext, s
   return functionReady(name, context, signal);
 }
 
-/** Lets a function Run finish its calls, and deletes it. @throws the signal's reason, in which case the calls continue */
+/**
+ * Lets a function Run finish its calls, and deletes it. @throws the signal's reason, in which case the calls continue
+ */
 export async function endFunctionRun(
   { metadata, status }: Pick<Run, "metadata" | "status">,
   context: ClientContext,

@@ -9,7 +9,10 @@ import { responseBody } from "./response-body.ts";
 export interface CallTarget {
   readonly namespace: string;
   readonly name: string;
-  /** Sends the call to the function's `http` route. The path starts with a slash, is percent-encoded, and can have a query. */
+  /**
+   * Sends the call to the function's `http` route. The path starts with a slash, is percent-encoded, and can have a
+   * query.
+   */
   readonly http?: { readonly method: GatewayRequest["method"]; readonly path: string } | undefined;
 }
 
@@ -40,7 +43,10 @@ export interface CallResponse {
   readonly contentType: string;
   /** The target of a redirect. */
   readonly location?: string | undefined;
-  /** The streamed body, which can be read only once. Reading throws a StatusError if the function fails after its first item. */
+  /**
+   * The streamed body, which can be read only once. Reading throws a StatusError if the function fails after its first
+   * item.
+   */
   readonly body: AsyncIterable<Uint8Array>;
 }
 

@@ -21,7 +21,10 @@ import { revisionNumber } from "./summary.ts";
 
 /** Options for waiting until a function is ready. */
 export interface RolloutOptions {
-  /** How long to wait. After that, the method throws a FunctionNotReadyError, and the rollout continues. Default: no limit. */
+  /**
+   * How long to wait. After that, the method throws a FunctionNotReadyError, and the rollout continues. Default: no
+   * limit.
+   */
   readonly timeoutSeconds?: number | undefined;
   /** Aborting this signal stops waiting. The rollout continues. */
   readonly signal?: AbortSignal | undefined;
@@ -173,7 +176,9 @@ export async function rolloutOf(
   return current;
 }
 
-/** Waits until a rollout has succeeded, has failed or was superseded. @returns undefined if the signal was aborted first */
+/**
+ * Waits until a rollout has succeeded, has failed or was superseded. @returns undefined if the signal was aborted first
+ */
 export function awaitSettled(
   applied: FunctionResource,
   context: ClientContext,
@@ -189,8 +194,8 @@ export function awaitSettled(
 }
 
 /**
- * Drains and deletes the function Run that has this name, if there is one. That Run receives the calls until then, even if a
- * Function has the same name.
+ * Drains and deletes the function Run that has this name, if there is one. That Run receives the calls until then, even
+ * if a Function has the same name.
  *
  * @returns whether there was such a Run
  */

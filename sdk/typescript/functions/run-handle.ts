@@ -47,7 +47,9 @@ export async function cancelFunction(
 const hasNeverLoaded = ({ status }: FunctionResource): boolean =>
   status?.phase === "Failed" && !status.deployedRevision;
 
-/** Returns a handle for the Run of this name or, whenever there is none, for the replicas of the Function of this name. */
+/**
+ * Returns a handle for the Run of this name or, whenever there is none, for the replicas of the Function of this name.
+ */
 export function runOrFunctionHandle(name: string, context: ClientContext): Handle<Run> {
   const run = createHandle(runExecutionKind, name, context);
   const orReplica = <T>(use: (handle: Handle<Run>) => Promise<T>): Promise<T> =>

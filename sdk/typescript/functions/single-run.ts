@@ -1,4 +1,7 @@
-/** Deploys a function as a single Run. The Run needs its predecessor's name, so the code is first loaded under another name. */
+/**
+ * Deploys a function as a single Run. The Run needs its predecessor's name, so the code is first loaded under another
+ * name.
+ */
 import { acceptsCalls } from "#api/functions/replicas.ts";
 import type { Run, RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";

@@ -52,8 +52,8 @@ export async function callWithValue(
 }
 
 /**
- * Calls a streaming function, and yields each item as it arrives. Bytes and text arrive in chunks of any size, and a returned
- * value is the only item. If the caller stops iterating, the call is cancelled.
+ * Calls a streaming function, and yields each item as it arrives. Bytes and text arrive in chunks of any size, and a
+ * returned value is the only item. If the caller stops iterating, the call is cancelled.
  *
  * @throws the same errors as {@link callWithValue}
  */

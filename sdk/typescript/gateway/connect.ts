@@ -15,7 +15,9 @@ import { TaskApi } from "./task-api.ts";
 
 /** Options for {@link connectGateway}. */
 export interface GatewayOptions extends GatewayAddress, RetrySettings {
-  /** A bearer token for the cluster. To use tokens that expire, pass a function, which is called before each request. */
+  /**
+   * A bearer token for the cluster. To use tokens that expire, pass a function, which is called before each request.
+   */
   readonly token: string | (() => string | Promise<string>);
   /** The namespace of the tasks, workflows, functions and sessions. Default: `default`. */
   readonly namespace?: string | undefined;
@@ -24,8 +26,8 @@ export interface GatewayOptions extends GatewayAddress, RetrySettings {
 }
 
 /**
- * A client that uses only the Runtime Gateway. Requests use the permissions of the token's user. The gateway does not serve logs,
- * so use `connect()` to read them.
+ * A client that uses only the Runtime Gateway. Requests use the permissions of the token's user. The gateway does not
+ * serve logs, so use `connect()` to read them.
  */
 export interface GatewayClient extends KruntimesClient {
   /** Waits for a task, or a session that you have closed, to finish. @deprecated Use `waitForTask`. */
@@ -40,8 +42,8 @@ export interface GatewayClient extends KruntimesClient {
 }
 
 /**
- * Returns a client for the Runtime Gateway at a URL. Use it in programs that have a token but no kubeconfig. This function does
- * not send a request.
+ * Returns a client for the Runtime Gateway at a URL. Use it in programs that have a token but no kubeconfig. This
+ * function does not send a request.
  */
 export function connectGateway(options: GatewayOptions): GatewayClient {
   const { token, namespace = "default", ...address } = options;

@@ -4,7 +4,9 @@ import { type Clock, type Random, sleep } from "#system/ports.ts";
 
 const initialBackoffMs = 100;
 const maxBackoffMs = 5000;
-/** A server that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long. */
+/**
+ * A server that was never reached probably has a wrong address or CA, and cleaning up must not delay an error for long.
+ */
 export const shortRetryMs = 3000;
 
 export interface RetryOptions {

@@ -23,7 +23,10 @@ export interface TaskApiDeps {
   readonly random: Random;
 }
 
-/** The gateway's requests for tasks, sessions and Functions. Unlike function calls, all of them are safe to repeat, and are retried. */
+/**
+ * The gateway's requests for tasks, sessions and Functions. Unlike function calls, all of them are safe to repeat, and
+ * are retried.
+ */
 export class TaskApi {
   readonly #deps: TaskApiDeps;
 
@@ -49,7 +52,8 @@ export class TaskApi {
   /**
    * Polls a task or a session until the condition holds or it has ended.
    *
-   * @param isUrgent whether the next poll should be short, because the caller is waiting for a change that does not end a poll
+   * @param isUrgent whether the next poll should be short, because the caller is waiting for a change that does not end
+   * a poll
    */
   async until(
     path: string,
@@ -63,7 +67,10 @@ export class TaskApi {
     }
   }
 
-  /** Creates a task or a session exactly once. If the signal interrupts the retries, it cancels what they may have created. */
+  /**
+   * Creates a task or a session exactly once. If the signal interrupts the retries, it cancels what they may have
+   * created.
+   */
   async create(
     mode: "task" | "session",
     spec: RunSpec,
@@ -82,7 +89,8 @@ export class TaskApi {
       return await this.#retry(() => this.#json(request), signal);
     } catch (error) {
       if (signal?.aborted && error === signal.reason) {
-        // A name that the caller chose may belong to someone else's Run. Repeating the request succeeds only if it does not.
+        // A name that the caller chose may belong to someone else's Run. Repeating the request succeeds only if it does
+        // not.
         const taskName = name === undefined ? nameForKey(mode, key) : await this.#nameAfter(request);
         if (taskName !== undefined) await this.cancelQuietly(taskName);
       }

@@ -1,6 +1,6 @@
 /**
- * Yields the items of batches one by one. A generator takes three microtask turns per item, which dominated the client's time
- * for short log lines. Aborting the signal drops the rest of the batch.
+ * Yields the items of batches one by one. A generator takes three microtask turns per item, which dominated the
+ * client's time for short log lines. Aborting the signal drops the rest of the batch.
  */
 export function flatten<T>(batches: AsyncGenerator<readonly T[]>, signal?: AbortSignal): AsyncIterableIterator<T> {
   const doneResult = { done: true, value: undefined } as const;

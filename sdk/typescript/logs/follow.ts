@@ -17,14 +17,17 @@ export interface FollowDeps {
   readonly onRepeatedFailure?: (error: Error) => void;
 }
 
-/** The start of a followed log: the existing records, the cursor after them, and optionally a stream that is already open there. */
+/**
+ * The start of a followed log: the existing records, the cursor after them, and optionally a stream that is already
+ * open there.
+ */
 export interface FollowStart extends LogSnapshot {
   readonly stream?: AsyncIterable<LogItem | LogGroup>;
 }
 
 /**
- * Yields batches of records: first from a snapshot, then from a stream that starts at its cursor. If the stream breaks or the
- * service is temporarily unavailable, it resumes after the last record received.
+ * Yields batches of records: first from a snapshot, then from a stream that starts at its cursor. If the stream breaks
+ * or the service is temporarily unavailable, it resumes after the last record received.
  */
 export async function* followFrom(
   first: FollowStart,

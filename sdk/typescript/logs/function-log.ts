@@ -26,8 +26,8 @@ export async function isFunctionName(
 }
 
 /**
- * Yields the existing records of all replicas in the order of their times. With `follow`, it then yields the new records of these
- * replicas and their replacements, until the Function is deleted or the signal is aborted.
+ * Yields the existing records of all replicas in the order of their times. With `follow`, it then yields the new
+ * records of these replicas and their replacements, until the Function is deleted or the signal is aborted.
  *
  * @throws StatusError 404 if there is no such Function
  */
@@ -88,7 +88,9 @@ export async function* readFunctionLog(
   );
 }
 
-/** Reads the log of each replica that exists or appears. Each log is read only as fast as the caller takes the batches. */
+/**
+ * Reads the log of each replica that exists or appears. Each log is read only as fast as the caller takes the batches.
+ */
 async function* followReplicas(
   name: string,
   context: ClientContext,

@@ -14,7 +14,10 @@ export type LogPiece = Pick<LogItem, "message" | "encoding" | "stream" | "time" 
 /** A longer line is truncated, so that a program that never prints a newline cannot exhaust the reader's memory. */
 const maxLineLength = 1024 * 1024;
 
-/** Joins log records into numbered lines. A long line has several records, and records of other streams can come between them. */
+/**
+ * Joins log records into numbered lines. A long line has several records, and records of other streams can come between
+ * them.
+ */
 export class LineReader {
   #count = 0;
   readonly #unfinished = new Map<string, LogLine>();

@@ -26,8 +26,8 @@ export interface RunLogOptions {
   /** Returns only records at or after this RFC 3339 time. */
   readonly sinceTime?: string | undefined;
   /**
-   * Whether to retry if a followed log with a cursor cannot be opened because the server is busy or does not respond. Set it after
-   * another request has proved that the server exists.
+   * Whether to retry if a followed log with a cursor cannot be opened because the server is busy or does not respond.
+   * Set it after another request has proved that the server exists.
    */
   readonly retryOpen?: boolean | undefined;
 }
@@ -42,16 +42,16 @@ export interface Logs {
 
 export interface LogRequest {
   /**
-   * Yields the records, oldest first. With `follow`, it yields them as they are printed until the Run has finished, and resumes
-   * after a broken connection. If the log is unavailable, it rejects or later throws a StatusError. A followed log holds a
-   * connection until it ends, its iterator is closed, or the signal is aborted.
+   * Yields the records, oldest first. With `follow`, it yields them as they are printed until the Run has finished, and
+   * resumes after a broken connection. If the log is unavailable, it rejects or later throws a StatusError. A followed
+   * log holds a connection until it ends, its iterator is closed, or the signal is aborted.
    */
   stream(signal?: AbortSignal): Promise<AsyncIterable<LogItem>>;
   /**
    * Yields the same records in batches, as they arrived, for high-volume readers.
    *
-   * @param cursors with `last`, only the last record of a batch is guaranteed to have a cursor, which saves a third of the time
-   * for short lines
+   * @param cursors with `last`, only the last record of a batch is guaranteed to have a cursor, which saves a third of
+   * the time for short lines
    */
   batches(signal?: AbortSignal, cursors?: "all" | "last"): Promise<AsyncIterable<readonly LogItem[]>>;
   /** Requests a snapshot of the current log. */

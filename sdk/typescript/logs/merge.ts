@@ -6,7 +6,10 @@ export interface ReplicaLogItem extends LogItem {
   readonly replica: string;
 }
 
-/** Merges logs by the times of their records. Each log keeps its own order, and only one batch of each is held in memory. */
+/**
+ * Merges logs by the times of their records. Each log keeps its own order, and only one batch of each is held in
+ * memory.
+ */
 export async function* mergeByTime<T extends LogItem>(
   logs: readonly AsyncIterator<readonly T[]>[],
 ): AsyncGenerator<readonly T[]> {
@@ -33,8 +36,8 @@ export async function* mergeByTime<T extends LogItem>(
 }
 
 /**
- * Returns a function that starts each line with the name of its replica. If a replica interrupts the unfinished line of another
- * replica, the function ends that line first.
+ * Returns a function that starts each line with the name of its replica. If a replica interrupts the unfinished line of
+ * another replica, the function ends that line first.
  */
 export function replicaPrefixer(): (item: ReplicaLogItem) => LogItem[] {
   const unfinished = new Map<LogItem["stream"], string>();

@@ -50,7 +50,8 @@ export function apiServerSessions(context: ClientContext, retried = context): Se
 const lastRuntimes = new WeakMap<Client, string>();
 
 /**
- * Creates the Run of a session. The Runtime of the previous session almost always still exists, so it is checked at the same time.
+ * Creates the Run of a session. The Runtime of the previous session almost always still exists, so it is checked at the
+ * same time.
  *
  * @throws StatusError 404 if the Runtime does not exist
  */

@@ -19,8 +19,8 @@ export interface JoinSessionOptions extends Pick<OpeningOptions, "openTimeoutSec
 /** Opens and finds sessions. A request that the cluster rejects throws a StatusError. */
 export interface SessionClient<S extends ClientSession = ClientSession> {
   /**
-   * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready. Declare it with `await using` to close it
-   * at the end of the block.
+   * Opens a session, which is a sandbox on a warm Pod, and waits until it is ready. Declare it with `await using` to
+   * close it at the end of the block.
    *
    * @throws StatusError with code 404 if the Runtime does not exist, or with code 409 if the name is taken
    * @throws SessionEndedError if the session fails to open
@@ -28,20 +28,22 @@ export interface SessionClient<S extends ClientSession = ClientSession> {
    */
   openSession(options: OpenSessionOptions): Promise<S>;
   /**
-   * Connects to an existing session, and waits if it is still opening. The end of an `await using` block only disconnects. To
-   * end the session, call `close()`.
+   * Connects to an existing session, and waits if it is still opening. The end of an `await using` block only
+   * disconnects. To end the session, call `close()`.
    *
    * @throws StatusError with code 404 if there is no such session
    * @throws SessionEndedError if the session has ended
-   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutSeconds`. The session continues to wait.
+   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutSeconds`. The session continues to
+   * wait.
    */
   joinSession(name: string, options?: JoinSessionOptions): Promise<S>;
   /**
-   * Starts a paused session again with its saved files, and connects to it. If the session is not paused, this only connects. The
-   * end of an `await using` block only disconnects.
+   * Starts a paused session again with its saved files, and connects to it. If the session is not paused, this only
+   * connects. The end of an `await using` block only disconnects.
    *
    * @throws SessionEndedError if the session has ended, or could not be started and is still paused
-   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutSeconds`. The session continues to wait.
+   * @throws SessionOpenTimeoutError if the session is not ready within `openTimeoutSeconds`. The session continues to
+   * wait.
    */
   resumeSession(name: string, options?: JoinSessionOptions): Promise<S>;
   /**

@@ -10,7 +10,9 @@ export interface RunCodeOptions {
   readonly context?: CodeContext | string | undefined;
   /** Environment variables for this call only. */
   readonly env?: Readonly<Record<string, string>> | undefined;
-  /** Interrupts the code after this time, including the time in the queue. Default: the session's `operationTimeout`. */
+  /**
+   * Interrupts the code after this time, including the time in the queue. Default: the session's `operationTimeout`.
+   */
   readonly timeoutSeconds?: number | undefined;
   /** Aborting this signal interrupts the code. */
   readonly signal?: AbortSignal | undefined;
@@ -79,8 +81,8 @@ export interface CodeInterpreter {
   /**
    * Runs code and waits for it to finish. An error in the code is returned in `error`, and is not thrown.
    *
-   * @throws OperationFailedError with the reason `TimedOut`, or `Lost` if the interpreter has ended. The error has the output so
-   * far in `stdout` and `stderr`.
+   * @throws OperationFailedError with the reason `TimedOut`, or `Lost` if the interpreter has ended. The error has the
+   * output so far in `stdout` and `stderr`.
    */
   runCode(source: string, options?: RunCodeOptions): Promise<CodeExecution>;
   /** Starts another interpreter, which has separate variables. */
@@ -89,7 +91,10 @@ export interface CodeInterpreter {
   listContexts(): Promise<readonly CodeContext[]>;
   /** Replaces the interpreter of a context, which discards its variables. The default context is `python`. */
   restartContext(context?: CodeContext | string): Promise<void>;
-  /** Stops the interpreter of a context, and removes the context. A built-in context stays, and starts again when you use it. */
+  /**
+   * Stops the interpreter of a context, and removes the context. A built-in context stays, and starts again when you
+   * use it.
+   */
   removeContext(context: CodeContext | string): Promise<void>;
   /** Interrupts the code that is running in a context, and keeps the variables. The default context is `python`. */
   interrupt(context?: CodeContext | string): Promise<void>;

@@ -19,7 +19,8 @@ import type { CommandOptions, Content, OutputPiece, Sandbox, SessionCommand, Spa
 import { warnAboutUnknownOptions } from "./unknown-options.ts";
 
 /**
- * The maximum output that {@link Sandbox.exec} buffers, in bytes. More output is an error. {@link Sandbox.spawn} has no limit.
+ * The maximum output that {@link Sandbox.exec} buffers, in bytes. More output is an error. {@link Sandbox.spawn} has no
+ * limit.
  */
 const maxOutputBytes = 64 * 1024 * 1024;
 

@@ -201,7 +201,10 @@ function checkId(id: string): OperationFailedError | undefined {
   return new OperationFailedError("Invalid", message);
 }
 
-/** The server responds to a message that is too large by closing the connection, which would fail every other operation too. */
+/**
+ * The server responds to a message that is too large by closing the connection, which would fail every other operation
+ * too.
+ */
 function checkSize(id: string, operation: SessionOperation): OperationFailedError | undefined {
   const size = encodeMessage({ type: "send", id, operation }).byteLength;
   if (size <= maxSessionMessageBytes) return undefined;

@@ -1,6 +1,9 @@
 import type { SessionFailure } from "#api/sessions/api.ts";
 
-/** The output of a command up to the moment at which it failed. `exec` sets it on its errors; otherwise both strings are empty. */
+/**
+ * The output of a command up to the moment at which it failed. `exec` sets it on its errors; otherwise both strings are
+ * empty.
+ */
 abstract class SessionError extends Error {
   /** The standard output of the command before it failed. Only `exec` sets it. */
   readonly stdout: string = "";
@@ -36,8 +39,8 @@ export class SessionEndedError extends SessionError {
 /**
  * The session was not ready within `openTimeoutMs`, and was cancelled.
  *
- * What to do: check `reason`. After `InsufficientCapacity`, close other sessions, or raise the Runtime's `replicas` (with
- * autoscaling, `autoscaling.maxReplicas`).
+ * What to do: check `reason`. After `InsufficientCapacity`, close other sessions, or raise the Runtime's `replicas`
+ * (with autoscaling, `autoscaling.maxReplicas`).
  */
 export class SessionOpenTimeoutError extends SessionEndedError {
   override readonly name = "SessionOpenTimeoutError";
@@ -50,7 +53,10 @@ export class SessionOpenTimeoutError extends SessionEndedError {
   }
 }
 
-/** Adds a command's output to the error that ended it. Errors from the caller, such as the reason of an abort, are left alone. */
+/**
+ * Adds a command's output to the error that ended it. Errors from the caller, such as the reason of an abort, are left
+ * alone.
+ */
 export function withOutput(error: unknown, output: { readonly stdout: string; readonly stderr: string }): unknown {
   // Every operation of a session that ends fails with the same error object.
   if (error instanceof SessionEndedError) return Object.assign(new SessionEndedError(error.message), output);

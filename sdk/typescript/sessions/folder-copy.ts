@@ -1,4 +1,7 @@
-/** Copies directories between this machine and a session. The names and the contents that come from a session are hostile. */
+/**
+ * Copies directories between this machine and a session. The names and the contents that come from a session are
+ * hostile.
+ */
 
 import { join, sep } from "node:path";
 import type { CopyFiles } from "#sdk/local-files.ts";
@@ -107,7 +110,8 @@ export class FolderCopy {
           return failed(remote, `the local file system treats its name as identical to ${twin}`);
         }
         byFoldedName.set(folded, name);
-        // The session chooses these names, so it must not be able to write through a link to some other place on this machine.
+        // The session chooses these names, so it must not be able to write through a link to some other place on this
+        // machine.
         if ((await files.kind(local, "keep")) === "Other")
           return failed(remote, `${local} is a link or a special file`);
         if (kind === "Directory") return this.#downloadDirectory(remote, local);
@@ -182,7 +186,10 @@ async function isSameEntry(files: CopyFiles, directory: string, first: string, s
   return (await files.list(directory)).filter(({ name }) => name === first || name === second).length < 2;
 }
 
-/** Unlike `posix.join`, this leaves `..` for the session to resolve, and does not turn a file named `~` into the home directory. */
+/**
+ * Unlike `posix.join`, this leaves `..` for the session to resolve, and does not turn a file named `~` into the home
+ * directory.
+ */
 export function remoteJoin(directory: string, name: string): string {
   const prefix = directory.replace(/\/+$/, "");
   return prefix === "." && name !== "~" ? name : `${prefix}/${name}`;

@@ -27,7 +27,10 @@ export interface OpenSessionOptions extends CreateOptions, OpeningOptions {
   readonly idleTimeoutSeconds?: number | undefined;
   /** Ends the session after this many seconds without a connected client. Default: no limit. */
   readonly leaseTimeoutSeconds?: number | undefined;
-  /** Ends the session after this many seconds, even if it is in use. You can change the timeout later. Default: no limit. */
+  /**
+   * Ends the session after this many seconds, even if it is in use. You can change the timeout later. Default: no
+   * limit.
+   */
   readonly timeoutSeconds?: number | undefined;
   /** The timeout in milliseconds. @deprecated Use `timeoutSeconds`. */
   readonly timeoutMs?: number | undefined;
@@ -85,8 +88,8 @@ export async function openOnRoute<S extends ClientSession>(
 }
 
 /**
- * Returns a route whose first connection waits until the session is ready. The server holds a request briefly while the session
- * opens, so the route watches the session only if that request fails.
+ * Returns a route whose first connection waits until the session is ready. The server holds a request briefly while the
+ * session opens, so the route watches the session only if that request fails.
  */
 function whileOpening<S extends ClientSession>(
   route: SessionRoute<S>,

@@ -22,7 +22,9 @@ export interface OpeningOptions {
   readonly openTimeoutSeconds?: number | undefined;
   /** The timeout in milliseconds. @deprecated Use `openTimeoutSeconds`. */
   readonly openTimeoutMs?: number | undefined;
-  /** Called when the session has to wait, and whenever the reason changes. Default: print a warning to standard error. */
+  /**
+   * Called when the session has to wait, and whenever the reason changes. Default: print a warning to standard error.
+   */
   readonly onWaiting?: ((waiting: SessionWaiting) => void) | undefined;
 }
 
@@ -69,8 +71,8 @@ export function checkOpeningOptions(options: OpeningOptions): void {
 }
 
 /**
- * Waits for a session, and connects to it. If that fails and the session has `cancel`, the session is cancelled, so that it does
- * not take the next free slot.
+ * Waits for a session, and connects to it. If that fails and the session has `cancel`, the session is cancelled, so
+ * that it does not take the next free slot.
  *
  * @throws SessionOpenTimeoutError; the reason of the signal
  */
@@ -96,7 +98,8 @@ export async function waitForSession<T>(
     });
   } catch (error) {
     const cause: unknown = stop.aborted ? stop.reason : error;
-    await awaited.cancel?.("the client stopped waiting for the session to open").catch(() => {}); // the first error is the useful one
+    // the first error is the useful one
+    await awaited.cancel?.("the client stopped waiting for the session to open").catch(() => {});
     throw cause;
   } finally {
     clearTimeout?.();
@@ -115,7 +118,9 @@ export async function finishOpening<T extends { close(): Promise<void> }>(
   return session;
 }
 
-/** After `close()` the signal is released: it may live much longer than the session, and must not interrupt the drain. */
+/**
+ * After `close()` the signal is released: it may live much longer than the session, and must not interrupt the drain.
+ */
 function cancelOnAbort(session: { close(): Promise<void> }, signal: AbortSignal, cancel: () => Promise<unknown>): void {
   let cancelling: Promise<unknown> | undefined;
   const abort = () => {

@@ -57,8 +57,8 @@ export async function pauseSession(name: string, context: ClientContext, signal?
 }
 
 /**
- * Resumes a session if it is paused, and waits until it is Ready. It never requests a pause, because another client may have just
- * resumed the session.
+ * Resumes a session if it is paused, and waits until it is Ready. It never requests a pause, because another client may
+ * have just resumed the session.
  *
  * @param timeout replaces `spec.timeout` if this call resumes the session
  * @throws SessionEndedError if the session has ended or stays paused

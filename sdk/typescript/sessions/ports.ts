@@ -21,14 +21,15 @@ export interface ForwardPortOptions {
 /** The methods that reach a server inside a session. */
 export interface SessionPorts {
   /**
-   * Returns a URL at which the gateway serves a port over HTTP and WebSocket. Anyone who has the URL can reach the port until the
-   * URL expires or the session ends.
+   * Returns a URL at which the gateway serves a port over HTTP and WebSocket. Anyone who has the URL can reach the port
+   * until the URL expires or the session ends.
    *
    * @throws StatusError with the reason `PortUrlsDisabled` if the cluster has no domain for port URLs
    */
   portUrl(port: number, options?: PortUrlOptions): Promise<PortUrl>;
   /**
-   * Listens on this machine, and forwards TCP connections to a port in the session. This method does not need the gateway.
+   * Listens on this machine, and forwards TCP connections to a port in the session. This method does not need the
+   * gateway.
    *
    * @throws StatusError with the code 403 if kruntimes reserves the port
    */

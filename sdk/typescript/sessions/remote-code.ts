@@ -1,4 +1,6 @@
-/** The code interpreter of a session. The agent and the interpreter do the work, and this module collects their events. */
+/**
+ * The code interpreter of a session. The agent and the interpreter do the work, and this module collects their events.
+ */
 
 import type { SessionOperation, SessionResult } from "#api/sessions/api.ts";
 import type { CodeContext, CodeError, CodeEvent } from "#api/sessions/code.ts";

@@ -17,8 +17,8 @@ interface InputChunk {
 }
 
 /**
- * The input that a client sends to an operation. One chunk is in flight at a time, and is resent after a reconnect. The server
- * skips data that it already has.
+ * The input that a client sends to an operation. One chunk is in flight at a time, and is resent after a reconnect. The
+ * server skips data that it already has.
  */
 export class RemoteInput {
   readonly #id: string;
@@ -37,7 +37,10 @@ export class RemoteInput {
     this.#send = send;
   }
 
-  /** Resolves when the server has the data, or the operation has ended. Calls stay in order even if they are not awaited. */
+  /**
+   * Resolves when the server has the data, or the operation has ended. Calls stay in order even if they are not
+   * awaited.
+   */
   write(data: Uint8Array): Promise<void> {
     for (let at = 0; at < data.byteLength; at += chunkBytes) this.#add(data.subarray(at, at + chunkBytes), false);
     return this.#last;
@@ -49,8 +52,8 @@ export class RemoteInput {
   }
 
   /**
-   * Sends a whole source and then closes the input. If the operation ends first, the rest is not read. @throws the source's
-   * error
+   * Sends a whole source and then closes the input. If the operation ends first, the rest is not read. @throws the
+   * source's error
    */
   async feed(source: Content): Promise<void> {
     const isIterable = Symbol.iterator in Object(source) || Symbol.asyncIterator in Object(source);

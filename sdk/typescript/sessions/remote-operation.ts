@@ -5,8 +5,8 @@ import { RemoteInput } from "./remote-input.ts";
 import type { OutputPiece } from "./sandbox.ts";
 
 /**
- * The server buffers output until it is acknowledged, and blocks the program meanwhile. The client acknowledges after this many
- * bytes or chunks.
+ * The server buffers output until it is acknowledged, and blocks the program meanwhile. The client acknowledges after
+ * this many bytes or chunks.
  */
 const acknowledgeBytes = 64 * 1024;
 const acknowledgePieces = 16;
@@ -84,8 +84,8 @@ export class RemoteOperation {
   }
 
   /**
-   * Fails the operation for its caller immediately. The connection keeps tracking it until the server has ended it and may
-   * forget it.
+   * Fails the operation for its caller immediately. The connection keeps tracking it until the server has ended it and
+   * may forget it.
    */
   abandon(reason: unknown): void {
     if (this.#isFinished || this.#isAbandoned) return;
@@ -141,7 +141,10 @@ export class RemoteOperation {
     this.#end.reject(error);
   }
 
-  /** Yields the output in order until the operation ends. It can be read only once, and reading slowly slows down the command. */
+  /**
+   * Yields the output in order until the operation ends. It can be read only once, and reading slowly slows down the
+   * command.
+   */
   async *output(): AsyncGenerator<OutputPiece> {
     this.#isRead = true;
     try {

@@ -8,13 +8,18 @@ export type Content = string | Uint8Array | AsyncIterable<Uint8Array>;
 
 /** Options for {@link Sandbox.exec}. */
 export interface CommandOptions {
-  /** The directory in which the command runs, such as `src` or `~/project`. Default: the session's working directory. */
+  /**
+   * The directory in which the command runs, such as `src` or `~/project`. Default: the session's working directory.
+   */
   readonly directory?: string | undefined;
   /** Environment variables to add to the session's variables. */
   readonly env?: Readonly<Record<string, string>> | undefined;
   /** The standard input of the command. Default: no input. */
   readonly input?: Content | undefined;
-  /** The shell that runs a command string, such as `sh` or `/bin/zsh`. Default: bash if the image has it, and `sh` otherwise. */
+  /**
+   * The shell that runs a command string, such as `sh` or `/bin/zsh`. Default: bash if the image has it, and `sh`
+   * otherwise.
+   */
   readonly shell?: string | undefined;
   /** Timeout in seconds, including the time in the queue. Default: the session's `operationTimeout`. */
   readonly timeoutSeconds?: number | undefined;
@@ -23,8 +28,8 @@ export interface CommandOptions {
   /** Aborting this signal cancels the command. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * An idempotency key. If you send a command again with the same ID, it runs only once. Use 1 to 128 characters from `A-Z a-z
-   * 0-9 _ . -`. Default: a new ID.
+   * An idempotency key. If you send a command again with the same ID, it runs only once. Use 1 to 128 characters from
+   * `A-Z a-z 0-9 _ . -`. Default: a new ID.
    */
   readonly id?: string | undefined;
 }
@@ -58,7 +63,10 @@ export interface OutputPiece {
   readonly stream: "stdout" | "stderr";
   /** The bytes of the chunk. */
   readonly data: Buffer;
-  /** Set if output before this chunk is missing, because another client read it or it came from an unread background command. */
+  /**
+   * Set if output before this chunk is missing, because another client read it or it came from an unread background
+   * command.
+   */
   readonly afterGap?: true;
 }
 
@@ -93,8 +101,8 @@ export interface Sandbox extends SessionFiles, SessionProcesses, CodeInterpreter
    * Runs a command and waits for it to exit. A non-zero exit code is not an error.
    *
    * @param command an argument list, or a string for the shell
-   * @throws OperationFailedError if the command was cancelled, timed out, or was rejected because the queue is full. The error
-   * has the output so far in `stdout` and `stderr`.
+   * @throws OperationFailedError if the command was cancelled, timed out, or was rejected because the queue is full.
+   * The error has the output so far in `stdout` and `stderr`.
    */
   exec(
     command: string | readonly string[],
@@ -115,8 +123,8 @@ export interface Sandbox extends SessionFiles, SessionProcesses, CodeInterpreter
   /** Reads a file, or a byte range of it, as a stream of chunks. */
   readStream(path: string, range?: { readonly offset?: number; readonly length?: number }): AsyncIterable<Buffer>;
   /**
-   * Writes a file atomically, and creates its parent directories. An existing file keeps its mode, and symbolic links are
-   * followed.
+   * Writes a file atomically, and creates its parent directories. An existing file keeps its mode, and symbolic links
+   * are followed.
    */
   writeFile(
     path: string,
@@ -138,8 +146,8 @@ export interface Sandbox extends SessionFiles, SessionProcesses, CodeInterpreter
   /** Closes this client's connection. The session stays open, so you or another client can connect to it later. */
   disconnect(): void;
   /**
-   * Ends the session. This client's commands are cancelled, other clients' commands finish, and then the session stores its
-   * artifacts. This method does not wait for those steps; to wait, call `session.run.wait()`.
+   * Ends the session. This client's commands are cancelled, other clients' commands finish, and then the session stores
+   * its artifacts. This method does not wait for those steps; to wait, call `session.run.wait()`.
    */
   close(): Promise<void>;
 }

@@ -37,14 +37,15 @@ export interface SessionFiles {
   /** Watches a directory. Resolves when the watch is ready, so that it reports the changes that you make afterwards. */
   watch(path?: string, options?: WatchOptions): Promise<DirectoryWatch>;
   /**
-   * Copies the contents of a folder on this machine into a directory of the session. Links that leave the folder are skipped.
+   * Copies the contents of a folder on this machine into a directory of the session. Links that leave the folder are
+   * skipped.
    *
    * @throws OperationFailedError with the reason `FileFailed` if some entries could not be copied
    */
   uploadFolder(localPath: string, path?: string, options?: FolderOptions): Promise<FolderResult>;
   /**
-   * Copies the contents of a directory of the session into a folder on this machine. Links are skipped, and nothing is written
-   * outside the folder.
+   * Copies the contents of a directory of the session into a folder on this machine. Links are skipped, and nothing is
+   * written outside the folder.
    *
    * @throws OperationFailedError with the reason `FileFailed` if some entries could not be copied
    */

@@ -25,15 +25,16 @@ export interface SnapshotOptions {
 /** Saves the files of a session. Processes and memory are not saved. The Runtime must have an artifact store. */
 export interface SessionSnapshots {
   /**
-   * Saves a copy of the session's files, from which you can open new sessions. The session and its commands keep running.
+   * Saves a copy of the session's files, from which you can open new sessions. The session and its commands keep
+   * running.
    *
    * @throws OperationFailedError if the files cannot be saved
    * @throws StatusError with code 409 if the name is taken
    */
   snapshot(options?: SnapshotOptions): Promise<Snapshot>;
   /**
-   * Stops the session's commands, saves its files, and releases its Pod. To continue, call `resumeSession(name)`. The end of an
-   * `await using` block does not close a paused session.
+   * Stops the session's commands, saves its files, and releases its Pod. To continue, call `resumeSession(name)`. The
+   * end of an `await using` block does not close a paused session.
    *
    * @throws OperationFailedError if the files cannot be saved. The session stays open, and keeps its files.
    */

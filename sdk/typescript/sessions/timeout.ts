@@ -20,8 +20,8 @@ export interface SessionTimeout {
    */
   extendTimeout(seconds: number): Promise<SessionInfo>;
   /**
-   * Makes the session end this many seconds from now, which can be earlier or later than before. The session does not need to
-   * have a timeout already.
+   * Makes the session end this many seconds from now, which can be earlier or later than before. The session does not
+   * need to have a timeout already.
    *
    * @throws SessionEndedError if the session has ended
    */

@@ -27,7 +27,10 @@ export interface LeftOut {
   readonly reason: string;
 }
 
-/** The rules of one .gitignore file. They are matched against `prefix` followed by the path in the source after `strip` characters. */
+/**
+ * The rules of one .gitignore file. They are matched against `prefix` followed by the path in the source after `strip`
+ * characters.
+ */
 interface Rules {
   readonly rules: Ignore;
   readonly prefix: string;
@@ -44,7 +47,9 @@ const neverIncluded: readonly (readonly [RegExp, string])[] = [
 
 export const trimAdvice = "list the files that the program does not need in .gitignore";
 
-/** Lists the files in a fixed order, and follows symbolic links that stay inside the folder. @throws SourceFolderError */
+/**
+ * Lists the files in a fixed order, and follows symbolic links that stay inside the folder. @throws SourceFolderError
+ */
 export async function listFolder(
   directory: string,
   gitignore: boolean,
@@ -116,7 +121,9 @@ function checkNesting(parents: readonly string[], real: string, path: string): v
 const invalid = (path: string, problem: string) =>
   new SourceFolderError(`${JSON.stringify(path)} ${problem}; remove it, or list it in .gitignore`);
 
-/** Returns the real path of a link's target. A link must not bring in a file that would otherwise stay on this machine. */
+/**
+ * Returns the real path of a link's target. A link must not bring in a file that would otherwise stay on this machine.
+ */
 async function follow(root: string, link: string, path: string): Promise<string> {
   const real = await realpath(link).catch(() => undefined);
   if (real === undefined) throw invalid(path, "is a symbolic link whose target does not exist");
@@ -157,8 +164,8 @@ async function rulesIn(directory: string, prefix: string, strip: number): Promis
 }
 
 /**
- * Returns the rules between the root of the Git repository and the folder, outermost first. If they ignore the folder itself, such as
- * `dist`, none of them apply, because the user has chosen that folder.
+ * Returns the rules between the root of the Git repository and the folder, outermost first. If they ignore the folder
+ * itself, such as `dist`, none of them apply, because the user has chosen that folder.
  */
 async function rulesAbove(root: string): Promise<Rules[]> {
   const found: Rules[] = [];

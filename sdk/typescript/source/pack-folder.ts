@@ -21,9 +21,9 @@ const compressBytes = 1024 * 1024;
 const gitignoreAdvice = /(, or|;) list [a-z ]+ in \.gitignore$/;
 
 /**
- * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged folder gives the
- * same bytes on every machine. It leaves out what .gitignore lists, `.git`, `node_modules`, virtual environments,
- * Python caches, and `.env` and `.secrets` files.
+ * Packs a folder. The archive depends only on the paths, contents and executable bits of the files, so an unchanged
+ * folder gives the same bytes on every machine. It leaves out what .gitignore lists, `.git`, `node_modules`, virtual
+ * environments, Python caches, and `.env` and `.secrets` files.
  *
  * @throws SourceFolderError
  */

@@ -38,8 +38,8 @@ const requestMs = 60_000;
 const maxRewinds = 3;
 
 /**
- * Uploads content to a Runtime's artifact store, unless it is already there. Refer to it from an object within an hour, or it is
- * removed.
+ * Uploads content to a Runtime's artifact store, unless it is already there. Refer to it from an object within an hour,
+ * or it is removed.
  *
  * @throws StatusError, such as 409 if the Runtime has no store; TransportError
  */
@@ -110,8 +110,8 @@ export function requestUpload(
 }
 
 /**
- * Sends one request to an agent of the Runtime. If the Runtime has scaled to zero, it requests a temporary Pod and throws the 503 error, so
- * that the caller tries again.
+ * Sends one request to an agent of the Runtime. If the Runtime has scaled to zero, it requests a temporary Pod and
+ * throws the 503 error, so that the caller tries again.
  */
 export async function requestFromStore<T>(
   { client, clock, namespace }: Omit<ClientContext, "random">,
@@ -142,7 +142,9 @@ export async function requestFromStore<T>(
   }
 }
 
-/** Every request is idempotent. A connection that never worked is not retried, so that a wrong address fails at once. */
+/**
+ * Every request is idempotent. A connection that never worked is not retried, so that a wrong address fails at once.
+ */
 export function withRetries<Request = UploadRequest, Response = UploadResponse>(
   clock: Clock,
   send: (request: Request, signal?: AbortSignal) => Promise<Response>,

@@ -58,7 +58,8 @@ export interface TaskClient {
    */
   taskLogs(name: string, options?: LogOptions): AsyncIterable<LogLine>;
   /**
-   * Downloads an artifact to `path`, replacing any existing file. The file appears only after its digest has been verified.
+   * Downloads an artifact to `path`, replacing any existing file. The file appears only after its digest has been
+   * verified.
    *
    * @throws StatusError with code 404 if the task has no such artifact
    * @throws ArtifactDamagedError if the size or digest does not match

@@ -6,7 +6,10 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { specDuration } from "#sdk/durations.ts";
 import { pick } from "#sdk/pick.ts";
 
-/** What a task runs. Besides these fields, you can set any field of the spec of a Run, such as `runtime` and `isolation`. */
+/**
+ * What a task runs. Besides these fields, you can set any field of the spec of a Run, such as `runtime` and
+ * `isolation`.
+ */
 export interface TaskSpec extends Omit<RunSpec, "env"> {
   /** The source code to run. This is short for `source.inline`. */
   readonly script?: string | undefined;

@@ -12,7 +12,10 @@ import { jobSelector, rerunParameters } from "./rerun.ts";
 
 /** Options for any action on a WorkflowRun. */
 export interface ActionOptions {
-  /** Whether to wait until the action is applied. Without waiting, you need only permission to create WorkflowActions. Default: true. */
+  /**
+   * Whether to wait until the action is applied. Without waiting, you need only permission to create WorkflowActions.
+   * Default: true.
+   */
   readonly wait?: boolean | undefined;
   /** How long to wait. After that, the method throws an ActionError with the code `DeadlineExceeded`. Default: 30. */
   readonly timeoutSeconds?: number | undefined;
@@ -43,7 +46,10 @@ export interface StopOptions extends ActionOptions, GateSelection {
 
 /** Options for retrying a WorkflowRun. Set at most one of `job`, `allJobs` and `nodeFieldSelector`. */
 export interface RetryOptions extends ActionOptions {
-  /** Reruns this job or matrix instance, with the jobs that depend on it. Successful work is kept only with `fromFailedStep`. */
+  /**
+   * Reruns this job or matrix instance, with the jobs that depend on it. Successful work is kept only with
+   * `fromFailedStep`.
+   */
   readonly job?: string | undefined;
   /** Reruns all jobs, including those that succeeded. */
   readonly allJobs?: boolean | undefined;
@@ -53,9 +59,15 @@ export interface RetryOptions extends ActionOptions {
   readonly restartSuccessful?: boolean | undefined;
   /** In jobs with `batch`, runs only the items that failed or did not finish, and keeps the other results. */
   readonly failedItems?: boolean | undefined;
-  /** Continues each failed job from its failed step, with its existing files. The retry fails if that is no longer possible. */
+  /**
+   * Continues each failed job from its failed step, with its existing files. The retry fails if that is no longer
+   * possible.
+   */
   readonly fromFailedStep?: boolean | undefined;
-  /** With `fromFailedStep`, continues even if a cleanup step or job has run. Set it only if the cleanup has undone nothing. */
+  /**
+   * With `fromFailedStep`, continues even if a cleanup step or job has run. Set it only if the cleanup has undone
+   * nothing.
+   */
   readonly ignoreCleanup?: boolean | undefined;
   /** New values for inputs. Jobs that use the changed inputs also run again. */
   readonly inputs?: Readonly<Record<string, unknown>> | undefined;
@@ -83,7 +95,8 @@ export interface ActionClient {
    */
   resumeWorkflowRun(name: string, options?: ResumeOptions): Promise<ActionResult>;
   /**
-   * Stops a WorkflowRun. Running steps are cancelled, but cleanup jobs still run. If you select gates, it only rejects those.
+   * Stops a WorkflowRun. Running steps are cancelled, but cleanup jobs still run. If you select gates, it only rejects
+   * those.
    *
    * @throws ActionError if the run has finished, or if no selected gate is waiting
    */
@@ -101,10 +114,11 @@ export interface ActionClient {
    */
   retryWorkflowRun(name: string, options?: RetryOptions): Promise<ActionResult>;
   /**
-   * Continues a finished WorkflowRun after a failed job or matrix instance, such as `test.2`, without running that job again.
-   * You need permission to create WorkflowRuns.
+   * Continues a finished WorkflowRun after a failed job or matrix instance, such as `test.2`, without running that job
+   * again. You need permission to create WorkflowRuns.
    *
-   * @throws ActionError if the job has not failed, if it has a gate that was not approved, or if an output is missing or invalid
+   * @throws ActionError if the job has not failed, if it has a gate that was not approved, or if an output is missing
+   * or invalid
    */
   skipWorkflowJob(name: string, job: string, options?: SkipOptions): Promise<ActionResult>;
 }

@@ -13,8 +13,8 @@ export interface ArchiveListOptions extends ArchiveFilters, ListOptions {
 
 export interface ArchiveClient {
   /**
-   * Lists archived WorkflowRuns, newest first, without their jobs and artifacts. To read or retry a run, pass its `uid` to
-   * the other methods instead of a name.
+   * Lists archived WorkflowRuns, newest first, without their jobs and artifacts. To read or retry a run, pass its `uid`
+   * to the other methods instead of a name.
    *
    * @throws StatusError with code 404 if the cluster has no archive
    */

@@ -66,8 +66,8 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
     options?: WorkflowSettings & SubmitOptions,
   ): Promise<WorkflowRunInfo>;
   /**
-   * Runs the workflow in a YAML file as a trial, and waits for it to finish. A trial uploads the source folder and stores
-   * no Workflow or Action. The file's other objects are created only if they are missing.
+   * Runs the workflow in a YAML file as a trial, and waits for it to finish. A trial uploads the source folder and
+   * stores no Workflow or Action. The file's other objects are created only if they are missing.
    *
    * @throws WorkflowFileError if the file cannot be read, or does not have exactly one workflow to run
    * @throws NoClusterError through the gateway, if the file has other objects to create
@@ -85,8 +85,8 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
    */
   deployWorkflowFile(path: string): Promise<Record<string, "created" | "configured" | "unchanged" | "skipped">>;
   /**
-   * Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an hour.
-   * A folder is uploaded without `.git`, `node_modules`, virtual environments, and `.env` and `.secrets` files.
+   * Uploads a local file or folder to the artifact store of a Runtime. Pass the result as an artifact input within an
+   * hour. A folder is uploaded without `.git`, `node_modules`, virtual environments, and `.env` and `.secrets` files.
    *
    * @throws SourceFolderError if the path is empty or exceeds 64 MiB, for a folder after compression
    * @throws StatusError with code 409 if the Runtime has no artifact store
@@ -120,7 +120,8 @@ export interface WorkflowClient extends ActionClient, ArchiveClient {
    */
   workflowRunLogs(name: string, options?: LogOptions): AsyncIterable<StepLogLine>;
   /**
-   * Downloads an artifact to `path`, replacing any existing file. The file appears only after its digest has been verified.
+   * Downloads an artifact to `path`, replacing any existing file. The file appears only after its digest has been
+   * verified.
    *
    * @param artifact the name of the artifact, or `JOB/NAME` if several jobs use that name
    * @throws StatusError with code 404 if the run has no such artifact
@@ -156,7 +157,8 @@ export function workflowClient(deps: ClientDeps): WorkflowClient {
   const get = (name: string) => client.of(workflowRuns).get({ name, namespace });
   const getWorkflowRun = async (name: string) => workflowRunInfoOf(await get(name));
   const until = async (name: string, predicate: (run: WorkflowRunInfo) => boolean, signal: AbortSignal | undefined) => {
-    // Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it runs.
+    // Only the first read uses the archive, so an earlier result is never reported for a run that is deleted while it
+    // runs.
     const first = workflowRunInfoOf(await client.of(workflowRuns).get({ name, namespace }, signal));
     if (predicate(first)) return first;
     return workflowRunInfoOf(

@@ -1,4 +1,6 @@
-/** Workflow commands: the lines such as `::error::MESSAGE` that steps print for people, in the syntax of GitHub Actions. */
+/**
+ * Workflow commands: the lines such as `::error::MESSAGE` that steps print for people, in the syntax of GitHub Actions.
+ */
 
 export type AnnotationLevel = "error" | "warning" | "notice";
 
@@ -31,7 +33,10 @@ export function parseCommand(line: string): WorkflowCommand | undefined {
   };
 }
 
-/** Parses the consecutive lines of one log. The lines between `::stop-commands::TOKEN` and `::TOKEN::` are ordinary text. */
+/**
+ * Parses the consecutive lines of one log. The lines between `::stop-commands::TOKEN` and `::TOKEN::` are ordinary
+ * text.
+ */
 export class CommandReader {
   #resumeLine: string | undefined;
 
@@ -46,7 +51,10 @@ export class CommandReader {
   }
 }
 
-/** Formats a line of output for a terminal: a workflow command becomes a readable message, and any other line is unchanged. */
+/**
+ * Formats a line of output for a terminal: a workflow command becomes a readable message, and any other line is
+ * unchanged.
+ */
 export function humanizeCommand(line: string): string {
   if (line.startsWith("::set-output ")) return `warning: ${line} has no effect here: write to $GITHUB_OUTPUT`;
   const { name, location, title, message = "" } = parseCommand(line) ?? {};

@@ -24,8 +24,8 @@ export interface Failure {
 }
 
 /**
- * Returns the innermost failures of a run, earliest first. A job, matrix or called Workflow that failed only because of a failure
- * inside it is not listed. Neither is a failure that `continue-on-error` tolerates.
+ * Returns the innermost failures of a run, earliest first. A job, matrix or called Workflow that failed only because of
+ * a failure inside it is not listed. Neither is a failure that `continue-on-error` tolerates.
  */
 export function failuresOf(run: WorkflowRun, used: UsedRuns): Failure[] {
   const timeOf = ({ completionTime }: Failure) => parseTime(completionTime) ?? 0;

@@ -20,8 +20,8 @@ export interface FollowSteps {
 }
 
 /**
- * Shows the output of a WorkflowRun's steps as they start, until the run has finished and all output is shown. Within a job,
- * the output of earlier attempts comes first.
+ * Shows the output of a WorkflowRun's steps as they start, until the run has finished and all output is shown. Within a
+ * job, the output of earlier attempts comes first.
  *
  * @returns the final state, or undefined if the signal was aborted first
  * @throws DeletedError if the run is deleted

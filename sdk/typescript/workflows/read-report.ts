@@ -7,7 +7,10 @@ export interface ReportRequest {
   readonly attempt: number;
 }
 
-/** Reads the whole log of a finished attempt, and returns the report on it. @throws StatusError if the log cannot be read */
+/**
+ * Reads the whole log of a finished attempt, and returns the report on it. @throws StatusError if the log cannot be
+ * read
+ */
 export async function readLogReport(
   logs: Logs,
   { namespace, runName, attempt }: ReportRequest,

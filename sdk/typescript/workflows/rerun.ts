@@ -3,7 +3,8 @@ import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 /**
  * Returns the parameters of a Retry that reruns a job and the jobs that depend on it, even if the job succeeded.
  *
- * @param job a key of `status.jobs`: a job such as `test`, or a matrix instance such as `test.2`. Omit it to rerun all jobs.
+ * @param job a key of `status.jobs`: a job such as `test`, or a matrix instance such as `test.2`. Omit it to rerun all
+ * jobs.
  * @param onlyIfFailed keeps the job, or the instances of its matrix, that succeeded
  */
 export function rerunParameters(job?: string, onlyIfFailed = false): NonNullable<WorkflowActionSpec["retry"]> {

@@ -8,8 +8,8 @@ import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
 import { topLevelRun } from "./submitted-workflow.ts";
 
 /**
- * Reads the definitions that a run has saved when it started. For a called run, `workflow` is the called Workflow. Returns undefined
- * if the run has no snapshot, or if the caller may not read it.
+ * Reads the definitions that a run has saved when it started. For a called run, `workflow` is the called Workflow.
+ * Returns undefined if the run has no snapshot, or if the caller may not read it.
  */
 export async function readRunSnapshot(client: Client, run: WorkflowRun): Promise<Snapshot | undefined> {
   try {

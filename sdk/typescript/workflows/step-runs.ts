@@ -39,7 +39,8 @@ export interface StepRuns {
 }
 
 /**
- * Returns the Runs of all started steps, including earlier attempts. The Runs of an Action represent the step that uses it.
+ * Returns the Runs of all started steps, including earlier attempts. The Runs of an Action represent the step that uses
+ * it.
  *
  * @param order the order of the jobs in the plan
  */
@@ -104,8 +105,8 @@ function collectJob(run: WorkflowRun, id: string, { runs, workflowRuns, asCreate
   const listed = new Set<string>();
   if (status !== undefined) addCurrent(status, (runName) => listed.add(runName));
   for (const attempt of attemptsOf(id, asCreated, current)) {
-    // The children were read after the status, so they can include an attempt that has started since. Matrix instances are
-    // exempt, because a Retry can move an instance to an ID that has had more attempts.
+    // The children were read after the status, so they can include an attempt that has started since. Matrix instances
+    // are exempt, because a Retry can move an instance to an ID that has had more attempts.
     if (current !== undefined && attempt > current && id === groupOf(id) && !hasEnded(run.status?.phase ?? "Pending"))
       continue;
     const earlier = walk.earlier || attempt !== current;

@@ -12,8 +12,8 @@ const maxWatches = 8;
 const chainOf = ({ job, path }: StepRun): string => [job, ...path.slice(1, -1)].join("/");
 
 /**
- * Shows the output of the steps of a running WorkflowRun. Each Run is shown once, and each job's output is in chronological
- * order.
+ * Shows the output of the steps of a running WorkflowRun. Each Run is shown once, and each job's output is in
+ * chronological order.
  */
 export class StepStreams {
   readonly #show: (step: StepRun) => Promise<void>;

@@ -112,7 +112,8 @@ const instanceIds = (id: string, count: number): string[] =>
   Array.from({ length: count }, (_, index) => `${id}.${index}`);
 
 /**
- * Formats a name such as `test.0 (linux, 3.12)`, with the id that selectors accept and the matrix values that users recognize.
+ * Formats a name such as `test.0 (linux, 3.12)`, with the id that selectors accept and the matrix values that users
+ * recognize.
  */
 function jobName(id: string, { matrix }: JobStatus): string {
   if (typeof matrix !== "object" || matrix === null) return id;

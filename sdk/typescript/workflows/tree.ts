@@ -41,7 +41,10 @@ const signs: Readonly<Record<TreeNode["phase"], readonly [sign: string, color: P
   Skipped: ["○", "dim"],
 };
 
-/** Renders a WorkflowRun as a tree of jobs and steps, with phases, durations, reasons, outputs and artifacts, one line each. */
+/**
+ * Renders a WorkflowRun as a tree of jobs and steps, with phases, durations, reasons, outputs and artifacts, one line
+ * each.
+ */
 export function renderTree(run: WorkflowRun, options: TreeOptions): string[] {
   const { height = Number.POSITIVE_INFINITY } = options;
   const fullTree = withoutRepeatedMessages(treeOf(run, options.now, options.order, options.used));
@@ -84,7 +87,10 @@ function renderNode(node: TreeNode, first: string, rest: string, options: TreeOp
   ];
 }
 
-/** How many lines of a message are shown. Most messages end with the program's last output, which is what users look for. */
+/**
+ * How many lines of a message are shown. Most messages end with the program's last output, which is what users look
+ * for.
+ */
 const maxMessageLines = 12;
 
 function messageLines(message: string): string[] {

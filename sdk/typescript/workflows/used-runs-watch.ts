@@ -17,7 +17,10 @@ export const usesWorkflows = ({ status }: WorkflowRun): boolean =>
 /** Selects the objects that a WorkflowRun created. */
 export const childrenOf = ({ metadata }: WorkflowRun): string => `${labels.workflowRunUID}=${metadata.uid}`;
 
-/** Reads the current child WorkflowRuns of a run's jobs, recursively. Returns none if the caller may not list WorkflowRuns. */
+/**
+ * Reads the current child WorkflowRuns of a run's jobs, recursively. Returns none if the caller may not list
+ * WorkflowRuns.
+ */
 export async function readUsedRuns(
   run: WorkflowRun,
   context: Pick<ClientContext, "client" | "namespace">,

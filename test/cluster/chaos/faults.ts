@@ -22,8 +22,8 @@ interface Target {
 }
 
 /**
- * Shifts one process's clock through its inspector, because tests must not set the machine's clock. The clock is restored after
- * five seconds.
+ * Shifts one process's clock through its inspector, because tests must not set the machine's clock. The clock is
+ * restored after five seconds.
  */
 async function jumpClock({ namespace, name }: PodRef, container: string, ms: number): Promise<void> {
   const expression = `{ const real = Date.now; Date.now = () => real() + ${ms}; setTimeout(() => { Date.now = real }, 5000) }`;
@@ -38,8 +38,8 @@ async function jumpClock({ namespace, name }: PodRef, container: string, ms: num
 }
 
 /**
- * Returns the faults. Each rejects if it cannot be injected, for example because its target is still down from the previous
- * fault.
+ * Returns the faults. Each rejects if it cannot be injected, for example because its target is still down from the
+ * previous fault.
  */
 export function faultsOf(client: Client, { namespace, store, isLong }: Target): Record<string, () => Promise<unknown>> {
   const anyPod = async (where: string, labelSelector: string) => {

@@ -4,8 +4,8 @@ import { attempt, helm, kubectl } from "#test/cluster/support.ts";
 const names = async (...what: string[]) => (await kubectl(["get", ...what, "-o", "name"])).split("\n").filter(Boolean);
 
 /**
- * Removes the leftovers of a killed test run, which survive even a reboot. These are namespaces, the policies named after them,
- * and a release that Helm would wait for or that a test has removed a permission from.
+ * Removes the leftovers of a killed test run, which survive even a reboot. These are namespaces, the policies named
+ * after them, and a release that Helm would wait for or that a test has removed a permission from.
  */
 export async function removeLeftovers(): Promise<void> {
   const selector = `status.phase=Active,metadata.name!=${platformNamespace}`;

@@ -1,7 +1,7 @@
 /**
- * Kills the controller between the writes of an action, on real Kubernetes. An admission policy holds the controller at each
- * point by rejecting its next write, with one namespace per point. Another replica takes over, and each action must have exactly
- * one effect and one result.
+ * Kills the controller between the writes of an action, on real Kubernetes. An admission policy holds the controller at
+ * each point by rejecting its next write, with one namespace per point. Another replica takes over, and each action
+ * must have exactly one effect and one result.
  */
 import { beforeAll, expect, test } from "vitest";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";

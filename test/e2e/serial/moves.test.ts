@@ -86,8 +86,8 @@ const cases = lifecycles.flatMap(({ name, machine, persistence }) => {
 });
 
 /**
- * RBAC alone would let an agent write any status, so the policies must restrict it. The scheduler normally patches, but here it
- * may also replace, like the other writers.
+ * RBAC alone would let an agent write any status, so the policies must restrict it. The scheduler normally patches, but
+ * here it may also replace, like the other writers.
  */
 async function bindWriters(namespace: string): Promise<void> {
   const args = [`--clusterrole=${release}-agent`, `--serviceaccount=${namespace}:runtime-bash`];
@@ -116,8 +116,8 @@ async function tryWrite(client: Client, resource: ResourceType<Any>, object: Any
 }
 
 /**
- * Reports whether the write was accepted. 403 comes from RBAC or a policy, and 422 from the transition rule or the schema. Other
- * codes are unexpected.
+ * Reports whether the write was accepted. 403 comes from RBAC or a policy, and 422 from the transition rule or the
+ * schema. Other codes are unexpected.
  */
 const taken = (code: number) => (code === 200 ? true : code === 403 || code === 422 ? false : code);
 
@@ -141,8 +141,8 @@ group.each(cases)("$name", ({ statechart, table, writers, resource, spec, status
   const phases = statechart.states.map(({ name }) => name);
 
   /**
-   * Brings an object to the given phase. An administrator can bypass the policies but not the transition rule, so this follows
-   * the statechart.
+   * Brings an object to the given phase. An administrator can bypass the policies but not the transition rule, so this
+   * follows the statechart.
    */
   async function moveToPhase(namespace: string, target: string, statusIn = inPhase): Promise<Any> {
     const admin = adminClient().of(resource);

@@ -1,4 +1,7 @@
-/** Follows docs/concepts/archive.md. The database and the bucket run on this machine, so an external cluster may not reach them. */
+/**
+ * Follows docs/concepts/archive.md. The database and the bucket run on this machine, so an external cluster may not
+ * reach them.
+ */
 
 import { readFile } from "node:fs/promises";
 import { gunzipSync } from "node:zlib";
@@ -72,7 +75,8 @@ test.runIf(ownCluster)(
     await inNamespace("delete", "pods", "--all");
     await readyPods(client, namespace, "bash", 1);
 
-    // This Run's log is newer than the workflow's data, so its removal shows that a sweep has considered all of that data.
+    // This Run's log is newer than the workflow's data, so its removal shows that a sweep has considered all of that
+    // data.
     const unreferenced = await finished(
       client,
       await client.of(runs).create(bashRun(namespace, "plain", "echo hello")),

@@ -1,4 +1,7 @@
-/** The database, the bucket, the packages and the repository are on this machine, so an external cluster may not reach them. */
+/**
+ * The database, the bucket, the packages and the repository are on this machine, so an external cluster may not reach
+ * them.
+ */
 import { join } from "node:path";
 import { inject, test } from "vitest";
 import { secrets } from "#kube/builtin.ts";

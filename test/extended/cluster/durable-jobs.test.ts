@@ -1,6 +1,6 @@
 /**
- * Replaces the Pods of running jobs on three nodes, with the two-command installation and its default timeouts. The tests are
- * independent, so you can select one with `-t`.
+ * Replaces the Pods of running jobs on three nodes, with the two-command installation and its default timeouts. The
+ * tests are independent, so you can select one with `-t`.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

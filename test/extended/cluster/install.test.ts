@@ -1,6 +1,6 @@
 /**
- * Follows the installation page on three nodes with enforced NetworkPolicies and only ReadWriteOnce storage, and uses the result.
- * Each test continues with the installation that the previous test left.
+ * Follows the installation page on three nodes with enforced NetworkPolicies and only ReadWriteOnce storage, and uses
+ * the result. Each test continues with the installation that the previous test left.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

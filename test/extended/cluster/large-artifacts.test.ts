@@ -1,4 +1,6 @@
-/** Passes large data between jobs, on three nodes with the two-command installation. It needs 13 GiB of free disk space. */
+/**
+ * Passes large data between jobs, on three nodes with the two-command installation. It needs 13 GiB of free disk space.
+ */
 import { readdir, readFile } from "node:fs/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";

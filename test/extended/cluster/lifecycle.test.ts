@@ -96,7 +96,9 @@ test("a full uninstall leaves nothing, and GitOps templates with existing Secret
   await expectWorking();
 });
 
-/** A client that knows only what the cluster publishes completes the TLS handshake, and gets as far as authentication. */
+/**
+ * A client that knows only what the cluster publishes completes the TLS handshake, and gets as far as authentication.
+ */
 async function expectGatewayTrusted(port: number): Promise<void> {
   await expect.poll(async () => (await findGateway(adminClient())).ca, polling).toContain("BEGIN CERTIFICATE");
   using _ = await forward("gateway", port);

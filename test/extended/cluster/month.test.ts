@@ -1,7 +1,7 @@
 /**
- * An operator's month in about an hour, on three nodes: an upgrade from 0.3.0, new settings, a rollout, drains, restarts and a
- * power failure, while schedules and webhooks keep starting runs. Only the retentions and the interval of the sweep are shorter
- * than their defaults.
+ * An operator's month in about an hour, on three nodes: an upgrade from 0.3.0, new settings, a rollout, drains,
+ * restarts and a power failure, while schedules and webhooks keep starting runs. Only the retentions and the interval
+ * of the sweep are shorter than their defaults.
  */
 import { randomUUID } from "node:crypto";
 import { expect, inject, test } from "vitest";

@@ -117,7 +117,8 @@ spec:
     await kubectl(["wait", "runtime", "--all", "-n", namespace, "--for=condition=Available", "--timeout=180s"]);
   });
   afterAll(async () => {
-    await kubectl(["delete", "pod", "shop", "-n", namespace, "--ignore-not-found"]); // `kubectl drain` rejects bare Pods
+    // `kubectl drain` rejects bare Pods
+    await kubectl(["delete", "pod", "shop", "-n", namespace, "--ignore-not-found"]);
     for (const cleanup of cleanups) await cleanup[Symbol.asyncDispose]();
   });
 

@@ -1,6 +1,6 @@
 /**
- * Places jobs that take time, memory and disk space, on three nodes with the two-command installation. Jobs report to a ledger and
- * wait for the test, so no result depends on the speed of the machine.
+ * Places jobs that take time, memory and disk space, on three nodes with the two-command installation. Jobs report to a
+ * ledger and wait for the test, so no result depends on the speed of the machine.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runs, workflowRuns } from "#api/resources.ts";
@@ -47,7 +47,10 @@ interface Jobs {
   readonly timeout?: string;
 }
 
-/** Separate steps record the start and the end of each job, so a job that loses its slot between two steps raises the concurrency. */
+/**
+ * Separate steps record the start and the end of each job, so a job that loses its slot between two steps raises the
+ * concurrency.
+ */
 async function startJobs(name: string, { count, run, ...job }: Jobs): Promise<void> {
   const steps = [
     { run: record(name, "start") },
@@ -71,7 +74,10 @@ async function expectEachJobOnce(name: string, count: number): Promise<void> {
   expect(Object.values(ledger.counts(`${name}/work/`))).toEqual(range(count).map(() => 1));
 }
 
-/** Releases the jobs once that many wait at the same time. After a failure, it releases them for the sake of the other tests. */
+/**
+ * Releases the jobs once that many wait at the same time. After a failure, it releases them for the sake of the other
+ * tests.
+ */
 async function releaseWhenWaiting(name: string, count: number): Promise<void> {
   try {
     await expect.poll(() => recorded(`${name}/wait`).length, polling).toBeGreaterThanOrEqual(count);

@@ -1,6 +1,6 @@
 /**
- * Powers off each extra node in turn, on three nodes without zone labels and with the two-command installation. The test prints
- * how long the recovery takes. No other suite can run at the same time.
+ * Powers off each extra node in turn, on three nodes without zone labels and with the two-command installation. The
+ * test prints how long the recovery takes. No other suite can run at the same time.
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { labels } from "#api/labels.ts";
@@ -82,7 +82,10 @@ async function runAndReadLogs(): Promise<void> {
   expect(lines).toEqual(["written", "written", "written"]);
 }
 
-/** Starts a workflow every two seconds until ten in a row have worked. Returns when the first of those had delivered its logs. */
+/**
+ * Starts a workflow every two seconds until ten in a row have worked. Returns when the first of those had delivered its
+ * logs.
+ */
 async function waitForRecovery(): Promise<number> {
   const results: (number | "pending" | "failed")[] = [];
   const begin = Date.now();

@@ -1,6 +1,6 @@
 /**
- * Tests the scheduler with 100,000 finished Runs. They are written directly to this machine's etcd, because creating them would
- * take an hour.
+ * Tests the scheduler with 100,000 finished Runs. They are written directly to this machine's etcd, because creating
+ * them would take an hour.
  */
 import { randomUUID } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
@@ -54,8 +54,8 @@ test.runIf(ownCluster)(
     const prefix = `/registry/kruntimes.io/runs/${own.name}/old`;
     onTestFinished(async () => {
       await etcd("deleterange", { key: btoa(`${prefix}-`), range_end: btoa(`${prefix}.`) });
-      // Unlike deletions through the API, these deletions share one resourceVersion. If the controller's watch is interrupted,
-      // it misses the remaining events, and the deleted Runs stay in its cache.
+      // Unlike deletions through the API, these deletions share one resourceVersion. If the controller's watch is
+      // interrupted, it misses the remaining events, and the deleted Runs stay in its cache.
       await restart("controller");
     });
     for (let batch = 0; batch < 1000; batch++) {

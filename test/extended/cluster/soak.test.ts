@@ -1,6 +1,6 @@
 /**
- * `.ci/full soak` applies a steady load for KRT_SOAK_MINUTES (default 30), and tracks the resource use of this machine's cluster
- * processes.
+ * `.ci/full soak` applies a steady load for KRT_SOAK_MINUTES (default 30), and tracks the resource use of this
+ * machine's cluster processes.
  */
 
 import { readdirSync } from "node:fs";
@@ -64,7 +64,9 @@ test("memory stays flat, and file and process counts return to their baseline", 
   await expect.poll(terminating, { timeout: 180_000, interval: 1000 }).toBe(0);
   await batch();
   const rows = sample().programs.map(({ name, pid }) => ({ name, pid, own: [] as number[], heap: [] as number[] }));
-  /** Measures after a garbage collection. Otherwise, V8 shrinks and grows a process by a third at unpredictable times. */
+  /**
+   * Measures after a garbage collection. Otherwise, V8 shrinks and grows a process by a third at unpredictable times.
+   */
   async function measure(): Promise<void> {
     for (const { pid, own, heap } of rows) {
       heap.push((await collectGarbage(pid)) / 2 ** 20);

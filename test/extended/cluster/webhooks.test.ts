@@ -1,4 +1,7 @@
-/** Tests webhooks from real senders, and the identity of steps. The senders run on this machine, so they need its cluster. */
+/**
+ * Tests webhooks from real senders, and the identity of steps. The senders run on this machine, so they need its
+ * cluster.
+ */
 import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, inject, onTestFinished, test } from "vitest";

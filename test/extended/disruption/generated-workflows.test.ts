@@ -1,4 +1,6 @@
-/** Runs generated workflows in real Bash. Half of them use a Runtime whose Pods are deleted while they execute steps. */
+/**
+ * Runs generated workflows in real Bash. Half of them use a Runtime whose Pods are deleted while they execute steps.
+ */
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { text } from "node:stream/consumers";
@@ -83,7 +85,9 @@ function checkGuarantees({ metadata, status }: WorkflowRun): void {
   }
 }
 
-/** Deletes the Pod of a running step, alternately with and without a grace period. Returns false if no step is running. */
+/**
+ * Deletes the Pod of a running step, alternately with and without a grace period. Returns false if no step is running.
+ */
 async function deleteBusyPod(name: string): Promise<boolean> {
   const { items } = await client.of(runs).list({ namespace, labelSelector: `${labels.workflowRun}=${name}` });
   const pod = items.find(({ status }) => status?.phase === "Running")?.status?.assignedPod;

@@ -1,4 +1,6 @@
-/** Tests administrator mistakes. Each is reported where an administrator would look, and clears once it is corrected. */
+/**
+ * Tests administrator mistakes. Each is reported where an administrator would look, and clears once it is corrected.
+ */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import type { Condition } from "#api/meta.ts";

@@ -1,4 +1,7 @@
-/** Tests pools on a full node, under quotas and admission policies, and after a restore. It runs alone because it fills a node. */
+/**
+ * Tests pools on a full node, under quotas and admission policies, and after a restore. It runs alone because it fills
+ * a node.
+ */
 import { beforeAll, expect, test } from "vitest";
 import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import { wholeNumber } from "#api/kubernetes/quantity.ts";

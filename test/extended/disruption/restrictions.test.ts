@@ -1,4 +1,7 @@
-/** Reproduces the restrictions of managed clusters with policies and quotas, and applies the settings that the manual recommends. */
+/**
+ * Reproduces the restrictions of managed clusters with policies and quotas, and applies the settings that the manual
+ * recommends.
+ */
 import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

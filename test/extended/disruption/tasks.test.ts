@@ -1,6 +1,7 @@
 /**
  * Follows the task pages that need Kubernetes. The guides uninstall the shared installation, so this file runs alone.
- * The test cluster has no Docker and no registry, so images from `npm run cluster:images` stand in for the images that a reader pushes.
+ * The test cluster has no Docker and no registry, so images from `npm run cluster:images` stand in for the images that
+ * a reader pushes.
  */
 import { join } from "node:path";
 import { afterAll, beforeAll, inject, test } from "vitest";

@@ -1,6 +1,6 @@
 /**
- * Tests the webhook's cost and the effect of its absence. The workspace permission check fails closed, but workflows are still
- * admitted.
+ * Tests the webhook's cost and the effect of its absence. The workspace permission check fails closed, but workflows
+ * are still admitted.
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -49,8 +49,8 @@ async function createdIn(namespace: string, name: string, workspace?: string): P
 }
 
 /**
- * Calls the webhook as the API server does, over a persistent connection, in rounds of 100 calls for each body. Prints each
- * round's p50, p95 and p99 in milliseconds, by body name.
+ * Calls the webhook as the API server does, over a persistent connection, in rounds of 100 calls for each body. Prints
+ * each round's p50, p95 and p99 in milliseconds, by body name.
  */
 const caller = `
   const { Agent, request } = require("https");

@@ -1,4 +1,6 @@
-/** Runs the scenarios in test/clients against every client, on one local cluster. `.ci/full clients` uses Kubernetes. */
+/**
+ * Runs the scenarios in test/clients against every client, on one local cluster. `.ci/full clients` uses Kubernetes.
+ */
 import { join } from "node:path";
 import { afterAll, beforeAll } from "vitest";
 import { gatewayAddress } from "#api/gateway/api.ts";

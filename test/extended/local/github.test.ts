@@ -10,7 +10,10 @@ import { freePort } from "#test/support/free-port.ts";
 
 const fixtures = new URL("../../../workflows/github/fixtures/", import.meta.url);
 
-/** Stubs for the programs that the workflows run, which record their arguments. Nothing is built, and nothing is fetched. */
+/**
+ * Stubs for the programs that the workflows run, which record their arguments. Nothing is built, and nothing is
+ * fetched.
+ */
 const programs = [
   "make",
   "npm",
@@ -123,7 +126,10 @@ const more = ["cmake-compilers", "make-sanitizers", "java-maven", "ruby-bundler"
 /** With deploy-to, which the first one calls, these are nineteen. */
 const last = ["reusable-call", "gate-job", "nightly", "service-postgres", "composite-setup"];
 
-/** What GitHub would call, too: lists are several words, quotes in a value count, and what a step wrote to $GITHUB_ENV holds. */
+/**
+ * What GitHub would call, too: lists are several words, quotes in a value count, and what a step wrote to $GITHUB_ENV
+ * holds.
+ */
 const calls: readonly (readonly [workflow: string, call: string])[] = [
   ["node-matrix", "npm run test-ci"],
   ["nightly", "make soak LEVEL=info"],

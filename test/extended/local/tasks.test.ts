@@ -1,4 +1,7 @@
-/** Follows the task pages that work without Kubernetes, and runs the commands and programs in the guides. All tests share one local cluster. */
+/**
+ * Follows the task pages that work without Kubernetes, and runs the commands and programs in the guides. All tests
+ * share one local cluster.
+ */
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -21,7 +24,10 @@ const run = promisify(execFile);
 let stateHome = "";
 let kubectl = "";
 
-/** The pages start their cluster in the default state directory, so `XDG_STATE_HOME` makes them all find the shared cluster. */
+/**
+ * The pages start their cluster in the default state directory, so `XDG_STATE_HOME` makes them all find the shared
+ * cluster.
+ */
 const openShell = () =>
   PageShell.open(
     { kubectl },
@@ -100,7 +106,8 @@ test("task page schedule-workflow", async () => {
   expect(wait).toBeGreaterThan(0);
   await using shell = await openShell();
   await shell.follow(steps.slice(0, wait));
-  // Backdating the schedule makes the controller start a run for a missed time, so the test does not wait for the next minute.
+  // Backdating the schedule makes the controller start a run for a missed time, so the test does not wait for the next
+  // minute.
   const since = new Date(Date.now() - 120_000).toISOString().replace(/\.\d+/, "");
   const patch = JSON.stringify([{ op: "replace", path: "/status/schedules/0/since", value: since }]);
   await shell.run(`

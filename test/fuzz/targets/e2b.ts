@@ -22,7 +22,9 @@ const interpreter = { ...envd, "e2b-sandbox-port": `${interpreterPort}` };
 const envs = { A: "1" };
 const pty = { size: { cols: 80, rows: 24 } };
 
-/** A body that is a string is sent as it is. Requests that wait for a controller or for a file to change are left out. */
+/**
+ * A body that is a string is sent as it is. Requests that wait for a controller or for a file to change are left out.
+ */
 const examples: readonly [route: string, headers: Record<string, string>, body?: unknown][] = [
   [
     "POST sandboxes",

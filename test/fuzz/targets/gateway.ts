@@ -84,7 +84,10 @@ const inputs = fc.constantFrom(...routes).chain(([method, path]) =>
   }),
 );
 
-/** The real routes, in front of an in-memory API server and an agent that echoes the headers. Nothing here keeps a process alive. */
+/**
+ * The real routes, in front of an in-memory API server and an agent that echoes the headers. Nothing here keeps a
+ * process alive.
+ */
 async function start(change: Partial<ServeGatewayOptions>) {
   const clock = new VirtualClock();
   const random = seededRandom(1);

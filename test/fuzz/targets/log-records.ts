@@ -109,7 +109,9 @@ export const recordLines = ({ decode, read }: Records = realRecords) =>
     },
   });
 
-/** Reports whether an agent could have written these fields. The encoder does not check that the text is a single line. */
+/**
+ * Reports whether an agent could have written these fields. The encoder does not check that the text is a single line.
+ */
 function hasFields(record: LogRecord): boolean {
   const { attempt, seq, time, stream, message, encoding, end } = record;
   const isCount = (value: unknown) => Number.isSafeInteger(value) && Number(value) >= 1;

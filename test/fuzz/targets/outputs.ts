@@ -68,7 +68,8 @@ export const outputs = (parse: typeof parseOutputs = parseOutputs) =>
         assert(file.includes(value), "a value stands in the file as it is");
       }
       const text = printed(parsed.outputs);
-      // Keys that contain or would form `<<` can only be written in the `=` form. Delimiters also count towards the size.
+      // Keys that contain or would form `<<` can only be written in the `=` form. Delimiters also count towards the
+      // size.
       if (Buffer.byteLength(text) > outputLimits.totalBytes || found.some(([key]) => `${key}<`.includes("<<")))
         return "read";
       assert.deepEqual(parse(Buffer.from(text)), parsed);

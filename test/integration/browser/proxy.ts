@@ -1,7 +1,10 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 
-/** A TCP proxy in front of a test cluster. It makes the cluster unreachable without stopping the cluster for other tests. */
+/**
+ * A TCP proxy in front of a test cluster. It makes the cluster unreachable without stopping the cluster for other
+ * tests.
+ */
 export interface ClusterProxy {
   readonly url: string;
   /** Drops all connections, and every new connection until {@link restore} is called. */

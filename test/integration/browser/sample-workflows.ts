@@ -1,4 +1,7 @@
-/** A pipeline with 35 jobs, a matrix, a called Workflow and two failures. The tests and the pictures in the manual share it. */
+/**
+ * A pipeline with 35 jobs, a matrix, a called Workflow and two failures. The tests and the pictures in the manual share
+ * it.
+ */
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { New } from "#api/meta.ts";

@@ -1,4 +1,7 @@
-/** A console for an API server and an archive without controllers, so that a test can store any history without executing it. */
+/**
+ * A console for an API server and an archive without controllers, so that a test can store any history without
+ * executing it.
+ */
 import type { JobStatus, WorkflowRun, WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { jobResultsOf } from "#api/workflows/summary.ts";

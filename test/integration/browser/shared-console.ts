@@ -22,8 +22,8 @@ interface Options {
 }
 
 /**
- * Creates a team console replica for a cluster that accepts only these tokens. The local cluster itself has a single user with
- * all permissions.
+ * Creates a team console replica for a cluster that accepts only these tokens. The local cluster itself has a single
+ * user with all permissions.
  */
 export function startSharedConsole(transport: Transport, tokens: Tokens, options: Options = {}): Promise<Console> {
   const { singleSignOn, clock = systemClock, assets = new Map() } = options;

@@ -1,4 +1,6 @@
-/** Builds the explorer for a scratch repository with uncommitted changes to its statecharts, and uses it in Chromium. */
+/**
+ * Builds the explorer for a scratch repository with uncommitted changes to its statecharts, and uses it in Chromium.
+ */
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,4 +1,7 @@
-/** Tests WorkflowActions with only a real kubectl: every verb, their display, rejections, and how quickly results appear. */
+/**
+ * Tests WorkflowActions with only a real kubectl: every verb, their display, rejections, and how quickly results
+ * appear.
+ */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { runtimes, workflowRuns } from "#api/resources.ts";

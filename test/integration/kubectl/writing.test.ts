@@ -141,7 +141,8 @@ test("containers of a Pod are patched one by one", async () => {
   await kubectl(["patch", "pod", "p", "-p", '{"spec":{"containers":[{"name":"b","image":"b:2"}]}}']);
   const pod = await cluster.cluster.get(pods, "p");
   expect(pod.spec.containers.map(({ image }) => image)).toEqual(["a:1", "b:2"]);
-  await kubectl("delete pod p --grace-period=0 --force --wait=false").catch(() => {}); // kubectl warns that the deletion is immediate
+  // kubectl warns that the deletion is immediate
+  await kubectl("delete pod p --grace-period=0 --force --wait=false").catch(() => {});
 });
 
 test("create creates objects from manifests and rejects duplicates", async () => {

@@ -96,7 +96,9 @@ async function editedExample(name: string, file: string, edit: (text: string) =>
   return join(directory, name);
 }
 
-/** Examples that `krt local run` cannot run. test/e2e/examples.test.ts runs all of them, and tasks.test.ts the last two. */
+/**
+ * Examples that `krt local run` cannot run. test/e2e/examples.test.ts runs all of them, and tasks.test.ts the last two.
+ */
 const forClusters = ["workspace-permissions", "session", "function"];
 
 /** Examples with several commands, which test/support/NAME-example.ts performs. */

@@ -1,4 +1,6 @@
-/** Measures a Retry of 300 failed jobs, and checks that each job runs exactly once more, whenever the controller dies. */
+/**
+ * Measures a Retry of 300 failed jobs, and checks that each job runs exactly once more, whenever the controller dies.
+ */
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { Run } from "#api/kinds/run.ts";
@@ -61,7 +63,10 @@ const createAction = () =>
   });
 const isAnswered = async () => (await plane.find(workflowActions, "again"))?.status?.phase === "Succeeded";
 
-/** Starts the new child Runs, as the scheduler and agent would. They look like long steps, so they do not hold back other jobs. */
+/**
+ * Starts the new child Runs, as the scheduler and agent would. They look like long steps, so they do not hold back
+ * other jobs.
+ */
 async function claim(): Promise<void> {
   const placed = { assignedPod: "p", assignedPodUID: "u", assignmentEpoch: 1 };
   const startTime = timestamp(plane.clock.now() - executingAfterMs);

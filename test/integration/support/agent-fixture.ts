@@ -44,8 +44,8 @@ export interface Volumes {
 export type Watcher = (point: string, when: "before" | "after") => void;
 
 /**
- * One Pod with a real agent on the embedded API server, in virtual time. The executor is simulated, and files and artifacts are
- * in memory unless volumes are given. All of them outlive the agent, as in a Pod.
+ * One Pod with a real agent on the embedded API server, in virtual time. The executor is simulated, and files and
+ * artifacts are in memory unless volumes are given. All of them outlive the agent, as in a Pod.
  */
 export class AgentFixture {
   readonly clock = new VirtualClock();

@@ -1,6 +1,8 @@
 import type { Files, FileWriter, OpenedFile } from "#files/port.ts";
 
-/** Wraps `files` and calls `note` with each change in the number of calls in progress, including calls on open files. */
+/**
+ * Wraps `files` and calls `note` with each change in the number of calls in progress, including calls on open files.
+ */
 export function counted(files: Files, note: (change: 1 | -1) => void): Files {
   const during = async <T>(work: Promise<T>): Promise<T> => {
     note(1);

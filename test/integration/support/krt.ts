@@ -108,8 +108,8 @@ export async function krt(args: readonly string[], options: Options = {}) {
 }
 
 /**
- * Returns the command lines of processes that refer to a directory in their arguments, working directory or environment. Every
- * process of a Pod inherits the environment. Zombies have none of these.
+ * Returns the command lines of processes that refer to a directory in their arguments, working directory or
+ * environment. Every process of a Pod inherits the environment. Zombies have none of these.
  */
 export async function processesBelow(directory: string): Promise<string[]> {
   const pids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid);
@@ -132,8 +132,8 @@ export async function workDirectory(): Promise<string> {
 }
 
 /**
- * Removes the parts of the output that vary between runs: generated names, durations, digests, archive sizes, and whether the
- * Pods were ready immediately.
+ * Removes the parts of the output that vary between runs: generated names, durations, digests, archive sizes, and
+ * whether the Pods were ready immediately.
  */
 export function steady(text: string): string {
   return text

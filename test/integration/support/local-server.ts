@@ -1,6 +1,6 @@
 /**
- * Runs a local cluster in a separate process, for tests that kill or measure it (`node local-server.ts DIRECTORY`). It notifies
- * its parent when it is serving, and reports its resource usage on request.
+ * Runs a local cluster in a separate process, for tests that kill or measure it (`node local-server.ts DIRECTORY`). It
+ * notifies its parent when it is serving, and reports its resource usage on request.
  */
 
 import { startCluster } from "#local/cluster.ts";

@@ -33,8 +33,8 @@ const tarball = (version: string, label: string): Buffer =>
   );
 
 /**
- * Starts an index for pip and a registry for npm. Both have versions 1.0.0 and 2.0.0 of the package `greeting`, which exports
- * `version`. A request for the package `slow` gets no response.
+ * Starts an index for pip and a registry for npm. Both have versions 1.0.0 and 2.0.0 of the package `greeting`, which
+ * exports `version`. A request for the package `slow` gets no response.
  *
  * @param label a prefix for the exported version, which shows the index that a package came from
  */

@@ -18,7 +18,9 @@ import { VirtualClock } from "#system/testing/virtual-clock.ts";
 const crds = readdirSync("crds").map((file) => parse(readFileSync(`crds/${file}`, "utf8")) as CustomResourceDefinition);
 export const namespace = "default";
 
-/** The scheduler and the embedded API server in virtual time, with pool objects as the controllers would create them. */
+/**
+ * The scheduler and the embedded API server in virtual time, with pool objects as the controllers would create them.
+ */
 export class SchedulerFixture {
   readonly clock = new VirtualClock();
   readonly random = seededRandom(1);

@@ -29,8 +29,8 @@ export interface Scenario<S extends Fixture = Fixture, E extends Event = Event> 
 }
 
 /**
- * Describes how to make the real components fire each event of a statechart, by changing the objects that they watch instead of
- * calling them. An event without an arrangement is a compile error.
+ * Describes how to make the real components fire each event of a statechart, by changing the objects that they watch
+ * instead of calling them. An event without an arrangement is a compile error.
  */
 export interface Arrangements<S extends Fixture, E extends Event> {
   readonly scenarios: readonly Scenario<S, E>[];

@@ -35,7 +35,9 @@ const arrangements: Readonly<Record<string, AnyArrangements>> = {
   "workflow-action": workflowActionArrangements,
 };
 
-/** Returns the arrangements that make the real components fire a statechart's events. Missing arrangements fail the run. */
+/**
+ * Returns the arrangements that make the real components fire a statechart's events. Missing arrangements fail the run.
+ */
 export function arrangementsOf(statechart: string): AnyArrangements {
   const found = arrangements[statechart];
   if (found === undefined) throw new RangeError(`test/model/arrangements has nothing for the ${statechart} chart`);

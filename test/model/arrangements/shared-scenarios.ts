@@ -1,4 +1,7 @@
-/** The scenarios that all kinds of jobs, or all kinds of steps, share. The subject comes after a job or step named `first`. */
+/**
+ * The scenarios that all kinds of jobs, or all kinds of steps, share. The subject comes after a job or step named
+ * `first`.
+ */
 
 import type { AnyMachineSnapshot } from "xstate";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
@@ -36,7 +39,10 @@ export const calledWorkflows: Readonly<Record<string, WorkflowSpec>> = {
   called: { github: {}, jobs: { inner: githubJob } },
 };
 
-/** Returns GitHub workflows that leave out a job of the same kind as `like`, and the ID of the job that a filter excludes. */
+/**
+ * Returns GitHub workflows that leave out a job of the same kind as `like`, and the ID of the job that a filter
+ * excludes.
+ */
 export function leavingOut(like: JobSpec) {
   const plain = like.uses === undefined ? githubJob : { uses: "called", github: {} };
   const matrix = { ...plain, github: { strategy: { matrix: { n: [1, 2] } } } };

@@ -49,8 +49,8 @@ function stepIn({ steps }: JobStatus, path: string): StepStatus | undefined {
 }
 
 /**
- * One WorkflowRun with its real controller. No components manage its children. The arrangements update Runs and workspaces as
- * the scheduler, agent and binder would.
+ * One WorkflowRun with its real controller. No components manage its children. The arrangements update Runs and
+ * workspaces as the scheduler, agent and binder would.
  */
 export class WorkflowFixture implements Fixture {
   readonly plane: ControlPlane;
@@ -164,7 +164,9 @@ export class WorkflowFixture implements Fixture {
     await this.plane.client.of(workflowRuns).patch({ name: runName, namespace }, { spec: { suspend } });
   }
 
-  /** Finishes a single-step job successfully and creates a rejected action, so that the controller sees both at once. */
+  /**
+   * Finishes a single-step job successfully and creates a rejected action, so that the controller sees both at once.
+   */
   async together(id: string): Promise<void> {
     await this.hasChild(id, "test");
     // No pass makes progress until the action can be read.

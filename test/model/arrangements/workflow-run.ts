@@ -79,7 +79,10 @@ const phaseOf = (snapshot: AnyMachineSnapshot, id = "build"): string | undefined
 
 const statusOf = (snapshot: AnyMachineSnapshot) => (snapshot as ReturnType<typeof restoreWorkflowRun>).context.status;
 
-/** Returns the run's workspace condition, which is absent, shows that a job is waiting, or shows that no job waits any more. */
+/**
+ * Returns the run's workspace condition, which is absent, shows that a job is waiting, or shows that no job waits any
+ * more.
+ */
 const workspaceReadyOf = (snapshot: AnyMachineSnapshot): string | undefined =>
   (snapshot as ReturnType<typeof restoreWorkflowRun>).context.status.conditions?.find(
     ({ type }) => type === "WorkspaceReady",
@@ -203,7 +206,10 @@ const parentTerminated: WorkflowRunEvent = {
 };
 const superseded: WorkflowRunEvent = { type: "SUPERSEDED", message, now };
 
-/** A nested run that is interrupted in the given status. The snapshot cannot be read, so the jobs of both runs stay as they are. */
+/**
+ * A nested run that is interrupted in the given status. The snapshot cannot be read, so the jobs of both runs stay as
+ * they are.
+ */
 function nested(
   status: WorkflowRunStatus,
   ...offered: WorkflowRunEvent[]
@@ -362,7 +368,8 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
     ),
     nested({ phase: "Pending" }, parentStopped),
     ...[running, suspended].flatMap((status) => [
-      // The first scenario is the one that mutants get. With an active job, a stop and a termination take equivalent transitions.
+      // The first scenario is the one that mutants get. With an active job, a stop and a termination take equivalent
+      // transitions.
       nested(status("Waiting"), parentStopped, parentTerminated),
       nested(status("Running"), parentStopped, parentTerminated, superseded),
     ]),

@@ -88,7 +88,9 @@ function checkStart(before: Objects, verb: Write["verb"], run: Run, report: Repo
   }
 }
 
-/** A workspace that is created again must get the files of all its Runs. Admission rejects a Run that has no workspace. */
+/**
+ * A workspace that is created again must get the files of all its Runs. Admission rejects a Run that has no workspace.
+ */
 function checkFiles(before: Objects, created: Stored, report: Report): void {
   for (const { metadata, spec } of all([created], persistentWorkspaces)) {
     const [, digest = digestOfFiles([], "")] = spec.restoreFrom?.archive.split(":") ?? [];

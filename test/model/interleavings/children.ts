@@ -90,7 +90,10 @@ export const successorsWithPod = memoize((run: Run): Run[] =>
   ),
 );
 
-/** Returns what can happen next to a Run whose workspace has no Pod. Without an agent, only a pending Run can be cancelled. */
+/**
+ * Returns what can happen next to a Run whose workspace has no Pod. Without an agent, only a pending Run can be
+ * cancelled.
+ */
 export const successorsWithoutPod = memoize((run: Run): Run[] =>
   offer(run, [
     { type: "POD_LOST", reason: "PodDeleted", message: "the Pod was deleted", retry: retryOf(run.spec), now },

@@ -36,7 +36,10 @@ export interface State {
   readonly lost: readonly string[];
   /** Whether the controller has crashed since it last reported the results of the recorded WorkflowActions. */
   readonly hasRestarted: boolean;
-  /** Whether a WorkflowAction was just created. Only the controller reads it, so other moves could as well have come earlier. */
+  /**
+   * Whether a WorkflowAction was just created. Only the controller reads it, so other moves could as well have come
+   * earlier.
+   */
   readonly hasNewAction?: true;
 }
 
@@ -123,8 +126,8 @@ export function modelOf({ jobs, requests, givesNotice }: Scenario, defect: Parti
   }
 
   /**
-   * No write of a reconcile disables another component's move. A move between two writes therefore has the same result as that
-   * move after the last write, and only a crash needs to split a reconcile.
+   * No write of a reconcile disables another component's move. A move between two writes therefore has the same result
+   * as that move after the last write, and only a crash needs to split a reconcile.
    */
   async function controllerMoves(state: State, mayCrash: boolean): Promise<Move<State>[]> {
     const { status, lanes } = await reconcile(state.stored.objects, source, steps.advance, state.hasRestarted);

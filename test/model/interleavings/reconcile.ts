@@ -43,7 +43,10 @@ const wiring: EffectsOptions = {
   requeue: ignore,
 };
 
-/** Returns a client and caches that serve the objects and record the writes. They have only the methods that a reconcile calls. */
+/**
+ * Returns a client and caches that serve the objects and record the writes. They have only the methods that a reconcile
+ * calls.
+ */
 function recordingApi(initial: Objects) {
   let objects = initial;
   const writes: Write[] = [];

@@ -49,7 +49,8 @@ interface Visit<State> {
 
 /** Visits every reachable state. A counterexample has the fewest possible moves. */
 export async function explore<State>(model: Model<State>, bounds: Bounds): Promise<Exploration> {
-  // Postponing disturbances avoids most repeated visits, but only a plain breadth-first search finds the shortest trace.
+  // Postponing disturbances avoids most repeated visits, but only a plain breadth-first search finds the shortest
+  // trace.
   const exploration = await search(model, bounds, true);
   return exploration.counterexample === undefined ? exploration : search(model, bounds, false);
 }

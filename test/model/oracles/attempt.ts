@@ -20,7 +20,10 @@ const work: Readonly<Record<string, string>> = {
 const resumed: Readonly<Record<string, string>> = { Known: "Executing", NeverStarted: "Preparing", Lost: "Killing" };
 const beforeClaim = ["Assigned", "Claiming"];
 
-/** A fence ends the attempt directly if nothing could keep running without the agent. Otherwise, the attempt is killed first. */
+/**
+ * A fence ends the attempt directly if nothing could keep running without the agent. Otherwise, the attempt is killed
+ * first.
+ */
 const fenced = ({ before }: Move) => [
   [...beforeClaim, "Salvaging", "Reporting"].includes(before.phase) ? "Done" : "Killing",
 ];

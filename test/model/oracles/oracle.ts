@@ -1,6 +1,6 @@
 /**
- * Invariants for every transition, derived from the design instead of the statecharts. Phases, writers and fields are repeated
- * here on purpose, so that an unchanged oracle catches a changed statechart.
+ * Invariants for every transition, derived from the design instead of the statecharts. Phases, writers and fields are
+ * repeated here on purpose, so that an unchanged oracle catches a changed statechart.
  */
 
 /** A status as JSON; `phase` is the state. */
@@ -26,8 +26,8 @@ export interface Oracle {
   /** The events that each phase handles. All other events change nothing and have no effects. */
   readonly handles: Readonly<Record<string, Readonly<Record<string, HandlesEvent>>>>;
   /**
-   * The phases that each event may lead to, where `stays` means the previous phase. A function if it depends on more than the
-   * event.
+   * The phases that each event may lead to, where `stays` means the previous phase. A function if it depends on more
+   * than the event.
    */
   readonly leadsTo: Readonly<Record<string, readonly string[] | ((move: Move) => readonly string[])>>;
   /** Returns who may make this transition, independently of the statechart. */
@@ -134,7 +134,9 @@ export function finished(oracle: Pick<Oracle, "terminal">, { after }: Move, succ
   };
 }
 
-/** Every ending reports the outputs, whatever the result. Only a new attempt, which has none, otherwise changes them. */
+/**
+ * Every ending reports the outputs, whatever the result. Only a new attempt, which has none, otherwise changes them.
+ */
 export function reportsOutputs({ before, after, event }: Move): boolean {
   const isEnd = before.phase !== after.phase && ["Succeeded", "Failed", "Cancelled"].includes(after.phase);
   const same = (one: unknown, other: unknown) => JSON.stringify(one ?? {}) === JSON.stringify(other ?? {});

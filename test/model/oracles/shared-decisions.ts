@@ -1,4 +1,6 @@
-/** When jobs and steps wait, are skipped and are retried. All kinds of jobs, or all kinds of steps, follow these rules. */
+/**
+ * When jobs and steps wait, are skipped and are retried. All kinds of jobs, or all kinds of steps, follow these rules.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import { maxJobAttempts } from "#api/kinds/workflow-run.ts";
@@ -16,7 +18,10 @@ const fiveMinutes = 300_000;
 export type Outcome = readonly [phase: string, reason?: string | undefined, message?: string] | undefined;
 type Decide = (before: Status, event: Move["event"]) => Outcome;
 
-/** Replaces the rules of the given events with exact outcomes. `handles` still lists where and in which order they apply. */
+/**
+ * Replaces the rules of the given events with exact outcomes. `handles` still lists where and in which order they
+ * apply.
+ */
 export function deciding(decisions: Readonly<Record<string, Decide>>, oracle: Oracle): Oracle {
   const handles = Object.fromEntries(Object.entries(oracle.handles).map(([phase, events]) => [phase, { ...events }]));
   const leadsTo = { ...oracle.leadsTo };

@@ -2,8 +2,8 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 
 /**
- * Sample events of a statechart. Every event type has at least one, and together they reach every guard outcome. A type without
- * a sample is a compile error.
+ * Sample events of a statechart. Every event type has at least one, and together they reach every guard outcome. A type
+ * without a sample is a compile error.
  */
 export type Samples<E extends { readonly type: string }> = {
   readonly [T in E["type"]]: readonly Extract<E, { readonly type: T }>[];
@@ -16,7 +16,10 @@ export interface Walk {
   readonly starts?: readonly AnyMachineSnapshot[];
   /** The number of reachable paths. It keeps a lost sample from shrinking the walk unnoticed. */
   readonly minimumPaths: number;
-  /** Returns what distinguishes snapshots in the walk. Without it, counters and times would make every snapshot distinct. */
+  /**
+   * Returns what distinguishes snapshots in the walk. Without it, counters and times would make every snapshot
+   * distinct.
+   */
   essence(snapshot: AnyMachineSnapshot): unknown;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Drives every path of a stored lifecycle through its real observers. Each lifecycle has a test file in this folder, which lists
- * situations: Kubernetes objects and a time, with the events that the observers must report for them.
+ * Drives every path of a stored lifecycle through its real observers. Each lifecycle has a test file in this folder,
+ * which lists situations: Kubernetes objects and a time, with the events that the observers must report for them.
  */
 
 import { expect, test } from "vitest";
@@ -18,7 +18,9 @@ export type Situation<M extends AnyStateMachine, ObservedState> = (
 ) =>
   | {
       readonly observed: ObservedState;
-      /** Every event that must be reported, written without looking at the observers. Any other event fails the test. */
+      /**
+       * Every event that must be reported, written without looking at the observers. Any other event fails the test.
+       */
       readonly reports: readonly EventFromLogic<M>[];
     }
   | undefined;
@@ -32,7 +34,10 @@ function modelOf(name: string): (typeof modelled)[number] {
   return model;
 }
 
-/** Turns named situations into inputs that check what the observers report, and return the event that the statechart takes. */
+/**
+ * Turns named situations into inputs that check what the observers report, and return the event that the statechart
+ * takes.
+ */
 export function observerSituations<M extends AnyStateMachine, ObservedState>(
   machine: M,
   observers: Observers<M, ObservedState>,
@@ -57,7 +62,10 @@ export function observerSituations<M extends AnyStateMachine, ObservedState>(
 
 export interface ObservedLifecycle {
   readonly inputs: readonly Input[];
-  /** The events that have no observer, each with its sender, such as another statechart. Their samples are sent as they are. */
+  /**
+   * The events that have no observer, each with its sender, such as another statechart. Their samples are sent as they
+   * are.
+   */
   readonly sentBy?: Readonly<Record<string, string>>;
   /** The paths that only samples can take, by the reason why no objects lead there. */
   readonly impossible?: Readonly<Record<string, RegExp>>;

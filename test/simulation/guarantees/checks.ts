@@ -1,6 +1,6 @@
 /**
- * The checks for the guarantees in docs/concepts/guarantees.md, each with the number of its guarantee. The rules in this folder
- * read only the objects and the processes, and share no decision code with the controllers.
+ * The checks for the guarantees in docs/concepts/guarantees.md, each with the number of its guarantee. The rules in
+ * this folder read only the objects and the processes, and share no decision code with the controllers.
  */
 export const guaranteeChecks = {
   "a run ends, or names something that can still happen": 1,

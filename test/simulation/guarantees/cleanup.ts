@@ -1,4 +1,7 @@
-/** Guarantee 3: cleanup runs, unless the run was terminated, the job's files are lost, or the time for cleanup is used up. */
+/**
+ * Guarantee 3: cleanup runs, unless the run was terminated, the job's files are lost, or the time for cleanup is used
+ * up.
+ */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { persistentWorkspaces, runs, workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -136,7 +139,9 @@ export function cleanupRules(cluster: SimulatedCluster): Rule {
     return workspace?.status?.phase === "Bound" && workspace.metadata.deletionTimestamp === undefined;
   }
 
-  /** Whether the controller has skipped or cancelled a step. A user who cancels the step's Run overrides the guarantee. */
+  /**
+   * Whether the controller has skipped or cancelled a step. A user who cancels the step's Run overrides the guarantee.
+   */
   const wasPrevented = ({ status }: StepView) =>
     status.phase === "Skipped" || (status.phase === "Cancelled" && !cluster.cancelledByUser.has(status.runName ?? ""));
 

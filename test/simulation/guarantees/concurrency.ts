@@ -1,4 +1,6 @@
-/** Guarantee 7: a concurrency group never exceeds the limit of an executing member, however the previous members end. */
+/**
+ * Guarantee 7: a concurrency group never exceeds the limit of an executing member, however the previous members end.
+ */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";

@@ -7,7 +7,9 @@ import type { Rule } from "../rules/rule.ts";
 import { allStepsOf, appliedBy, attemptOf, type JobView, jobsOf, onRunUpdate, selects } from "./views.ts";
 
 export function decisionRules(cluster: SimulatedCluster): Rule {
-  /** Why each run was ended by a user or by its concurrency group, by UID. A caller's timeout is not such a decision. */
+  /**
+   * Why each run was ended by a user or by its concurrency group, by UID. A caller's timeout is not such a decision.
+   */
   const stopped = new Map<string, string>();
 
   /** Returns the decision that has ended work in the current attempt of a job. */

@@ -12,7 +12,10 @@ export function discardedAttemptRules(cluster: SimulatedCluster): Rule {
   /** The UIDs of the Runs of discarded job attempts, and the names of their workspaces, which hold their variables. */
   const discarded = new Set<string | undefined>();
 
-  /** The UIDs of the Runs of cleanup steps that a Retry has ignored. Their artifacts stay with the job, like their files. */
+  /**
+   * The UIDs of the Runs of cleanup steps that a Retry has ignored. Their artifacts stay with the job, like their
+   * files.
+   */
   const ignored = new Set<string | undefined>();
 
   /** The variables with which each Run first started, by UID. Those named `GITHUB_*` are paths for one attempt. */

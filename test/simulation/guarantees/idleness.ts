@@ -11,7 +11,9 @@ const maxReconcilesWithoutWrite = 2000;
 const quietMs = 65_000;
 const observedMs = 10_000;
 
-/** A deadline that no longer matters can still wake a controller once, so an idle period may contain a few reconciles. */
+/**
+ * A deadline that no longer matters can still wake a controller once, so an idle period may contain a few reconciles.
+ */
 const maxIdleReconciles = 8;
 
 export interface IdlenessRule extends Rule {

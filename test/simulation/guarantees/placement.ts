@@ -79,7 +79,10 @@ function hasUnreservedCapacity(cluster: SimulatedCluster, { metadata }: Pod, run
   return fitTogether([run, ...used]) && !(used.length > 0 && others.some(mayHaveReserved));
 }
 
-/** A scheduler that is down cannot be prompt. In simulations with such faults, `progress.ts` checks that jobs start eventually. */
+/**
+ * A scheduler that is down cannot be prompt. In simulations with such faults, `progress.ts` checks that jobs start
+ * eventually.
+ */
 export function placementRules(cluster: SimulatedCluster): Rule {
   /** Since when each Pod has had capacity for each waiting Run. */
   let freeSince = new Map<string, number>();

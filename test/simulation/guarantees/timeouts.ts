@@ -107,7 +107,10 @@ const gateDeadline = ({ subject, spec, status }: StepView): Deadline[] =>
     hasFired: status.reason === "ApprovalTimedOut",
   });
 
-/** A controller that is down cannot be punctual. In simulations with such faults, `progress.ts` checks that timeouts fire eventually. */
+/**
+ * A controller that is down cannot be punctual. In simulations with such faults, `progress.ts` checks that timeouts
+ * fire eventually.
+ */
 export function timeoutRules(cluster: SimulatedCluster): Rule {
   function checkNotLate({ subject, at }: Deadline): void {
     const lateMs = cluster.clock.now() - at;

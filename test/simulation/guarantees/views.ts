@@ -121,7 +121,9 @@ export const onRunUpdate =
     check(object as unknown as WorkflowRun, previous as unknown as WorkflowRun);
   };
 
-/** Returns the jobs whose phase a write has changed. A Retry only reopens jobs and renumbers instances, so it has none. */
+/**
+ * Returns the jobs whose phase a write has changed. A Retry only reopens jobs and renumbers instances, so it has none.
+ */
 export const jobsWithNewPhase = (cluster: SimulatedCluster, workflowRun: WorkflowRun, old: WorkflowRun): JobView[] =>
   attemptOf(workflowRun) > attemptOf(old)
     ? []

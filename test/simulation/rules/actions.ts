@@ -19,8 +19,8 @@ const skewMs = 3000;
 const targetOf = ({ spec, status }: WorkflowAction) => status?.resultingWorkflow ?? spec.workflowRef;
 
 /**
- * Each action has one effect and one result. Every change that only an action can request is written together with that action's
- * record. A record is added only once, and the action's result matches its record.
+ * Each action has one effect and one result. Every change that only an action can request is written together with that
+ * action's record. A record is added only once, and the action's result matches its record.
  */
 export function actionRules(cluster: SimulatedCluster, report: Report): Rule {
   /** Every record that ever appeared in a status, and all actions, by action UID. */
@@ -174,7 +174,8 @@ function effects(workflowRun: WorkflowRun, old: WorkflowRunStatus | undefined, c
   // A child run ends with its parent, and a run in a concurrency group ends when a later run supersedes it.
   const isSuperseded =
     status.concurrency?.some(({ job, phase }) => job === undefined && phase === "Cancelling") ||
-    // A run that ended in the same write has left its group. If it also timed out, no message may mention the later run.
+    // A run that ended in the same write has left its group. If it also timed out, no message may mention the later
+    // run.
     (hasEnded(status.phase) &&
       ((status.reason === "TimedOut" && hasSuccessor(cluster, metadata.uid, old)) ||
         [status, ...Object.values(status.jobs ?? {})].some(({ message }) => /superseded by /.test(message ?? ""))));

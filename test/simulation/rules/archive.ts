@@ -13,8 +13,8 @@ import type { SimArchive } from "../sim-archive.ts";
 import type { Report, Rule } from "./rule.ts";
 
 /**
- * Adds the rules of the archive. The other rules see a restored run as the continuation of the run that left the cluster, so they
- * check it like any other Retry. For example, a job that is kept must not change.
+ * Adds the rules of the archive. The other rules see a restored run as the continuation of the run that left the
+ * cluster, so they check it like any other Retry. For example, a job that is kept must not change.
  */
 export function withArchiveRules(
   archive: SimArchive,

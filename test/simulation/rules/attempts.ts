@@ -21,8 +21,8 @@ interface Claim {
 }
 
 /**
- * Each attempt starts once, after its claim, on the Pod that claimed it. A Run is reported as finished only after its program
- * has ended, and with the program's actual result.
+ * Each attempt starts once, after its claim, on the Pod that claimed it. A Run is reported as finished only after its
+ * program has ended, and with the program's actual result.
  */
 export function attemptRules(cluster: SimulatedCluster, report: Report, pods: () => Iterable<PodFacts>): Rule {
   const starts = new Map<string, number>();
@@ -115,7 +115,8 @@ export function attemptRules(cluster: SimulatedCluster, report: Report, pods: ()
   }
 
   /**
-   * A program that exited on its own reports all outputs, and a killed program may report them. A retried attempt leaves none.
+   * A program that exited on its own reports all outputs, and a killed program may report them. A retried attempt
+   * leaves none.
    */
   function checkOutputs({ phase, reason, outputs = {} }: RunStatus, subject: string, key: string): void {
     const written = phase === "Pending" ? {} : (scripts.get(key)?.outputs ?? {});

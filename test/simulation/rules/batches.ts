@@ -43,7 +43,10 @@ export function batchRules(report: Report): Rule {
   };
 }
 
-/** Returns what is still in progress. When nothing is, it also checks that each finished index has exactly one, correct result. */
+/**
+ * Returns what is still in progress. When nothing is, it also checks that each finished index has exactly one, correct
+ * result.
+ */
 export async function unsettledBatches(
   cluster: SimulatedCluster,
   storeIn: (claim: string) => ArtifactStore,

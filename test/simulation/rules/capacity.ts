@@ -15,8 +15,8 @@ export function capacityRules(cluster: SimulatedCluster, report: Report): Rule {
   const podOf = new Map<string, string>();
   const capacities = new Map<string, Amounts>();
   /**
-   * A new scheduler cannot know about a dead scheduler's in-flight writes. The agent then rejects the Run, so the rule still
-   * holds on the Pod.
+   * A new scheduler cannot know about a dead scheduler's in-flight writes. The agent then rejects the Run, so the rule
+   * still holds on the Pod.
    */
   const lateWrites = new Set<string>();
 

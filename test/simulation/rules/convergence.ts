@@ -30,8 +30,8 @@ import { workOn } from "./autoscaling.ts";
 import type { PodFacts } from "./rule.ts";
 
 /**
- * Lists what has not converged after the faults have stopped. Everything must have finished or be waiting with an accurate
- * reason. The check uses only the objects, not the code that produced them.
+ * Lists what has not converged after the faults have stopped. Everything must have finished or be waiting with an
+ * accurate reason. The check uses only the objects, not the code that produced them.
  */
 export async function unsettled(cluster: SimulatedCluster, machines: readonly PodFacts[]): Promise<string[]> {
   return [
@@ -104,7 +104,10 @@ function obstacles(cluster: SimulatedCluster, run: Run): WaitingReason[] {
   return alone ? [...capacityReasons, "AffinityNotSatisfied"] : capacityReasons;
 }
 
-/** Returns undefined if the run has dropped the records of its actions. `guarantees/progress.ts` checks what the run waits for. */
+/**
+ * Returns undefined if the run has dropped the records of its actions. `guarantees/progress.ts` checks what the run
+ * waits for.
+ */
 function recordProblem({ metadata, status }: WorkflowRun): string | undefined {
   const records = status?.appliedActions?.map(({ name }) => name) ?? [];
   return records.length > 0 ? `WorkflowRun ${metadata.name} still has records of ${records.join()}` : undefined;
@@ -197,7 +200,10 @@ function strayPrograms(cluster: SimulatedCluster, machine: PodFacts): string[] {
   });
 }
 
-/** Lists stray files. A live Pod may hold only the files of its bound workspaces and of waiting Runs, not of finished Runs. */
+/**
+ * Lists stray files. A live Pod may hold only the files of its bound workspaces and of waiting Runs, not of finished
+ * Runs.
+ */
 async function strayFiles(cluster: SimulatedCluster, machine: PodFacts): Promise<string[]> {
   const pod = cluster.objects(pods).find(({ metadata }) => metadata.uid === machine.uid);
   if (pod === undefined) return [`Pod ${machine.name} is deleted, but its directory remains`];

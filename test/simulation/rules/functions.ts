@@ -78,7 +78,8 @@ function problemsOf(cluster: SimulatedCluster, owner: FunctionResource): string[
   const deployed = status.revisions?.find(({ number }) => number === status.deployedRevision);
   const isStopped = spec.replicas === 0 && spec.autoscaling === undefined;
   const isBroken = !spec.template.spec.source?.inline?.includes("sim serves");
-  // Without a deployed revision, nothing replaces a lost replica, but the loaded replicas of an interrupted rollout keep serving.
+  // Without a deployed revision, nothing replaces a lost replica, but the loaded replicas of an interrupted rollout
+  // keep serving.
   const outdated = ready.filter((run) => hashOf(run) !== status.revisions?.at(-1)?.hash).length;
   const wanted = isBroken && deployed === undefined ? Math.min(outdated, spec.replicas ?? 0) : spec.replicas;
   const isOnDrainingPod = (run: Run) =>

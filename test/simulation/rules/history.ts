@@ -26,8 +26,8 @@ const phaseOf = (object: KubeObject): string => (object as { status?: StoredHist
 const lengthOf = ({ entries, dropped }: Timeline): number => entries.length + dropped;
 
 /**
- * Compares the timeline of an object with each write that the API server commits. A write must keep the earlier entries, and add
- * exactly the transitions from the old phase to the new phase, each with its real writer and time.
+ * Compares the timeline of an object with each write that the API server commits. A write must keep the earlier
+ * entries, and add exactly the transitions from the old phase to the new phase, each with its real writer and time.
  */
 export function historyRules(cluster: SimulatedCluster, report: Report): Rule {
   /** When each object was created or last changed its phase, by UID. */

@@ -51,8 +51,8 @@ const isAgain = (old: Status | undefined, next: Status): boolean =>
   old !== undefined && (next.attempt ?? 0) > (old.attempt ?? 0);
 
 /**
- * Phases follow the statecharts, including job and step phases, which the API server does not check. A terminal status does not
- * change, and attempts and assignment epochs never decrease.
+ * Phases follow the statecharts, including job and step phases, which the API server does not check. A terminal status
+ * does not change, and attempts and assignment epochs never decrease.
  */
 export function phaseRules(cluster: SimulatedCluster, report: Report): Rule {
   function check(name: keyof typeof statecharts, subject: string, old: Status | undefined, next: Status): void {
@@ -104,7 +104,8 @@ export function phaseRules(cluster: SimulatedCluster, report: Report): Rule {
     );
     const before = old?.status?.jobs ?? {};
     const isRetry = isAgain(old?.status, status) && statecharts.workflowRun.terminal.has(old?.status?.phase ?? "");
-    // A Retry reopens jobs and renumbers the instances of a matrix. `guarantees/retries.ts` checks the jobs that it keeps.
+    // A Retry reopens jobs and renumbers the instances of a matrix. `guarantees/retries.ts` checks the jobs that it
+    // keeps.
     for (const job of isRetry ? [] : jobsOf(cluster, workflowRun)) checkJob(job, before[job.key]);
     for (const id of Object.keys(before).filter((key) => !(isRetry && key.includes(".")))) {
       if (status.jobs?.[id] === undefined) report("no job is forgotten", `WorkflowRun ${metadata.name}`, id);

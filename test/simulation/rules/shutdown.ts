@@ -10,8 +10,8 @@ import type { Report, Rule } from "./rule.ts";
 const severity = { none: 0, Stop: 1, Terminate: 2 } as const;
 
 /**
- * User requests are honoured. A suspended run starts nothing new, and a run that was asked to end does not continue unless it is
- * retried. A retry leaves the jobs that it does not repeat unchanged.
+ * User requests are honoured. A suspended run starts nothing new, and a run that was asked to end does not continue
+ * unless it is retried. A retry leaves the jobs that it does not repeat unchanged.
  */
 export function shutdownRules(report: Report): Rule {
   function checkRun({ metadata, status }: WorkflowRun, old: WorkflowRunStatus | undefined): void {

@@ -11,7 +11,9 @@ import { hasStatusFunction } from "../guarantees/conditions.ts";
 import { attemptOf, hasPassed, type JobView, jobsOf, needsOf, type StepView, stepsOf } from "../guarantees/views.ts";
 import type { Report, Rule } from "./rule.ts";
 
-/** A group's status matches its members, each child is named in a stored status, and a step's status matches its Run. */
+/**
+ * A group's status matches its members, each child is named in a stored status, and a step's status matches its Run.
+ */
 export function workflowRules(cluster: SimulatedCluster, report: Report): Rule {
   /** Child Runs by name, including deleted Runs. */
   const children = new Map<string, Run>();
@@ -94,8 +96,8 @@ export function workflowRules(cluster: SimulatedCluster, report: Report): Rule {
   }
 
   /**
-   * Checks that a child's name was stored in a status before the child was created. The name may no longer be there, because a
-   * create request can be executed long after its sender gave up and another attempt started.
+   * Checks that a child's name was stored in a status before the child was created. The name may no longer be there,
+   * because a create request can be executed long after its sender gave up and another attempt started.
    */
   function checkChild(child: Run | WorkflowRun): void {
     const owner = child.metadata.ownerReferences?.find(

@@ -9,8 +9,8 @@ import { artifactContent } from "../script.ts";
 import type { PodFacts, Report, Rule, Start } from "./rule.ts";
 
 /**
- * Shared files remain for the next Run on the same Pod, are removed only when unused, and belong to the workspace that they were
- * written for.
+ * Shared files remain for the next Run on the same Pod, are removed only when unused, and belong to the workspace that
+ * they were written for.
  */
 export function workspaceRules(cluster: SimulatedCluster, report: Report): Rule {
   /** Where each workspace was bound, by UID, including deleted workspaces. */

@@ -85,7 +85,8 @@ function randomRetry(random: RandomStream, { spec, status }: WorkflowRun): NonNu
   const failed = all.filter((id) => status?.jobs?.[id]?.phase === "Failed");
   // Only generated Workflows declare the inputs that a generated Retry sets.
   const hasInputs = "text" in (spec.inputs ?? {});
-  // Aim at jobs that can keep steps or a child run, at one instance of a matrix whose other instances did not finish, and at approvals for other inputs.
+  // Aim at jobs that can keep steps or a child run, at one instance of a matrix whose other instances did not finish,
+  // and at approvals for other inputs.
   const halfDone = failed.find((id) => status?.jobs?.[id]?.steps?.[0]?.phase === "Succeeded");
   if (halfDone !== undefined && random.chance(0.7))
     return { nodeFieldSelector: `name=${halfDone}`, fromFailedStep: true };

@@ -9,7 +9,10 @@ const steps = [
 ];
 const pollMs = 5000;
 
-/** Starts one runbook after another, and retries each from its failed step. A random Retry rarely comes while the workspace exists. */
+/**
+ * Starts one runbook after another, and retries each from its failed step. A random Retry rarely comes while the
+ * workspace exists.
+ */
 export function useRunbooks(cluster: SimulatedCluster, runtime: string): void {
   const user = new SimulatedUser(cluster, "runbooks");
   let name = "";

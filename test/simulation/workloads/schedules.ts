@@ -8,7 +8,10 @@ import { SimulatedUser } from "./user.ts";
 
 const minute = 60_000;
 
-/** An entry has times only in the next few minutes, so that the simulation settles, and a later run cannot hide a lost one. */
+/**
+ * An entry has times only in the next few minutes, so that the simulation settles, and a later run cannot hide a lost
+ * one.
+ */
 export const horizonMinutes = 4;
 
 /** Mean milliseconds between two user actions. */
@@ -19,7 +22,10 @@ const zones: Readonly<Record<string, number>> = { UTC: 0, "Asia/Kolkata": 330, "
 
 export const entriesOf = ({ spec }: Workflow): Schedule[] => Object(spec.on).schedule ?? [];
 
-/** The input `entry` stays the same through all edits. It tells the rules which entry the user means. Duplicates share it. */
+/**
+ * The input `entry` stays the same through all edits. It tells the rules which entry the user means. Duplicates share
+ * it.
+ */
 export const entryKey = ({ inputs }: Pick<Schedule, "inputs">): string => String(inputs?.entry);
 
 /** Generates an entry of `on.schedule` that can have every key. `now` is in milliseconds since the epoch. */

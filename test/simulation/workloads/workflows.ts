@@ -22,7 +22,8 @@ export async function createWorkflowRun(user: SimulatedUser, runtimeNames: reado
     runtimes,
     groupPrefix: "shared",
   });
-  // A few members would rarely meet, so every fourth simulation puts most runs and jobs in two groups, which can deadlock.
+  // A few members would rarely meet, so every fourth simulation puts most runs and jobs in two groups, which can
+  // deadlock.
   const grouping = user.cluster.seed % 4 === 0 ? 0.4 : 0;
   for (const [name, spec] of Object.entries(program.actions)) {
     const steps = [...spec.steps, ...random.some([cleanupStep], 0.4)];

@@ -14,7 +14,10 @@ export interface BlockSelector {
 export interface BlockTest extends BlockSelector {
   /** The placeholders that a reader replaces. Each must occur in the block. */
   readonly replace?: Readonly<Record<string, string>>;
-  /** Returns a shell script that sets up what the page assumes, and then uses the block. By default, the block is the script. */
+  /**
+   * Returns a shell script that sets up what the page assumes, and then uses the block. By default, the block is the
+   * script.
+   */
   readonly script?: (block: string) => string;
   /** Lines that the script must print, in this order. `...` matches any text. */
   readonly output?: string;
@@ -27,7 +30,10 @@ export async function runnableBlocksOf(page: string): Promise<string[]> {
   return [...markdown.matchAll(runnableBlock)].map(([, block = ""]) => block);
 }
 
-/** Returns the README and the guides. The quick start and the task pages are missing, because their tests follow whole pages. */
+/**
+ * Returns the README and the guides. The quick start and the task pages are missing, because their tests follow whole
+ * pages.
+ */
 export async function guidePages(): Promise<string[]> {
   const guides = ["development/dependencies.md", "development/statecharts.md"];
   for (const file of await readdir(join(root, "docs"), { recursive: true })) {

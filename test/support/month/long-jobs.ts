@@ -12,7 +12,8 @@ type Finish = () => Promise<void>;
 /**
  * Starts a run with the jobs `busy` and `gated`.
  *
- * @param length the number of busy steps. A single step waits without a limit, and several steps wait for up to 15 seconds each.
+ * @param length the number of busy steps. A single step waits without a limit, and several steps wait for up to 15
+ * seconds each.
  */
 export async function startLongJobs(fixture: MonthFixture, name: string, length: number): Promise<Finish> {
   const { ledger, history } = fixture;

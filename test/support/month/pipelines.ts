@@ -62,7 +62,10 @@ export async function waitForScheduledRuns(ledger: Ledger, count: number, onPoll
   await expect.poll(poll, polling).toBeGreaterThanOrEqual(target);
 }
 
-/** Checks that every delivery and every scheduled time ran once, apart from the attempts that the power failure interrupted. */
+/**
+ * Checks that every delivery and every scheduled time ran once, apart from the attempts that the power failure
+ * interrupted.
+ */
 export function expectPipelinesRanOnce({ ledger, history }: MonthFixture, deliveries: number, lost?: LostWork): void {
   // The jobs' `retry` must not hide a Pod that was lost in a drain or a rollout.
   expect.soft(history.repeatedJobs(), "repeated jobs").toEqual(lost?.jobs ?? []);

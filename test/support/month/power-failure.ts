@@ -66,7 +66,8 @@ async function findNodeWithJob(fixture: MonthFixture): Promise<{ node: ExtraNode
 
 /**
  * The cluster has only one DNS server, and a schedule may skip a minute while the platform fails over, which the suite
- * `power-failure` tests. A cordon would also move the jobs. The taint stays, because the node returns without its registry.
+ * `power-failure` tests. A cordon would also move the jobs. The taint stays, because the node returns without its
+ * registry.
  */
 async function moveDeploymentsOff(node: ExtraNode, runtimeNamespace: string): Promise<void> {
   await kubectl(["taint", "node", node, "month:NoSchedule"]);

@@ -10,7 +10,10 @@ export const runsPerPeriod = 8;
 
 const kinds = ["workflowruns", "runs", "persistentworkspaces", "controllerrevisions", "archivedworkflowruns"];
 
-/** The store keeps the metadata of multipart uploads for more than a day. Their data is in another directory, which counts. */
+/**
+ * The store keeps the metadata of multipart uploads for more than a day. Their data is in another directory, which
+ * counts.
+ */
 const uploadMetadata = "/data/metadata/artifacts/.sgwtmp/multipart";
 
 type Usage = Readonly<Record<string, number>>;

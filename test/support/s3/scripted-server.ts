@@ -7,8 +7,8 @@ import type { KeyPair } from "#process/http-server.ts";
 import { operationOf, S3Objects, type S3Request, type S3Response } from "./objects.ts";
 
 /**
- * A fault is a different response, a reset before the body is read, no response, a response that stalls halfway, or a corrupted
- * request byte.
+ * A fault is a different response, a reset before the body is read, no response, a response that stalls halfway, or a
+ * corrupted request byte.
  */
 export type S3Fault = S3Response | "reset" | "stall" | "half" | "damage";
 

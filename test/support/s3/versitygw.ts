@@ -38,7 +38,8 @@ export interface Versitygw extends AsyncDisposable {
 /**
  * Starts the server, and builds it from its Go module on first use.
  * @param host an address of this machine
- * @param sidecar stores metadata in files, because ext4 extended attributes are too small for an object with 1,000 parts
+ * @param sidecar stores metadata in files, because ext4 extended attributes are too small for an object with 1,000
+ * parts
  * @param parent the directory in which the server's directory is created
  */
 export async function startVersitygw(host = "127.0.0.1", sidecar?: string, parent = tmpdir()): Promise<Versitygw> {

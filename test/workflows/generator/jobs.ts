@@ -78,7 +78,8 @@ function generateJob(
   const scope = isMatrix ? mergeScopes(outer, matrixScope) : outer;
   const generate = isCall ? generateCall : wants("batch", 0.07) ? generateBatch : generateStepsJob;
   const job = generate(context, { id, owner, needs, scope, isMatrix });
-  // The manual does not specify what a Retry of one instance does if the attempt number makes the matrix's condition false.
+  // The manual does not specify what a Retry of one instance does if the attempt number makes the matrix's condition
+  // false.
   const tests = outer.tests.map((test) => (isMatrix && runScope.tests.includes(test) ? "true" : test));
   const spec: JobSpec = {
     ...(needs.length > 0 && { needs: needs.map((need) => need.id) }),
@@ -95,7 +96,10 @@ function generateJob(
   return { ...job, spec, ...(downloads && { downloads }) };
 }
 
-/** The amounts fit on any Runtime, because the interpreter does not model waiting for capacity. A computed amount can be invalid. */
+/**
+ * The amounts fit on any Runtime, because the interpreter does not model waiting for capacity. A computed amount can be
+ * invalid.
+ */
 function generateRequests(random: RandomStream, scope: Scope): Pick<JobSpec, "resources"> {
   const runs = random.pick([1, embed(`(${random.pick(scope.tests)}) && '1' || 'many'`)]);
   return { resources: { requests: { runs, memory: "0Gi" } } };

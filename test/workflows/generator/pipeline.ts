@@ -1,6 +1,6 @@
 /**
- * Generates pipelines that ask for approval, set something up, fail, and clean up. Random graphs rarely have this shape, to which
- * most rules of a Retry and a Skip apply.
+ * Generates pipelines that ask for approval, set something up, fail, and clean up. Random graphs rarely have this
+ * shape, to which most rules of a Retry and a Skip apply.
  */
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";

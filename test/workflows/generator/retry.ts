@@ -35,7 +35,10 @@ export function generateRetry(random: RandomStream, { all, failed, hasInputs }: 
   };
 }
 
-/** Generates a Skip of a job or an instance. Most Skips supply the declared outputs, with a value that can also be a matrix. */
+/**
+ * Generates a Skip of a job or an instance. Most Skips supply the declared outputs, with a value that can also be a
+ * matrix.
+ */
 export function generateSkip(random: RandomStream, id: string, outputs: readonly string[]): SkipSpec {
   const supplied = random.chance(id.includes(".") ? 0.5 : 0.9) ? outputs : [];
   return {

@@ -9,7 +9,10 @@ import { generateRetry, generateSkip } from "./retry.ts";
 import { addSources } from "./source.ts";
 import { addValueFrom } from "./value-from.ts";
 
-/** Generates a program and its users. The interpreter aims the actions at a running attempt, and the Retries at failed jobs. */
+/**
+ * Generates a program and its users. The interpreter aims the actions at a running attempt, and the Retries at failed
+ * jobs.
+ */
 export function generateScenario(seed: number, options: ProgramOptions): Scenario {
   const random = new RandomStream(seed, "scenario");
   const program = generateWithCleanup(random, new RandomStream(seed, "cleanup"), options);

@@ -63,7 +63,9 @@ export function generateCondition(random: RandomStream, scope: Scope): string {
 export const generateEnv = (random: RandomStream, level: string, scope: Scope) =>
   random.chance(0.2) && { env: { LEVEL: `${level}-${generateValue(random, scope)}` } };
 
-/** Timeouts fall between the durations of steps, which are whole seconds. The longest timeout lets a long step clean up. */
+/**
+ * Timeouts fall between the durations of steps, which are whole seconds. The longest timeout lets a long step clean up.
+ */
 export const generateTimeout = (random: RandomStream) =>
   random.pick([
     { timeout: "1500ms" },

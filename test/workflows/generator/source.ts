@@ -4,8 +4,9 @@ import { sourceFile } from "../facts.ts";
 import type { Program } from "./program.ts";
 
 /**
- * Gives some Workflows a source, whose code file contains the `path`. Every script overwrites that file, so an execution shows
- * whether the source was missing, belonged to another Workflow, was shared with another job, or arrived a second time.
+ * Gives some Workflows a source, whose code file contains the `path`. Every script overwrites that file, so an
+ * execution shows whether the source was missing, belonged to another Workflow, was shared with another job, or arrived
+ * a second time.
  */
 export function addSources(random: RandomStream, program: Program): void {
   if (!random.chance(0.4)) return;

@@ -92,7 +92,10 @@ function generateWork(context: GeneratorContext, owner: StepOwner, kind: "script
       };
 }
 
-/** Generates a script in the language of test/simulation/script.ts. Its output `saw` has its name and the values that it read. */
+/**
+ * Generates a script in the language of test/simulation/script.ts. Its output `saw` has its name and the values that it
+ * read.
+ */
 function generateScript(
   { random, wants }: GeneratorContext,
   { kind, label, scope, uploads }: StepOwner,

@@ -1,7 +1,9 @@
 import { simulatedObjects } from "#test/simulation/references.ts";
 import { type Contexts, render, type Strings } from "./expressions.ts";
 
-/** Evaluates an `env`. A missing optional key hides the variable of an outer level, so a script reads an empty string. */
+/**
+ * Evaluates an `env`. A missing optional key hides the variable of an outer level, so a script reads an empty string.
+ */
 export const renderEnv = (env: Contexts | undefined, contexts: Contexts): Strings =>
   Object.fromEntries(Object.entries(env ?? {}).map(([name, value]) => [name, renderVariable(value, contexts) ?? ""]));
 

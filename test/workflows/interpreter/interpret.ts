@@ -1,4 +1,6 @@
-/** A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions. */
+/**
+ * A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions.
+ */
 
 import type { RandomStream } from "#test/simulation/random-stream.ts";
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
@@ -27,7 +29,9 @@ export interface Prediction {
   readonly applied: ReadonlySet<string>;
 }
 
-/** Returns one result that the manual allows. Another random stream gives another result only if it depends on timing. */
+/**
+ * Returns one result that the manual allows. Another random stream gives another result only if it depends on timing.
+ */
 export function interpret({ program, attempts }: Scenario, random: RandomStream, latencyMs: number): Prediction {
   const { jobs, workflowRef, inputs = {} } = program.run;
   const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);

@@ -111,7 +111,10 @@ export function applyRetry(
   const hasFinishedUndoing = (id: string) => undoesOf(specOf(id)).length > 0 && resultOf(id).phase === "Succeeded";
   const cleansUp = (id: string) => resultOf(id).ranForStop || isCleanupJob(current, specOf(id));
   const cleanup = candidates.filter((id) => isNewlyWanted(id) || (cleansUp(id) && !hasFinishedUndoing(id)));
-  /** The jobs that run again as a whole because of cleanup. Each round can find undone jobs that the last round's jobs need. */
+  /**
+   * The jobs that run again as a whole because of cleanup. Each round can find undone jobs that the last round's jobs
+   * need.
+   */
   const forCleanup = [...cleanup, ...withoutSource];
   for (const _round of ids) {
     const causes = [...requested, ...gated, ...forCleanup];

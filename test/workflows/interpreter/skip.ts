@@ -200,7 +200,10 @@ function membersOf({ jobs }: StoredRun, id: string): readonly JobResult[] {
   return result.instances ?? [result];
 }
 
-/** A gate blocks the Skip, unless it has opened and has no outputs, or a condition without a status function excluded it. */
+/**
+ * A gate blocks the Skip, unless it has opened and has no outputs, or a condition without a status function excluded
+ * it.
+ */
 function hasBlockingGate(program: Program, run: StoredRun, id: string, result: JobResult): boolean {
   const job = required(run.workflow.jobs[id]);
   const { called, steps = {} } = result;

@@ -83,7 +83,8 @@ export function* runSteps(scope: StepScope, specs: readonly StepSpec[], kept: Re
       if (earlier.phase !== "Skipped") extendCleanup(addedMs);
       continue;
     }
-    // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps counting.
+    // If a suspension holds only steps that will be skipped, a Stop has nothing to cancel, but the timeout keeps
+    // counting.
     if (!canStartWork(run)() && !scope.isCancelled() && specs.slice(index).every(skipIfExcluded)) {
       const hadTimedOut = isEnding();
       const finished = summarize();

@@ -3,7 +3,9 @@ import { hasStatusFunction } from "./expressions.ts";
 import { dependenciesOf, isUnfinished, neverRan, type Phase, required, type StoredRun } from "./state.ts";
 import { runsIf } from "./undone.ts";
 
-/** Reports whether a job that runs again respects the rejection of an earlier gate, but might not wait for its answer. */
+/**
+ * Reports whether a job that runs again respects the rejection of an earlier gate, but might not wait for its answer.
+ */
 export function mightBypass(run: StoredRun, id: string, gate: string, reopened: readonly string[]): boolean {
   const condition = run.workflow.jobs[id]?.if;
   const successes = reopened.map((other) => [other, "Succeeded"] as const);

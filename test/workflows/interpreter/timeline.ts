@@ -7,7 +7,10 @@ export type Task<T = void> = Generator<Predicate, T, void>;
 
 export const never: Predicate = () => false;
 
-/** Runs tasks in imaginary time. The manual promises no latencies, and no order for simultaneous events, so both are random. */
+/**
+ * Runs tasks in imaginary time. The manual promises no latencies, and no order for simultaneous events, so both are
+ * random.
+ */
 export class Timeline {
   now = 0;
   readonly #random: RandomStream;

@@ -29,7 +29,9 @@ export interface Instance {
   countAttempt(failures: number): number;
 }
 
-/** A job fails without an attempt if a value or an artifact that it needs is missing, or if a request is not a quantity. */
+/**
+ * A job fails without an attempt if a value or an artifact that it needs is missing, or if a request is not a quantity.
+ */
 export function hasInputs({ run, job, contexts }: Instance): boolean {
   const downloads = downloadsOf(job);
   const requests = tryEvaluate(() => Object.values(renderAll(job.resources?.requests, contexts)));

@@ -48,7 +48,8 @@ export function resolvePath({ directories }: BuiltInContext, path: string, base 
 /**
  * Whether the step uses at least this major version of the action. A commit or a branch counts as the newest version.
  *
- * @param effect what the newer version does, for a warning about that assumption. Omit it only if the job's result cannot change.
+ * @param effect what the newer version does, for a warning about that assumption. Omit it only if the job's result
+ * cannot change.
  */
 export function isAtLeast(context: BuiltInContext, major: number, effect?: string): boolean {
   const written = /^(?:releases\/)?v(\d+)(\.|$)/.exec(context.ref)?.[1];

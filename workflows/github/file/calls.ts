@@ -63,7 +63,10 @@ function levelOf(permissions: Permissions, scope: string): string {
   return permissions.replace(/-all$/, "");
 }
 
-/** A called workflow cannot have more permissions than its caller. If the caller specifies none, the limit is a setting on GitHub. */
+/**
+ * A called workflow cannot have more permissions than its caller. If the caller specifies none, the limit is a setting
+ * on GitHub.
+ */
 export function permissionErrors(
   allowed: Permissions | undefined,
   requests: readonly PermissionRequest[],

@@ -337,7 +337,10 @@ function convertCall(job: GithubJob, uses: string, path: string, conversion: Con
   return { uses: called.name, github: { with: Object.fromEntries(callInputs) } };
 }
 
-/** The secrets that a workflow declares for its callers can have other names there, so the calling job is checked instead. */
+/**
+ * The secrets that a workflow declares for its callers can have other names there, so the calling job is checked
+ * instead.
+ */
 function missingSecrets(value: unknown, path: string, { options, workflow }: Conversion): Problem[] {
   const advice = (name: string) =>
     `To set it, add --secret ${name} to krt local run. On a cluster, add the key to Secret ${workflowSecrets}.`;

@@ -49,7 +49,8 @@ const converters: Readonly<Record<string, (context: TemplateContext, token: Temp
 export function githubFindings(root: YamlNode): Finding[] {
   const errors = validate(withoutDispatchSettings(root), "workflow-root");
   if (errors.length > 0) return errors;
-  // GitHub's editor checks the triggers more strictly than GitHub does, which catches typos that GitHub silently ignores.
+  // GitHub's editor checks the triggers more strictly than GitHub does, which catches typos that GitHub silently
+  // ignores.
   return validate(root, "workflow-root-strict")
     .filter(({ path }) => /^on\b/.test(path))
     .map((finding) => ({
@@ -59,7 +60,10 @@ export function githubFindings(root: YamlNode): Finding[] {
     }));
 }
 
-/** GitHub tolerates mistakes in `on.workflow_dispatch`. An error there would also keep the parser from checking the other keys. */
+/**
+ * GitHub tolerates mistakes in `on.workflow_dispatch`. An error there would also keep the parser from checking the
+ * other keys.
+ */
 function withoutDispatchSettings(node: YamlNode): YamlNode {
   if (node.kind !== "map") return node;
   if (node.path === "on.workflow_dispatch") return { ...node, members: [] };
@@ -111,7 +115,10 @@ const adviceFor = (path: string): string =>
 
 type Event = TemplateToken | "end";
 
-/** Presents a tree to GitHub's parser. The line of each token is the number of its node, so that an error leads back to the field. */
+/**
+ * Presents a tree to GitHub's parser. The line of each token is the number of its node, so that an error leads back to
+ * the field.
+ */
 class TreeReader implements ObjectReader {
   readonly #events: readonly Event[];
   #next = 0;

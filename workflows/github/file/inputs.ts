@@ -1,4 +1,7 @@
-/** The inputs of the stored Workflow: the inputs of the file, and inputs with which `--set` overrides `github` and `vars`. */
+/**
+ * The inputs of the stored Workflow: the inputs of the file, and inputs with which `--set` overrides `github` and
+ * `vars`.
+ */
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema/kind.ts";

@@ -1,4 +1,6 @@
-/** GitHub allows more IDs than the names of Kubernetes objects can express. Expressions still use the IDs in the file. */
+/**
+ * GitHub allows more IDs than the names of Kubernetes objects can express. Expressions still use the IDs in the file.
+ */
 
 import { identifierPattern } from "#api/kinds/job.ts";
 import { namePart } from "#api/names.ts";

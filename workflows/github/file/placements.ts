@@ -65,7 +65,10 @@ export function knownPlacements(job: GithubJob, path: string, settings: GithubSe
 /** A suffix is allowed because larger runners usually have names such as `ubuntu-latest-16-cores`. */
 const hostedLabel = /^(ubuntu-(latest|slim|\d\d\.04)|(macos|windows)-(latest|\d+))(-|$)/i;
 
-/** This machine accepts any label that starts with the name of its operating system, but on GitHub a typo leaves the job queued. */
+/**
+ * This machine accepts any label that starts with the name of its operating system, but on GitHub a typo leaves the job
+ * queued.
+ */
 function labelWarnings(
   labels: readonly string[],
   path: string,

@@ -32,7 +32,10 @@ const inRepository = (uses: string, { repository, ref }: Origin): string =>
 export const resolveWorkflow = (uses: string, origin?: Origin): string =>
   parseReference(uses)?.kind !== "local" ? uses : origin ? inRepository(uses, origin) : `./${uses.slice(2)}`;
 
-/** Returns the full name of an action. `$/` refers to the repository of the file, but `./` refers to the job's workspace. */
+/**
+ * Returns the full name of an action. `$/` refers to the repository of the file, but `./` refers to the job's
+ * workspace.
+ */
 export const resolveAction = (uses: string, origin?: Origin): string =>
   uses.startsWith("$/") ? resolveWorkflow(uses, origin) : uses;
 

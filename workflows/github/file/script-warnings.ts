@@ -10,7 +10,10 @@ import { type Piece, trustedText } from "../runner/text.ts";
 import { scriptOf } from "../runner/values/script.ts";
 import { type Problem, type Triggers, warning } from "./model.ts";
 
-/** Runs the step runner's own check with a harmless word for each value. If that word is rejected, the position is the cause. */
+/**
+ * Runs the step runner's own check with a harmless word for each value. If that word is rejected, the position is the
+ * cause.
+ */
 export function scriptWarnings({ run, shell = "" }: GithubStep, path: string, on: Triggers): Problem[] {
   if (typeof run !== "string" || spansOf(shell).length > 0) return [];
   const pieces: Piece[] = [];

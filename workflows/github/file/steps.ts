@@ -24,7 +24,10 @@ export function flatSteps({ steps = [] }: GithubJob, path: string): PlacedStep<W
 const neverEnds = "kruntimes cannot run a background step that no later step waits for";
 const backgroundAdvice = "Start the program with & in an ordinary step.";
 
-/** The steps of a job run one at a time, so `wait` and `cancel` have nothing to do. A background step that may never end fails. */
+/**
+ * The steps of a job run one at a time, so `wait` and `cancel` have nothing to do. A background step that may never end
+ * fails.
+ */
 export function sequentialSteps(job: GithubJob, path: string): { steps: PlacedStep[]; warnings: Problem[] } {
   const allSteps = flatSteps(job, path);
   const inOrder = (at: string) =>

@@ -155,7 +155,10 @@ const errorsIn = ({ errors }: Document.Parsed): YAMLError[] =>
 
 const maxRepairs = 20;
 
-/** GitHub allows the lines of a quoted string, or of a list in brackets, to have any indentation. Indents the line that has too little. */
+/**
+ * GitHub allows the lines of a quoted string, or of a list in brackets, to have any indentation. Indents the line that
+ * has too little.
+ */
 function indented(text: string, { message, pos: [offset] }: YAMLError): string | undefined {
   const isQuoted = /^Missing closing .quote/.test(message);
   if (!isQuoted && !/^Flow .* must be sufficiently indented/.test(message)) return undefined;

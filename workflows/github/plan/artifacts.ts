@@ -10,7 +10,10 @@ import type { AvailableArtifact } from "../../runner-protocol.ts";
 /** The limit for a step that might not use the artifacts at all. */
 const maxSpeculativeDownloads = 32;
 
-/** Returns the artifacts of some jobs, oldest first. If several jobs have used the same name, the job that started last wins. */
+/**
+ * Returns the artifacts of some jobs, oldest first. If several jobs have used the same name, the job that started last
+ * wins.
+ */
 export function artifactsOf(jobs: Iterable<JobStatus>): ArtifactRef[] {
   const ordered = [...jobs].toSorted((a, b) => (a.startTime ?? "").localeCompare(b.startTime ?? ""));
   const byName = new Map(ordered.flatMap(({ artifacts = {} }) => Object.entries(artifacts)));

@@ -13,7 +13,8 @@ import { downloadsOf, type RunnerCall } from "./request.ts";
 import { traceSecrets } from "./secrets.ts";
 
 /**
- * The controller evaluates the expressions by the rules of kruntimes, and passes their values as inputs, so that they stay data.
+ * The controller evaluates the expressions by the rules of kruntimes, and passes their values as inputs, so that they
+ * stay data.
  *
  * @throws Error if an expression has no value
  */

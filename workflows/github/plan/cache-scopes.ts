@@ -6,8 +6,8 @@ import type { StepRequest } from "../../runner-protocol.ts";
 import { repositoryUrl } from "../repository.ts";
 
 /**
- * As on GitHub, a run writes only to the scope of its own ref, and also reads the scopes of the base branch and the default branch.
- * Returns undefined if the step cannot use a cache.
+ * As on GitHub, a run writes only to the scope of its own ref, and also reads the scopes of the base branch and the
+ * default branch. Returns undefined if the step cannot use a cache.
  */
 export function cacheScopes(
   { task, native, interrupted, contexts: { github } }: StepRequest,

@@ -1,4 +1,7 @@
-/** Compiles a stored GitHub workflow. krt has validated the file, so the errors here are about a Workflow that was edited later. */
+/**
+ * Compiles a stored GitHub workflow. krt has validated the file, so the errors here are about a Workflow that was
+ * edited later.
+ */
 
 import type { WorkflowGithub } from "#api/kinds/github.ts";
 import type { JobSpec } from "#api/kinds/job.ts";

@@ -13,7 +13,10 @@ export interface Placement {
   readonly image: string;
   /** Undefined if no machine matches the labels. */
   readonly runtime: string | undefined;
-  /** The Runtime of the labels, if it could run the job's container. `--platform` can select a Runtime for the image instead. */
+  /**
+   * The Runtime of the labels, if it could run the job's container. `--platform` can select a Runtime for the image
+   * instead.
+   */
   readonly host?: string;
   /** How the machine differs from the one that the job asks for. */
   readonly warnings: readonly string[];

@@ -107,7 +107,10 @@ const envLayers = ({ job: { github: form = {} }, run }: GithubStepInput, scope: 
     (layer) => layer !== undefined,
   );
 
-/** Returns the members of `job` that identify the job's file. In a called workflow, `github` describes the caller's file. */
+/**
+ * Returns the members of `job` that identify the job's file. In a called workflow, `github` describes the caller's
+ * file.
+ */
 function workflowOfJob({ path, origin }: GithubPlan, github: JsonObject): JsonObject {
   if (path === undefined) return {};
   const { repository = "", ref = "" } = origin ?? github;
@@ -120,7 +123,10 @@ function workflowOfJob({ path, origin }: GithubPlan, github: JsonObject): JsonOb
   };
 }
 
-/** An action can read `github.token` in its `action.yml`, which only the Pod has. The last step runs leftover post scripts. */
+/**
+ * An action can read `github.token` in its `action.yml`, which only the Pod has. The last step runs leftover post
+ * scripts.
+ */
 function mayReadToken(step: ListedStep, job: JobPlan): boolean {
   if (step.phase === "complete")
     return stepsOf(job).some(
@@ -131,8 +137,9 @@ function mayReadToken(step: ListedStep, job: JobPlan): boolean {
 }
 
 /**
- * Returns the last step that ran, if it was cancelled and may be a composite action. A cancelled Run is killed within seconds, so
- * the action cleans up in the job's next Run. A job with such a step always has a next Run, which is at least its last step.
+ * Returns the last step that ran, if it was cancelled and may be a composite action. A cancelled Run is killed within
+ * seconds, so the action cleans up in the job's next Run. A job with such a step always has a next Run, which is at
+ * least its last step.
  */
 function cancelledBefore({ name }: ListedStep, plans: readonly StepPlan[], statuses: readonly StepStatus[]) {
   const earlier = statuses.slice(

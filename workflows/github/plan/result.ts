@@ -16,7 +16,10 @@ const Result = Type.Partial(
 
 type Outputs = Readonly<Record<string, string>>;
 
-/** Separates the step runner's result from the step's outputs. User code can write the result, so an invalid result is ignored. */
+/**
+ * Separates the step runner's result from the step's outputs. User code can write the result, so an invalid result is
+ * ignored.
+ */
 export function readResult({
   [resultOutput]: text = "{}",
   ...outputs

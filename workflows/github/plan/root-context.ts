@@ -2,8 +2,8 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 
 /**
- * A kruntimes job passes no event, so the GitHub workflow that it calls takes the event and the commit from the top-level run. A
- * workflow of another repository keeps its own.
+ * A kruntimes job passes no event, so the GitHub workflow that it calls takes the event and the commit from the
+ * top-level run. A workflow of another repository keeps its own.
  */
 export function withRootContext(spec: WorkflowSpec, root: WorkflowRun): WorkflowSpec {
   const rootContext = root.spec.github?.context;

@@ -26,7 +26,8 @@ export function runnerSpec(
   { env, ownEnv = [], artifacts }: RunnerInputs,
 ): StepRunSpec {
   const scopes = cacheScopes(request, env.find(({ name }) => name === "RUNNER_SOURCE")?.value);
-  // GitHub steps read each other's outputs from the job's files. Only the outputs of the job must be exact in the status.
+  // GitHub steps read each other's outputs from the job's files. Only the outputs of the job must be exact in the
+  // status.
   const maskOutputs = !request.native && request.task.phase !== "complete";
   const shared = {
     maskedSecret: workflowSecrets,

@@ -12,7 +12,10 @@ import { isKnownEarly } from "./early.ts";
 
 export const githubToken = "GITHUB_TOKEN";
 
-/** Returns the uppercase names of the secrets in a value. Without a scope, computed names such as `secrets[matrix.key]` are omitted. */
+/**
+ * Returns the uppercase names of the secrets in a value. Without a scope, computed names such as `secrets[matrix.key]`
+ * are omitted.
+ */
 export function secretsIn(value: unknown, scope?: EvaluationScope): string[] {
   const namesIn = (tree: Expr): string[] => {
     const [context, name] = constantPath(tree) ?? [];
@@ -25,7 +28,10 @@ export function secretsIn(value: unknown, scope?: EvaluationScope): string[] {
   return [...new Set(expressionsIn(value).flatMap(namesIn))];
 }
 
-/** Returns whether an expression reads secrets whose names are not known before the step starts, as `toJSON(secrets)` does. */
+/**
+ * Returns whether an expression reads secrets whose names are not known before the step starts, as `toJSON(secrets)`
+ * does.
+ */
 export function readsUnnamedSecrets(tree: Expr): boolean {
   const path = constantPath(tree);
   if (path !== undefined) return path.join(".") === "secrets";

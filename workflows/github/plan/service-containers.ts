@@ -1,4 +1,7 @@
-/** Converts the `services` of a job to containers. Only the image, `env`, the health check and a non-root user apply, so a file cannot widen their access. */
+/**
+ * Converts the `services` of a job to containers. Only the image, `env`, the health check and a non-root user apply, so
+ * a file cannot widen their access.
+ */
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { EnvVar } from "#api/kinds/run.ts";
 import { requestedUser } from "#api/workspaces/service-users.ts";
@@ -10,15 +13,22 @@ import { hostNameOf, type Service, servicesOf } from "../runner/service-definiti
 import { scriptOf } from "../runner/values/script.ts";
 import type { RunnerCall } from "./request.ts";
 
-/** Surrounds the name of the variable that holds a secret, in the place of the secret's value, which the controller does not have. */
+/**
+ * Surrounds the name of the variable that holds a secret, in the place of the secret's value, which the controller does
+ * not have.
+ */
 const mark = "\0";
 
-/** Without a port, only a delay keeps the health check from seeing the temporary server that a database starts to initialize itself. */
+/**
+ * Without a port, only a delay keeps the health check from seeing the temporary server that a database starts to
+ * initialize itself.
+ */
 const portlessDelaySeconds = 5;
 
 /**
- * PostgreSQL's images trust connections from localhost. On GitHub a step connects from outside the container, but in a Pod it does
- * not, so a job with a wrong password would pass. Returns the variable that makes the server check the password.
+ * PostgreSQL's images trust connections from localhost. On GitHub a step connects from outside the container, but in a
+ * Pod it does not, so a job with a wrong password would pass. Returns the variable that makes the server check the
+ * password.
  */
 function postgresPasswordCheck({ image, env }: Service, healthCommand = ""): Record<string, string> {
   const { POSTGRES_PASSWORD, POSTGRES_HOST_AUTH_METHOD, POSTGRES_INITDB_ARGS: args = "" } = env;

@@ -1,4 +1,7 @@
-/** Wraps GitHub expressions as the templates and conditions of a plan, so that the controller handles both dialects alike. */
+/**
+ * Wraps GitHub expressions as the templates and conditions of a plan, so that the controller handles both dialects
+ * alike.
+ */
 import type { Expr } from "@actions/expressions";
 import type { Condition, Expression, Template } from "../../expressions/compile.ts";
 import { isTruthy } from "../../expressions/evaluate.ts";

@@ -1,5 +1,6 @@
 /**
- * Evaluates the title of a step in the controller. The controller has no secrets, so a title cannot reveal one in any encoding.
+ * Evaluates the title of a step in the controller. The controller has no secrets, so a title cannot reveal one in any
+ * encoding.
  */
 import { tryOrUndefined } from "#util/fallback.ts";
 import { isObject } from "#util/json.ts";
@@ -13,7 +14,8 @@ import { secretsIn } from "./secrets.ts";
 type Contexts = EvaluationScope["contexts"];
 
 /**
- * Returns undefined if the title has no expressions. A secret appears as `***`, and a value that only the Pod knows as `…`.
+ * Returns undefined if the title has no expressions. A secret appears as `***`, and a value that only the Pod knows as
+ * `…`.
  *
  * @param contexts the contexts of the job, and optionally `steps`
  * @param envLayers the `env` of the workflow and the job, outermost first

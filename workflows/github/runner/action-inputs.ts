@@ -5,7 +5,10 @@ import { evaluateText, type TracingScope } from "./trace.ts";
 type DeclaredInputs = Readonly<Record<string, ActionInput>>;
 type ProvidedInputs = Readonly<Record<string, Text>>;
 
-/** Adds the action's defaults to a step's `with`. As on GitHub, `required` is not enforced, and undeclared inputs are passed on. */
+/**
+ * Adds the action's defaults to a step's `with`. As on GitHub, `required` is not enforced, and undeclared inputs are
+ * passed on.
+ */
 export function inputsOf(
   declared: DeclaredInputs,
   providedInputs: ProvidedInputs,

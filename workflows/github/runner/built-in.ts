@@ -13,7 +13,9 @@ export interface ExecOptions {
 }
 
 export interface ExecResult {
-  /** As in a shell, the code is 127 if the program was not found, and 128 plus the signal number if a signal ended it. */
+  /**
+   * As in a shell, the code is 127 if the program was not found, and 128 plus the signal number if a signal ended it.
+   */
   readonly code: number;
   /** Both are empty unless `capture` is set. */
   readonly stdout: string;
@@ -36,7 +38,10 @@ export interface JobDirectories {
   readonly toolCache: string;
 }
 
-/** Everything that a built-in action can use. Changes to variables and to `PATH` also apply to the action's later `exec` calls. */
+/**
+ * Everything that a built-in action can use. Changes to variables and to `PATH` also apply to the action's later `exec`
+ * calls.
+ */
 export interface BuiltInContext {
   /** The version after the `@`, such as `v4` or `nightly`. */
   readonly ref: string;
@@ -44,10 +49,15 @@ export interface BuiltInContext {
   readonly inputs: Readonly<Record<string, string>>;
   /** Returns an input without surrounding whitespace, or an empty string if the step does not set it. */
   input(name: string): string;
-  /** The environment that a program of this step receives, including `PATH`, `GITHUB_*` and `KRUNTIME_ARTIFACTS_DIR`. */
+  /**
+   * The environment that a program of this step receives, including `PATH`, `GITHUB_*` and `KRUNTIME_ARTIFACTS_DIR`.
+   */
   env(): Readonly<Record<string, string>>;
   readonly directories: JobDirectories;
-  /** The artifacts that the step can download. The paths are absolute, and the runner deletes the files when the step ends. */
+  /**
+   * The artifacts that the step can download. The paths are absolute, and the runner deletes the files when the step
+   * ends.
+   */
   readonly artifacts: readonly AvailableArtifact[];
   /** The values that `main` saved with `saveState`. */
   readonly state: Readonly<Record<string, string>>;
@@ -75,8 +85,9 @@ export interface BuiltInAction {
   /** The condition for `post`. Defaults to `always()`. */
   readonly postIf?: string;
   /**
-   * Set this if the action's outputs and variables never contain text from its inputs or from the repository, except for validated
-   * versions. A script can then use them as commands, as in `${{ steps.setup.outputs.python-path }} -m pip`.
+   * Set this if the action's outputs and variables never contain text from its inputs or from the repository, except
+   * for validated versions. A script can then use them as commands, as in
+   * `${{ steps.setup.outputs.python-path }} -m pip`.
    */
   readonly hasTrustedOutputs?: boolean;
 }

@@ -41,7 +41,10 @@ function targetsIn(values: readonly string[]): Set<string> {
   return new Set(lines.flatMap((line) => parseCommand(line) ?? []).map(targetOf));
 }
 
-/** Executes the commands of one program. Its two output streams share this object, because `::stop-commands::` applies to both. */
+/**
+ * Executes the commands of one program. Its two output streams share this object, because `::stop-commands::` applies
+ * to both.
+ */
 export class CommandProcessor {
   readonly #effects: CommandEffects;
   readonly #options: CommandOptions;
@@ -145,7 +148,10 @@ export class CommandProcessor {
 const newline = 0x0a;
 const empty = Buffer.alloc(0);
 
-/** Splits one output stream into lines. It holds back only lines that might be commands, so that progress bars appear at once. */
+/**
+ * Splits one output stream into lines. It holds back only lines that might be commands, so that progress bars appear at
+ * once.
+ */
 export class CommandStream {
   readonly #process: (line: string) => string | undefined;
   /** The pieces of an unfinished line. Joining or scanning them for each chunk would take quadratic time. */

@@ -13,7 +13,10 @@ const syntaxes = [
   { open: "##[", close: "]", separator: ";", inProperty: /%(25|0D|0A|3B|5D)/g, inData: /%(25|0D|0A|3B|5D)/g },
 ] as const;
 
-/** Parses a line without its line ending. The result can have any name, so the caller decides whether the command exists. */
+/**
+ * Parses a line without its line ending. The result can have any name, so the caller decides whether the command
+ * exists.
+ */
 export function parseCommand(line: string): Command | undefined {
   const text = line.trimStart();
   const syntax = syntaxes.find(({ open }) => text.startsWith(open));
@@ -32,7 +35,9 @@ export function parseCommand(line: string): Command | undefined {
   return { name, properties, data: text.slice(end + syntax.close.length).replace(syntax.inData, decodeURIComponent) };
 }
 
-/** Returns the line for a command without properties. The data cannot end the line, so it cannot start another command. */
+/**
+ * Returns the line for a command without properties. The data cannot end the line, so it cannot start another command.
+ */
 export function formatCommand(name: string, data: string): string {
   return `::${name}::${data.replace(/[%\r\n]/g, encodeURIComponent)}\n`;
 }

@@ -6,8 +6,8 @@ import { StepError } from "./step-error.ts";
 export const maxFileBytes = 4 * 1024 * 1024;
 
 /**
- * Parses lines of the form `NAME=VALUE`, and blocks that begin with `NAME<<DELIMITER`. Errors give a line number and never quote the
- * file, because a line might be a part of a secret.
+ * Parses lines of the form `NAME=VALUE`, and blocks that begin with `NAME<<DELIMITER`. Errors give a line number and
+ * never quote the file, because a line might be a part of a secret.
  *
  * @param variable the name of the variable that holds the file's path, for error messages
  * @param outside values from outside the workflow file that the step might have written to the file

@@ -21,8 +21,9 @@ export interface StepRecord {
 
 export interface JobState {
   /**
-   * `GITHUB_WORKSPACE`, relative to the directory of the job's PersistentWorkspace. It is not set in a native workflow, or if an earlier
-   * version of kruntimes set up the job. Such a job works directly in that directory, and keeps the toolchain homes of the machine.
+   * `GITHUB_WORKSPACE`, relative to the directory of the job's PersistentWorkspace. It is not set in a native workflow,
+   * or if an earlier version of kruntimes set up the job. Such a job works directly in that directory, and keeps the
+   * toolchain homes of the machine.
    */
   workspace?: string;
   /** The content of `$GITHUB_ENV`. */
@@ -31,7 +32,10 @@ export interface JobState {
   path: string[];
   /** The steps by their paths. The path of the third step in the composite action of the step `build` is `build/2`. */
   steps: Record<string, StepRecord>;
-  /** The steps of the job that have started an action, as they are written. Their inputs might be secrets, and are not stored. */
+  /**
+   * The steps of the job that have started an action, as they are written. Their inputs might be secrets, and are not
+   * stored.
+   */
   actions: { key: string; step: GithubStep }[];
   /** `job.services` */
   services: JsonObject;

@@ -1,4 +1,6 @@
-/** How a child Run starts the step runner. The controller imports this file, so it must not import the runner itself. */
+/**
+ * How a child Run starts the step runner. The controller imports this file, so it must not import the runner itself.
+ */
 import { podPaths } from "#api/runtimes/pod-layout.ts";
 import type { StepRequest } from "../../runner-protocol.ts";
 
@@ -13,8 +15,8 @@ export const stepNodeArguments: readonly string[] = [
 ];
 
 /**
- * The injector copies kruntimes into every Pod that uses the built-in executor. A local cluster has no such volume, so it sets two
- * variables instead. The shell never reads past `exec`.
+ * The injector copies kruntimes into every Pod that uses the built-in executor. A local cluster has no such volume, so
+ * it sets two variables instead. The shell never reads past `exec`.
  */
 const header = `#!/bin/sh
 program=\${KRUNTIMES_PROGRAM:-${podPaths.executor}/kruntimes}

@@ -33,7 +33,10 @@ export interface Composite {
   readonly inputs: Readonly<Record<string, Text>>;
   /** The `env` of the steps that use this action and the actions around it. */
   readonly env: Readonly<Record<string, Text>>;
-  /** Whether one of the action's steps has failed. It is not set in pre and post steps, whose conditions refer to the job. */
+  /**
+   * Whether one of the action's steps has failed. It is not set in pre and post steps, whose conditions refer to the
+   * job.
+   */
   readonly hasFailed?: boolean;
   /** Whether the action was cancelled while it ran, and is now running its remaining steps. */
   readonly isCancelled?: boolean;

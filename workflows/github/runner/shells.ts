@@ -55,7 +55,10 @@ function shell(program: string, args: readonly string[]): Shell {
   return { program, args, language: "other", extension: name === "pwsh" || name === "powershell" ? ".ps1" : "" };
 }
 
-/** Returns the content of the script file. PowerShell needs extra lines to stop at an error and to return the last exit code. */
+/**
+ * Returns the content of the script file. PowerShell needs extra lines to stop at an error and to return the last exit
+ * code.
+ */
 export function scriptFile({ extension }: Shell, source: string): string {
   if (extension !== ".ps1") return source;
   return `$ErrorActionPreference = 'stop'\n${source}\nif ((Test-Path -LiteralPath variable:\\LASTEXITCODE)) { exit $LASTEXITCODE }\n`;

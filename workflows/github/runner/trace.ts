@@ -20,7 +20,10 @@ import { StepError } from "./step-error.ts";
 import { isTrusted, mapValues, type Piece, stringOf, type Text, trustedText } from "./text.ts";
 
 export interface TracingScope extends EvaluationScope {
-  /** Returns the pieces of the string at a path such as `["env", "NAME"]`, or whether the whole value at the path is trusted. */
+  /**
+   * Returns the pieces of the string at a path such as `["env", "NAME"]`, or whether the whole value at the path is
+   * trusted.
+   */
   originOf(path: readonly string[]): Text | boolean;
 }
 
@@ -80,7 +83,10 @@ function isTrustedTree(tree: Expr, scope: TracingScope): boolean {
   return typeof origin === "boolean" ? origin : isTrusted(origin);
 }
 
-/** A value from outside can choose between trusted values, as in `inputs.fast && 'a' || 'b'`, and the result is still trusted. */
+/**
+ * A value from outside can choose between trusted values, as in `inputs.fast && 'a' || 'b'`, and the result is still
+ * trusted.
+ */
 function originOf(tree: Expr, value: data.ExpressionData, scope: TracingScope): Text | boolean {
   // Booleans, numbers and null cannot hold code.
   if (tree instanceof Literal || (value.primitive && !(value instanceof data.StringData))) return true;

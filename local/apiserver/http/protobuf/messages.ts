@@ -1,10 +1,10 @@
 /**
- * The messages that typed Go clients send as protobuf and that kubectl's own commands need (`create namespace`, `create secret`,
- * `auth can-i`). The field numbers are from k8s.io/api 1.34.
+ * The messages that typed Go clients send as protobuf and that kubectl's own commands need (`create namespace`,
+ * `create secret`, `auth can-i`). The field numbers are from k8s.io/api 1.34.
  *
- * A field is `name` or `name:type`. The type is `int`, `bool`, `bytes`, `map` (of strings), `bytesMap` or a message, and is
- * omitted for a string. `[]` marks a list. Go writes non-pointer fields even if they are zero, while JSON omits them. `?` marks
- * a pointer, whose zero value is significant.
+ * A field is `name` or `name:type`. The type is `int`, `bool`, `bytes`, `map` (of strings), `bytesMap` or a message,
+ * and is omitted for a string. `[]` marks a list. Go writes non-pointer fields even if they are zero, while JSON omits
+ * them. `?` marks a pointer, whose zero value is significant.
  */
 export const messages: Readonly<Record<string, Readonly<Record<number, string>>>> = {
   Unknown: { 1: "typeMeta:TypeMeta", 2: "raw:bytes", 3: "contentEncoding", 4: "contentType" },

@@ -9,8 +9,9 @@ const workerFiles = ["handler", "worker", "items", "exact-json"].map(
 );
 
 /**
- * These functions return a promise if a part of the text is still queued. Node.js queues output when a pipe is full, and discards
- * the queue on exit. Blocking prevents that, until a child process that shares the pipe makes it non-blocking again.
+ * These functions return a promise if a part of the text is still queued. Node.js queues output when a pipe is full,
+ * and discards the queue on exit. Blocking prevents that, until a child process that shares the pipe makes it
+ * non-blocking again.
  */
 export const [writeOut, writeErr] = [process.stdout, process.stderr].map((stream) => {
   stream._handle?.setBlocking?.(true);
@@ -23,7 +24,9 @@ export const [writeOut, writeErr] = [process.stdout, process.stderr].map((stream
 
 export const isReadable = (value) => typeof value?.pipe === "function" || typeof value?.getReader === "function";
 
-/** Returns a function that takes the event and the context, and a warning if the handler might not expect the context. */
+/**
+ * Returns a function that takes the event and the context, and a warning if the handler might not expect the context.
+ */
 export async function load(directory, file, name) {
   const module = await import(pathToFileURL(resolve(directory, file)).href);
   const handler = module[name] ?? module.default?.[name];
@@ -54,7 +57,10 @@ function secondParameter(handler) {
 
 const isError = (value) => value instanceof Error || types.isNativeError(value);
 
-/** One line about anything that can be thrown. An error's other properties are left out, because they often hold credentials. */
+/**
+ * One line about anything that can be thrown. An error's other properties are left out, because they often hold
+ * credentials.
+ */
 export function describe(thrown) {
   const show = (value) =>
     typeof value === "string" ? value : inspect(value, { breakLength: Infinity, compact: true, maxStringLength: null });
@@ -84,7 +90,10 @@ export function traceOf(thrown, seen = new Set()) {
 }
 
 const pollMs = 20;
-/** Timers and open connections may never end, so they get only a second. Polls are counted, so that a busy CPU extends the time. */
+/**
+ * Timers and open connections may never end, so they get only a second. Polls are counted, so that a busy CPU extends
+ * the time.
+ */
 const minPolls = 1000 / pollMs;
 const maxPolls = 20_000 / pollMs;
 /** A pipeline has no pending request while it compresses, for example. */

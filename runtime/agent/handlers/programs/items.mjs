@@ -1,8 +1,8 @@
 /**
  * Loads one handler and calls it for each item; see item-stream.ts for the other side.
  *
- * Usage: items.mjs MARK PREFIX ROOT LIMIT FILE FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a JSON value.
- * Unless ROOT is empty, each item runs in ROOT/INDEX.
+ * Usage: items.mjs MARK PREFIX ROOT LIMIT FILE FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and
+ * a JSON value. Unless ROOT is empty, each item runs in ROOT/INDEX.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";

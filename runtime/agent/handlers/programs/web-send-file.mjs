@@ -1,6 +1,7 @@
 /**
- * Express responds with 404 to `res.sendFile(ABSOLUTE_PATH)` if any directory in the path starts with a dot. The directories that
- * kruntimes provides can be below `.kruntimes` or `~/.local`. Passing them as `root` limits the rule to the application's own names.
+ * Express responds with 404 to `res.sendFile(ABSOLUTE_PATH)` if any directory in the path starts with a dot. The
+ * directories that kruntimes provides can be below `.kruntimes` or `~/.local`. Passing them as `root` limits the rule
+ * to the application's own names.
  */
 import { existsSync, realpathSync } from "node:fs";
 

@@ -1,6 +1,7 @@
 /**
- * Passes concurrent requests to Node.js request listeners; see app-link.ts for the other side. A real HTTP server and client are
- * connected in memory, so that frameworks get the objects that they expect, and other programs in the Pod cannot connect.
+ * Passes concurrent requests to Node.js request listeners; see app-link.ts for the other side. A real HTTP server and
+ * client are connected in memory, so that frameworks get the objects that they expect, and other programs in the Pod
+ * cannot connect.
  */
 import { once } from "node:events";
 import { createServer, request as httpRequest } from "node:http";
@@ -35,7 +36,10 @@ function socketPair(remoteAddress) {
   return [client, Object.assign(server, { encrypted: true, remoteAddress })];
 }
 
-/** Waits for a read. Only a client that has read everything learns that the server has hung up, because it then discards the rest. */
+/**
+ * Waits for a read. Only a client that has read everything learns that the server has hung up, because it then discards
+ * the rest.
+ */
 async function reading(read, client, server) {
   let isWaiting = true;
   const hangUp = () => void nextTurn().then(() => isWaiting && client.push(null));

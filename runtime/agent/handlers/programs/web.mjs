@@ -15,7 +15,8 @@ function listenersOf(value) {
 }
 
 /**
- * Starts the application that a file exports. A file without the default handler can export it under one of the usual names.
+ * Starts the application that a file exports. A file without the default handler can export it under one of the usual
+ * names.
  *
  * @param {object} link how to reach the agent: `send`, `fail`, `memory` and `maxAnswerBytes`
  * @returns {Promise<{ take: Function, stop: Function } | undefined>} undefined if the export is not an application

@@ -102,7 +102,9 @@ function decode(contentType = jsonType, body) {
   return kind.startsWith("text/") ? body.toString("utf8") : Buffer.from(body);
 }
 
-/** Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two. */
+/**
+ * Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two.
+ */
 function fail(reason, message, trace = "", fields = {}) {
   if (trace) console.error(trace);
   const fits = (text) => Buffer.byteLength(text) <= worker.maxAnswerBytes;
@@ -157,7 +159,9 @@ async function toResponse(result) {
   return response;
 }
 
-/** The body of every fetch Response is a stream. If all of it is there at once, it is sent whole, with a Content-Length. */
+/**
+ * The body of every fetch Response is a stream. If all of it is there at once, it is sent whole, with a Content-Length.
+ */
 async function bodyOfFetch(body) {
   if (body === null) return Buffer.alloc(0);
   const chunks = body[Symbol.asyncIterator]();

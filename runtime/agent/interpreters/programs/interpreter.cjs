@@ -1,7 +1,8 @@
 /**
  * Runs JavaScript code for one context of a session, in Node.js 18 or later. ../protocol.ts describes the messages.
  *
- * The command in ../launch.ts defines `marker`, the parser `acorn`, and `load`, an `import()` that resolves from the working directory.
+ * The command in ../launch.ts defines `marker`, the parser `acorn`, and `load`, an `import()` that resolves from the
+ * working directory.
  */
 const { writeSync } = require("node:fs");
 const { createRequire } = require("node:module");
@@ -136,8 +137,8 @@ function withObjectInParentheses(source) {
 }
 
 /**
- * Turns code into an async function that returns `[last value]`. Top-level declarations become assignments to globals, so they
- * outlive the call and can be declared again. Line numbers do not change.
+ * Turns code into an async function that returns `[last value]`. Top-level declarations become assignments to globals,
+ * so they outlive the call and can be declared again. Line numbers do not change.
  */
 function compile(source, filename) {
   const program = parse(source, filename);
@@ -277,8 +278,8 @@ function finish(call, error) {
 }
 
 /**
- * Reads the requests in a worker thread, because the main thread may be in an endless loop. If the main thread does not handle
- * an interrupt in time, the worker makes V8 abandon the code that is running.
+ * Reads the requests in a worker thread, because the main thread may be in an endless loop. If the main thread does not
+ * handle an interrupt in time, the worker makes V8 abandon the code that is running.
  */
 function readRequests() {
   const { parentPort, workerData: handled } = require("node:worker_threads");

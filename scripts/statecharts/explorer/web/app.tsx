@@ -76,7 +76,10 @@ interface ExplorerProps {
   readonly lifecycle: Lifecycle | undefined;
 }
 
-/** One statechart. The events and the selection survive a switch of revision, so the same events can be compared on both. */
+/**
+ * One statechart. The events and the selection survive a switch of revision, so the same events can be compared on
+ * both.
+ */
 function Explorer({ name, revision, data, lifecycle }: ExplorerProps) {
   const [events, setEvents] = useState<readonly AnyEventObject[]>([]);
   const [selected, setSelected] = useState<readonly string[]>([]);

@@ -16,7 +16,9 @@ export interface KubectlResult {
 
 /** A long-running kubectl that prints lines (`get -w`). */
 export interface Running {
-  /** Resolves with the first matching line, including lines already printed. Rejects if kubectl exits without a match. */
+  /**
+   * Resolves with the first matching line, including lines already printed. Rejects if kubectl exits without a match.
+   */
   line(pattern: RegExp): Promise<string>;
   readonly lines: readonly string[];
   stop(): Promise<void>;

@@ -1,4 +1,7 @@
-/** `actions/download-artifact`. Before the step starts, the agent stages the artifacts of the workflow run that might match. */
+/**
+ * `actions/download-artifact`. Before the step starts, the agent stages the artifacts of the workflow run that might
+ * match.
+ */
 
 import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -21,7 +24,8 @@ export const downloadArtifact: BuiltInAction = {
     mkdirSync(target, { recursive: true });
     for (const name of names) {
       const uploads = available.filter((artifact) => artifact.name === name);
-      // Before version 4, all uploads with the same name formed one artifact. Since then, the latest upload replaces the others.
+      // Before version 4, all uploads with the same name formed one artifact. Since then, the latest upload replaces
+      // the others.
       const isReplaced =
         uploads.length > 1 && isAtLeast(context, 4, `only the latest upload of "${name}" is downloaded`);
       for (const upload of isReplaced ? uploads.slice(-1) : uploads) {

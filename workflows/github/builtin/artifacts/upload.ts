@@ -56,7 +56,10 @@ function artifactName(context: BuiltInContext, files: readonly string[]): string
   return name;
 }
 
-/** Returns the directory to fill. A repeated name is only a warning, because a step that is retried uploads its artifact again. */
+/**
+ * Returns the directory to fill. A repeated name is only a warning, because a step that is retried uploads its artifact
+ * again.
+ */
 function prepareTarget(context: BuiltInContext, name: string): string {
   const { KRUNTIME_ARTIFACTS_DIR: directory } = context.env();
   if (!directory) throw new StepError("the Runtime cannot store artifacts. Set spec.artifactStore in the Runtime.");
@@ -76,7 +79,10 @@ function prepareTarget(context: BuiltInContext, name: string): string {
   return target;
 }
 
-/** The agent offers the directory only if the Runtime has opted in, so that an upgrade makes no existing workflow lose artifacts. */
+/**
+ * The agent offers the directory only if the Runtime has opted in, so that an upgrade makes no existing workflow lose
+ * artifacts.
+ */
 function setRetention(context: BuiltInContext, name: string): void {
   const { KRUNTIME_RETENTION_DIR: directory } = context.env();
   const text = context.input("retention-days");
@@ -99,7 +105,10 @@ function setRetention(context: BuiltInContext, name: string): void {
   writeFileSync(join(directory, name), String(days));
 }
 
-/** As on GitHub, paths in the artifact start from the directory that all patterns have in common before their first wildcard. */
+/**
+ * As on GitHub, paths in the artifact start from the directory that all patterns have in common before their first
+ * wildcard.
+ */
 function rootOf(searchPaths: readonly string[]): string {
   let root = searchPaths[0] ?? "/";
   while (isFile(root) || !searchPaths.every((path) => isInside(path, root))) root = dirname(root);

@@ -1,4 +1,7 @@
-/** The caches in the artifact store, which the agent transfers. The controller has chosen the branches that the Run can use. */
+/**
+ * The caches in the artifact store, which the agent transfers. The controller has chosen the branches that the Run can
+ * use.
+ */
 import { randomUUID } from "node:crypto";
 import { chmodSync, existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";

@@ -1,7 +1,7 @@
 /**
- * Packs and unpacks the files of a cache, with flat memory. Every job has a different workspace and home directory, so an archive
- * stores these as `.` and `~`, and their original paths in its comment. Workflows that an earlier version of kruntimes imported use the
- * same format, without the comment.
+ * Packs and unpacks the files of a cache, with flat memory. Every job has a different workspace and home directory, so
+ * an archive stores these as `.` and `~`, and their original paths in its comment. Workflows that an earlier version of
+ * kruntimes imported use the same format, without the comment.
  */
 import { hash } from "node:crypto";
 import {
@@ -80,8 +80,8 @@ export async function pack(
 }
 
 /**
- * Yields a file or a tree in the tar format. A hard link becomes a separate file. The `tar` package is either synchronous and reads
- * each file into memory, or asynchronous and many times slower.
+ * Yields a file or a tree in the tar format. A hard link becomes a separate file. The `tar` package is either
+ * synchronous and reads each file into memory, or asynchronous and many times slower.
  */
 function* blocksOf(context: BuiltInContext, path: string): Generator<Buffer> {
   const stats = lstatSync(path);

@@ -1,4 +1,7 @@
-/** `actions/cache` and its `restore` and `save` variants. As on GitHub, a cache that cannot be read or written does not fail the job. */
+/**
+ * `actions/cache` and its `restore` and `save` variants. As on GitHub, a cache that cannot be read or written does not
+ * fail the job.
+ */
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isInputTrue, listInput, requiredInput } from "../inputs.ts";
@@ -53,7 +56,10 @@ async function saveCache(context: BuiltInContext, patterns: string, key: string)
   }
 }
 
-/** Remembers what `savePending` saves at the end of the job. The key must not be evaluated again, because the job can change its files. */
+/**
+ * Remembers what `savePending` saves at the end of the job. The key must not be evaluated again, because the job can
+ * change its files.
+ */
 export function saveLater(context: BuiltInContext, patterns: string, key: string): void {
   context.saveState("cache-path", patterns);
   context.saveState("cache-key", key);

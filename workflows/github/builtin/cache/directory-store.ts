@@ -1,6 +1,6 @@
 /**
- * The directory `RUNNER_CACHE`, which jobs use at the same time. An entry is `VERSION-HASH.tar`. `VERSION-HASH.key` holds its key, and
- * `VERSION-HASH.sum` holds its digest, unless an earlier version of kruntimes saved the entry.
+ * The directory `RUNNER_CACHE`, which jobs use at the same time. An entry is `VERSION-HASH.tar`. `VERSION-HASH.key`
+ * holds its key, and `VERSION-HASH.sum` holds its digest, unless an earlier version of kruntimes saved the entry.
  */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * On GitHub, every job has the same paths, so cached files can refer to them. Here each job has different directories, and a restore
- * must adapt the files, as well as the names that tools derive from a path.
+ * On GitHub, every job has the same paths, so cached files can refer to them. Here each job has different directories,
+ * and a restore must adapt the files, as well as the names that tools derive from a path.
  */
 import { hash } from "node:crypto";
 import {
@@ -111,7 +111,10 @@ export class Relocation {
   }
 }
 
-/** The name of an environment contains a hash: Poetry hashes the project's directory, and Pipenv the path of the Pipfile. */
+/**
+ * The name of an environment contains a hash: Poetry hashes the project's directory, and Pipenv the path of the
+ * Pipfile.
+ */
 function environmentRenames(directories: JobDirectories, oldWorkspace: string): PathMove[] {
   const { workspace } = directories;
   const files = glob("**/pyproject.toml\n**/Pipfile", { ...directories, followLinks: false, excludeHidden: true });

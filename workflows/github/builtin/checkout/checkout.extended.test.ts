@@ -8,7 +8,9 @@ import { shell, TestJob, temporaryDirectory, writeFiles } from "../testing/job.t
 
 const checkout = "actions/checkout@v4";
 
-/** Contains the repository acme/app, with the tag v1 on its first commit, two commits on main, and the branch `other`. */
+/**
+ * Contains the repository acme/app, with the tag v1 on its first commit, two commits on main, and the branch `other`.
+ */
 let server = "";
 
 beforeAll(() => {

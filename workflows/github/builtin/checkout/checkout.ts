@@ -1,4 +1,7 @@
-/** `actions/checkout`. `RUNNER_SOURCE` is the URL of the workflow's repository or, in a local run, the user's working tree. */
+/**
+ * `actions/checkout`. `RUNNER_SOURCE` is the URL of the workflow's repository or, in a local run, the user's working
+ * tree.
+ */
 import { appendFileSync, existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { BuiltInAction, BuiltInContext, ExecOptions } from "../../runner/built-in.ts";
@@ -84,7 +87,10 @@ async function checkOut(checkout: Checkout): Promise<void> {
   context.setOutput("commit", commit);
 }
 
-/** As on GitHub, an earlier checkout of the same repository is reused, and any other content of the directory is deleted. */
+/**
+ * As on GitHub, an earlier checkout of the same repository is reused, and any other content of the directory is
+ * deleted.
+ */
 async function prepareRepository({ context, options, tree, git }: Checkout): Promise<void> {
   const { directory, clean } = options;
   if (tree !== undefined && isInside(realpathSync(tree.directory), directory)) {
@@ -175,8 +181,9 @@ async function fetchCommit(checkout: Checkout, target: Target): Promise<string> 
 }
 
 /**
- * A partial clone cannot serve the objects that it does not have, so a fetch from it fails. Instead, the job's repository reads the
- * objects of the user's clone, and asks `origin` for missing objects in the same way as that clone.
+ * A partial clone cannot serve the objects that it does not have, so a fetch from it fails. Instead, the job's
+ * repository reads the objects of the user's clone, and asks `origin` for missing objects in the same way as that
+ * clone.
  */
 async function borrowObjects({ options, git }: Checkout, { gitDirectory }: WorkingTree, filter: string): Promise<void> {
   writeFileSync(join(options.directory, ".git/objects/info/alternates"), `${join(gitDirectory, "objects")}\n`);

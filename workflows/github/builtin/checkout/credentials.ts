@@ -4,8 +4,8 @@ import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 
 /**
- * Writes a Git configuration file that sends the `token` input to one server, and returns its path. The file is outside the workspace,
- * so that the token appears neither in a command line nor in an artifact that contains `.git`.
+ * Writes a Git configuration file that sends the `token` input to one server, and returns its path. The file is outside
+ * the workspace, so that the token appears neither in a command line nor in an artifact that contains `.git`.
  */
 export function writeCredentials(context: BuiltInContext, serverUrl: string): string | undefined {
   const token = context.input("token");

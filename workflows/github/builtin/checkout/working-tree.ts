@@ -42,13 +42,16 @@ export async function inspectWorkingTree(context: BuiltInContext, directory: str
   };
 }
 
-/** The user's global Git configuration can ignore more files, such as `.env`. The job's home directory does not have it. */
+/**
+ * The user's global Git configuration can ignore more files, such as `.env`. The job's home directory does not have it.
+ */
 function asUser(context: BuiltInContext, cwd: string) {
   return { cwd, capture: true, env: { HOME: context.env().RUNNER_USER_HOME ?? context.directories.home } };
 }
 
 /**
- * Applies the uncommitted changes to a checkout of `HEAD`: deleted files, changed files, and new files that are not ignored.
+ * Applies the uncommitted changes to a checkout of `HEAD`: deleted files, changed files, and new files that are not
+ * ignored.
  * @param excluded the paths that a sparse checkout leaves out
  */
 export async function copyChanges(

@@ -60,7 +60,10 @@ test("setup-php warns about another version and about extensions", async () => {
 
 const nightly = `1.${rustMinorAt(Date.now()) + 2}.0-nightly`;
 
-/** A rustup that can install only `beta`, and a `rustc` that runs the default toolchain. The installed `stable` is outdated. */
+/**
+ * A rustup that can install only `beta`, and a `rustc` that runs the default toolchain. The installed `stable` is
+ * outdated.
+ */
 function rustJob(env?: Record<string, string>): TestJob {
   const toolchain = (name: string, version: string) => ({
     [`.rustup/toolchains/${name}-host/bin/rustc`]: printing(`rustc ${version}`),

@@ -8,7 +8,9 @@ const elements = (values: Readonly<Record<string, string>>): string =>
     .map(([name, text]) => `<${name}>${text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)}</${name}>`)
     .join("");
 
-/** Lets Maven's toolchains plugin and Gradle find a JDK. The first match wins, so the JDK precedes the machine's JDKs. */
+/**
+ * Lets Maven's toolchains plugin and Gradle find a JDK. The first match wins, so the JDK precedes the machine's JDKs.
+ */
 export function addMavenToolchain(context: BuiltInContext, version: string, vendor: string, jdkHome: string): void {
   const file = join(context.directories.home, ".m2/toolchains.xml");
   const others =
@@ -20,7 +22,10 @@ export function addMavenToolchain(context: BuiltInContext, version: string, vend
   writeText(file, ["<toolchains>", ...new Set([added, ...others]), "</toolchains>\n"].join("\n"));
 }
 
-/** Adds the login for GitHub Packages. Unlike on GitHub, existing settings are kept, because they can name the only reachable mirror. */
+/**
+ * Adds the login for GitHub Packages. Unlike on GitHub, existing settings are kept, because they can name the only
+ * reachable mirror.
+ */
 export function writeMavenSettings(context: BuiltInContext): void {
   const file = join(context.directories.home, ".m2/settings.xml");
   const server = elements({ id: "github", username: "${env.GITHUB_ACTOR}", password: "${env.GITHUB_TOKEN}" });

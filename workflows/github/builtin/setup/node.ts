@@ -60,7 +60,10 @@ async function selectNode(context: BuiltInContext): Promise<Installation> {
   });
 }
 
-/** Node.js from the npm registry comes without npm and Corepack. Corepack was part of Node.js from version 14 to version 24. */
+/**
+ * Node.js from the npm registry comes without npm and Corepack. Corepack was part of Node.js from version 14 to
+ * version 24.
+ */
 async function companionsOf(context: BuiltInContext, node: Installation): Promise<Record<string, string>> {
   const bundled = siblings(node.path, ["npm", "npx", "corepack"]);
   if (bundled.npm !== undefined) return bundled;
@@ -74,8 +77,9 @@ async function companionsOf(context: BuiltInContext, node: Installation): Promis
 }
 
 /**
- * Puts the headers of Node.js into the cache of node-gyp, which compiles native modules. node-gyp would download them from nodejs.org,
- * which a cluster with only a registry mirror cannot reach. It still downloads the headers for another version, such as Electron's.
+ * Puts the headers of Node.js into the cache of node-gyp, which compiles native modules. node-gyp would download them
+ * from nodejs.org, which a cluster with only a registry mirror cannot reach. It still downloads the headers for another
+ * version, such as Electron's.
  */
 function provideHeaders(context: BuiltInContext, { path, version }: Installation): void {
   const headers = join(realpathSync(path), "../../include");
@@ -84,7 +88,8 @@ function provideHeaders(context: BuiltInContext, { path, version }: Installation
   if (!isFile(join(headers, "node/node.h")) || [chosen, current].some((candidate) => candidate && candidate !== cache))
     return;
   context.exportVariable(nodeGypCache, cache);
-  // Older versions of node-gyp read only this variable. The npm of Node.js 24 warns about it, and brings a node-gyp that does not need it.
+  // Older versions of node-gyp read only this variable. The npm of Node.js 24 warns about it, and brings a node-gyp
+  // that does not need it.
   const hasOtherManager = ["yarn.lock", "pnpm-lock.yaml"].some((name) =>
     isFile(join(context.directories.workspace, name)),
   );
@@ -112,14 +117,18 @@ async function yarnFor(
   return packagePrograms(context, node, /^\D*[01]\b/.test(range) ? "yarn" : "@yarnpkg/cli-dist", range);
 }
 
-/** Returns the programs of the newest version in the range that supports this Node.js. Prefers a version in the tool cache. */
+/**
+ * Returns the programs of the newest version in the range that supports this Node.js. Prefers a version in the tool
+ * cache.
+ */
 async function packagePrograms(
   context: BuiltInContext,
   node: Installation,
   name: string,
   range: string,
 ): Promise<Record<string, string>> {
-  // Each major version of Node.js has separate entries, so that an old npm for one does not satisfy the range of another.
+  // Each major version of Node.js has separate entries, so that an old npm for one does not satisfy the range of
+  // another.
   const tool = `${name.replace(/^@|\/.*/g, "")}-for-node-${node.version.split(".")[0]}`;
   const fits = (version: string, engines = "*") => satisfies(version, range) && satisfies(node.version, engines);
   const cached = cachedVersions(context, tool, "package.json").find(({ version, path }) =>
@@ -173,12 +182,14 @@ async function cachePackages(context: BuiltInContext, manager: "npm" | "yarn" | 
     requiresFiles: true,
   });
   context.setOutput("cache-primary-key", key);
-  context.setOutput("cache-matched-key", /^[\w-]*$/.test(matched) ? matched : ""); // Scripts trust this action's outputs.
+  // Scripts trust this action's outputs.
+  context.setOutput("cache-matched-key", /^[\w-]*$/.test(matched) ? matched : "");
 }
 
 async function cacheDirectory(context: BuiltInContext, manager: "npm" | "yarn" | "pnpm", cwd: string): Promise<string> {
   if (manager === "npm") {
-    // `npm config get cache` fails if the path contains something that looks like a token, such as the UID of a workflow run.
+    // `npm config get cache` fails if the path contains something that looks like a token, such as the UID of a
+    // workflow run.
     const env = context.env();
     return env.npm_config_cache || env.NPM_CONFIG_CACHE || join(context.directories.home, ".npm");
   }

@@ -112,8 +112,8 @@ async function unpack(
 }
 
 /**
- * Workflows usually set up pnpm before Node.js, and an image might have no Node.js until then. pnpm and the install scripts of packages
- * then run on the runner's Node.js, which comes last on their path.
+ * Workflows usually set up pnpm before Node.js, and an image might have no Node.js until then. pnpm and the install
+ * scripts of packages then run on the runner's Node.js, which comes last on their path.
  */
 function writeLaunchers(context: BuiltInContext, { path }: Installation, bin: string): void {
   const quote = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;

@@ -1,9 +1,9 @@
 /**
  * Gives a job a Python that has only pip, and into which the job can install packages without changing the machine.
  *
- * A virtual environment would not behave like GitHub's Python: uv skips it when it looks for an interpreter, `uv pip install --system`
- * would change the machine's Python, and `pip install --user` fails. Instead, the job gets a copy of the executable beside links to the
- * standard library. Python then takes that directory for its installation.
+ * A virtual environment would not behave like GitHub's Python: uv skips it when it looks for an interpreter,
+ * `uv pip install --system` would change the machine's Python, and `pip install --user` fails. Instead, the job gets a
+ * copy of the executable beside links to the standard library. Python then takes that directory for its installation.
  */
 import { constants, copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
@@ -91,7 +91,9 @@ async function createVirtualEnvironment(context: BuiltInContext, base: Python, p
   return { prefix, path: join(prefix, "bin/python"), scripts: join(prefix, "bin") };
 }
 
-/** Returns the wheels that `ensurepip` would install. Debian ships them separately, so pip might have to be downloaded. */
+/**
+ * Returns the wheels that `ensurepip` would install. Debian ships them separately, so pip might have to be downloaded.
+ */
 async function seedWheels(context: BuiltInContext, base: Python): Promise<string[]> {
   for (const directory of [join(base.stdlib, "ensurepip/_bundled"), base.wheels]) {
     const names = namesIn(directory).filter((name) => /^(pip|setuptools)-.*\.whl$/.test(name));

@@ -110,7 +110,10 @@ function configureToolDirectories(context: BuiltInContext, directory: string): v
   context.addPath(UV_TOOL_BIN_DIR || XDG_BIN_HOME || join(context.directories.home, ".local/bin"));
 }
 
-/** uv downloads the requested Python from GitHub unless it finds one on `PATH`, so an installed interpreter is put there. */
+/**
+ * uv downloads the requested Python from GitHub unless it finds one on `PATH`, so an installed interpreter is put
+ * there.
+ */
 async function selectPython(context: BuiltInContext, directory: string): Promise<void> {
   const requested = context.input("python-version") || pythonOfVersionFile(context, directory);
   if (requested === "") return;

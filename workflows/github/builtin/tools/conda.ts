@@ -1,4 +1,7 @@
-/** Installs a package and its libraries from conda-forge. micromamba resolves the dependencies and checks their checksums. */
+/**
+ * Installs a package and its libraries from conda-forge. micromamba resolves the dependencies and checks their
+ * checksums.
+ */
 import { copyFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";

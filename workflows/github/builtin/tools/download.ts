@@ -101,7 +101,10 @@ export interface Checksum {
   readonly hex: string;
 }
 
-/** A download that cannot be verified fails the step. It never leads to a substitute, because someone might have tampered with it. */
+/**
+ * A download that cannot be verified fails the step. It never leads to a substitute, because someone might have
+ * tampered with it.
+ */
 export function verify(name: string, content: Buffer, checksum: Checksum | undefined): void {
   if (checksum === undefined || !/^sha(1|224|256|384|512)$/.test(checksum.algorithm)) {
     throw new StepError(

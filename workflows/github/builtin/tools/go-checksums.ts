@@ -1,6 +1,6 @@
 /**
- * Looks up a module in Go's checksum database, as the `go` command does. The database signs the root of a Merkle tree, so a proxy cannot
- * forge a checksum. See https://go.dev/ref/mod#checksum-database.
+ * Looks up a module in Go's checksum database, as the `go` command does. The database signs the root of a Merkle tree,
+ * so a proxy cannot forge a checksum. See https://go.dev/ref/mod#checksum-database.
  */
 import { createPublicKey, hash, verify } from "node:crypto";
 import type { BuiltInContext } from "../../runner/built-in.ts";
@@ -65,7 +65,10 @@ async function database(context: BuiltInContext, proxy: URL) {
   return { name, key, read };
 }
 
-/** Computes the root of the tree from one record and the stored hashes of the rest. A wrong tile only leads to a wrong root. */
+/**
+ * Computes the root of the tree from one record and the stored hashes of the rest. A wrong tile only leads to a wrong
+ * root.
+ */
 function rootWith(read: Read, size: number, id: number, leaf: Buffer): Promise<Buffer> {
   const tiles = new Map<string, Promise<Buffer>>();
   async function stored(level: number, index: number): Promise<Buffer> {

@@ -30,8 +30,8 @@ export const which = (context: BuiltInContext, program: string): string | undefi
     .find(isFile);
 
 /**
- * Returns the files that match patterns in which `*` stands for any part of a name. `~` is the home directory of the user who started a
- * local run, where version managers keep their installations, and `TOOLS` is a tool cache.
+ * Returns the files that match patterns in which `*` stands for any part of a name. `~` is the home directory of the
+ * user who started a local run, where version managers keep their installations, and `TOOLS` is a tool cache.
  */
 export function findFiles(context: BuiltInContext, patterns: readonly string[]): string[] {
   const { RUNNER_USER_HOME: userHome } = context.env();
@@ -77,7 +77,8 @@ export async function probe(
   path: string,
   args: readonly string[] = ["--version"],
 ): Promise<Installation | undefined> {
-  // In a project's directory, some programs would download the version that the project asks for, and report that version.
+  // In a project's directory, some programs would download the version that the project asks for, and report that
+  // version.
   const env = { COREPACK_ENABLE_NETWORK: "0", GOTOOLCHAIN: "local", RUSTUP_AUTO_INSTALL: "0" };
   const { code, stdout, stderr } = await context.exec(path, args, { cwd: "/", env, capture: true });
   // Java and Python 2 print their version as an error.
@@ -107,8 +108,8 @@ export function newJobDirectory(context: BuiltInContext, name: string): string {
 }
 
 /**
- * Puts programs on `PATH` through links in a new directory of the job. Adding a directory such as `/usr/bin` would hide the tools of
- * earlier steps, and a program that writes beside itself would change the shared tool cache.
+ * Puts programs on `PATH` through links in a new directory of the job. Adding a directory such as `/usr/bin` would hide
+ * the tools of earlier steps, and a program that writes beside itself would change the shared tool cache.
  */
 export function addPrograms(context: BuiltInContext, programs: Readonly<Record<string, string>>): string {
   const directory = newJobDirectory(context, "bin");

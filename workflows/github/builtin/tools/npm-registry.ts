@@ -115,7 +115,10 @@ export function programsOf(packageJson: string): Record<string, string> {
   );
 }
 
-/** Installs a package of scripts that has no dependencies, such as `npm`. The `path` of the result is its `package.json`. */
+/**
+ * Installs a package of scripts that has no dependencies, such as `npm`. The `path` of the result is its
+ * `package.json`.
+ */
 export async function installScripts(
   context: BuiltInContext,
   tool: string,

@@ -1,6 +1,6 @@
 /**
- * The user's settings for the npm registry and the Python package index. Files in the repository are not read, so that one project cannot
- * choose what other projects find in a shared tool cache.
+ * The user's settings for the npm registry and the Python package index. Files in the repository are not read, so that
+ * one project cannot choose what other projects find in a shared tool cache.
  */
 import { join } from "node:path";
 import type { BuiltInContext } from "../../runner/built-in.ts";
@@ -11,7 +11,10 @@ export interface RegistrySettings extends NetworkSettings {
   readonly url: URL;
 }
 
-/** The file in which `actions/setup-node` configures `registry-url`. That registry is for the project's packages, not for tools. */
+/**
+ * The file in which `actions/setup-node` configures `registry-url`. That registry is for the project's packages, not
+ * for tools.
+ */
 export const projectNpmrc = ({ directories }: BuiltInContext): string => join(directories.temp, ".npmrc");
 
 export function npmSettings(context: BuiltInContext, packageName: string): RegistrySettings {

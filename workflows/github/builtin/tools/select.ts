@@ -34,7 +34,10 @@ export interface ToolRequest<T extends Installation> {
   readonly releases?: () => Promise<readonly Release<T>[]>;
   /** Asks the registry for the newest or oldest match, even if a matching version is installed. */
   readonly resolve?: "highest" | "lowest" | undefined;
-  /** Whether `requested` is the action's default. The workflow then asks for no version, so any installed version can replace it. */
+  /**
+   * Whether `requested` is the action's default. The workflow then asks for no version, so any installed version can
+   * replace it.
+   */
   readonly isDefault?: boolean;
   /** How to get a missing version. */
   readonly advice?: string;
@@ -147,8 +150,8 @@ function checkArchitecture(context: BuiltInContext, name: string): void {
 }
 
 /**
- * Returns the version from an input such as `node-version`, or else from the file that `node-version-file` names, or else from the first
- * default file that has one. Returns an empty string if there is none.
+ * Returns the version from an input such as `node-version`, or else from the file that `node-version-file` names, or
+ * else from the first default file that has one. Returns an empty string if there is none.
  */
 export function requestedVersion(
   context: BuiltInContext,

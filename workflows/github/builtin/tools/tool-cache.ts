@@ -10,7 +10,9 @@ import { newestFirst } from "./versions.ts";
 const directoryOf = (cache: string, name: string, version: string) =>
   join(cache, name, version, isMusl() ? `${process.arch}-musl` : process.arch);
 
-/** Returns the cached versions, newest first. @param file a file that every installation has, which becomes its `path` */
+/**
+ * Returns the cached versions, newest first. @param file a file that every installation has, which becomes its `path`
+ */
 export function cachedVersions({ directories }: BuiltInContext, name: string, file: string): Installation[] {
   const versions = namesIn(join(directories.toolCache, name)).filter((version) => semver.valid(version));
   const installations = versions.map((version) => ({
@@ -21,8 +23,9 @@ export function cachedVersions({ directories }: BuiltInContext, name: string, fi
 }
 
 /**
- * Returns the directory of a version, and first fills it if it does not exist. The directory appears through one rename, so other jobs
- * never see a partial installation, and a killed job leaves no lock behind. If two jobs install at once, the first rename wins.
+ * Returns the directory of a version, and first fills it if it does not exist. The directory appears through one
+ * rename, so other jobs never see a partial installation, and a killed job leaves no lock behind. If two jobs install
+ * at once, the first rename wins.
  */
 export async function installOnce(
   context: BuiltInContext,

@@ -7,7 +7,8 @@ export type ToolName = "node" | "python" | "go" | "java" | "ruby" | "php" | "pnp
 const pluginNames: Partial<Record<ToolName, string>> = { node: "node(?:js)?", go: "go(?:lang)?" };
 
 /**
- * Returns undefined if the file does not specify a version. A `.python-version` file can specify several, one on each line.
+ * Returns undefined if the file does not specify a version. A `.python-version` file can specify several, one on each
+ * line.
  * @param readsToolchain whether the `toolchain` line of a `go.mod` takes precedence over its `go` line
  * @throws if a JSON or TOML file is invalid
  */

@@ -1,7 +1,10 @@
 /** Version ranges, in the syntax of npm and of Python packages. */
 import semver from "semver";
 
-/** Finds the version in text such as `go version go1.22 linux/amd64`, `v20.1.0` or `3.14.0rc1`, and returns it as a semantic version. */
+/**
+ * Finds the version in text such as `go version go1.22 linux/amd64`, `v20.1.0` or `3.14.0rc1`, and returns it as a
+ * semantic version.
+ */
 export function versionIn(text: string): string | undefined {
   const match =
     /(\d+)\.(\d+)(?:\.(\d+))?(?:(a|b|rc|beta)(\d+)|(-(?:alpha|beta|rc|nightly|canary|dev|\d+\b)[\w.]*))?/.exec(text);
@@ -30,7 +33,10 @@ export function newestFirst<T extends { readonly version: string }>(items: reado
 /** The code names of the long-term support lines of Node.js, starting with version 4. */
 const nodeLtsNames = "argon boron carbon dubnium erbium fermium gallium hydrogen iron jod krypton lithium".split(" ");
 
-/** Translates the aliases of `actions/setup-node`. The npm registry does not mark long-term support, so this follows the release schedule. */
+/**
+ * Translates the aliases of `actions/setup-node`. The npm registry does not mark long-term support, so this follows the
+ * release schedule.
+ */
 export function nodeRange(requested: string, now: Date): string {
   if (/^(latest|current|node)$/.test(requested)) return "*";
   const alias = /^lts\/(.+)$/i.exec(requested)?.[1]?.toLowerCase() ?? "";
@@ -41,7 +47,10 @@ export function nodeRange(requested: string, now: Date): string {
   return String(year <= 2026 ? (year - 2013) * 2 : year - 2000);
 }
 
-/** Returns the major version of npm that the last release of a Node.js line includes, because the `node` packages have no npm. */
+/**
+ * Returns the major version of npm that the last release of a Node.js line includes, because the `node` packages have
+ * no npm.
+ */
 export function npmRangeFor(nodeVersion: string): string {
   const major = semver.major(nodeVersion);
   const lastNodeByNpm = { 6: 14, 7: 15, 8: 17, 10: 23, 11: 26 };
@@ -49,7 +58,10 @@ export function npmRangeFor(nodeVersion: string): string {
   return npm === undefined ? "*" : `<=${npm}`;
 }
 
-/** Translates `stable` and `oldstable`. Go has a new minor version each February and August, such as 1.24 in February 2025. */
+/**
+ * Translates `stable` and `oldstable`. Go has a new minor version each February and August, such as 1.24 in
+ * February 2025.
+ */
 export function goRange(requested: string, now: Date): string {
   const stable = 24 + Math.floor(((now.getUTCFullYear() - 2025) * 12 + now.getUTCMonth() - 2) / 6);
   return (

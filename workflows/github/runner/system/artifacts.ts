@@ -4,7 +4,10 @@ import type { Job } from "./job.ts";
 
 /** The directory in the PersistentWorkspace where the agent puts the artifacts that a step can download. */
 const staging = ".krt-artifacts";
-/** Other jobs see only the artifacts of successful Runs. A failed composite action's files wait here for the job's next Run. */
+/**
+ * Other jobs see only the artifacts of successful Runs. A failed composite action's files wait here for the job's next
+ * Run.
+ */
 const postponed = "postponed-artifacts";
 
 export function prepareArtifacts({ directories: { job }, root, inherited }: Job): void {

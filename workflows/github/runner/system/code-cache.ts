@@ -1,12 +1,16 @@
 /**
  * Loads the compiled step runner with V8 bytecode from the build, because compiling it again for every step is slow.
  *
- * The bytecode is stored next to the source and is never written at run time, so only someone who can replace the runner can replace it.
+ * The bytecode is stored next to the source and is never written at run time, so only someone who can replace the
+ * runner can replace it.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { Script } from "node:vm";
 
-/** Bytecode only works with the Node.js that produced it. V8 also ignores the bytecode if Node.js was started with other V8 flags. */
+/**
+ * Bytecode only works with the Node.js that produced it. V8 also ignores the bytecode if Node.js was started with other
+ * V8 flags.
+ */
 export const cachePath = (file: string): string => `${file}.${process.version}-${process.platform}-${process.arch}.bin`;
 
 /** Compiles a CommonJS file, from its bytecode if possible. */
@@ -18,7 +22,10 @@ export function compile(file: string): Script {
   });
 }
 
-/** Returns a `require` function for the chunks in a directory. Node's own `require` cannot use bytecode from a read-only directory. */
+/**
+ * Returns a `require` function for the chunks in a directory. Node's own `require` cannot use bytecode from a read-only
+ * directory.
+ */
 export function chunkLoader(directory: string): (name: string) => unknown {
   const modules = new Map<string, { exports: unknown }>();
   return function load(name) {

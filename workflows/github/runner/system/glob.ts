@@ -1,4 +1,6 @@
-/** Finds files by the rules of GitHub's `@actions/glob`. The functions are synchronous, because expressions call them. */
+/**
+ * Finds files by the rules of GitHub's `@actions/glob`. The functions are synchronous, because expressions call them.
+ */
 import { closeSync, lstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { posix } from "node:path";
 import { unlessErrno } from "#util/fallback.ts";
@@ -22,7 +24,10 @@ export interface GlobMatch {
   readonly isDirectory: boolean;
 }
 
-/** @param text one pattern on each line. `!` excludes, `#` starts a comment, and a later pattern overrides an earlier one. */
+/**
+ * @param text one pattern on each line. `!` excludes, `#` starts a comment, and a later pattern overrides an earlier
+ * one.
+ */
 export function glob(text: string, options: GlobOptions): GlobMatch[] {
   const { followLinks = true, descendants = true, excludeHidden = false } = options;
   const patterns = parsePatterns(text, options, descendants);
@@ -42,7 +47,10 @@ export function glob(text: string, options: GlobOptions): GlobMatch[] {
   return found;
 }
 
-/** `hashFiles()`: the SHA-256 of the SHA-256 of each matching file in the workspace, or an empty string if no file matches. */
+/**
+ * `hashFiles()`: the SHA-256 of the SHA-256 of each matching file in the workspace, or an empty string if no file
+ * matches.
+ */
 export function hashFiles(args: readonly string[], base: GlobBase): string {
   const followLinks = args[0]?.toLowerCase() === "--follow-symbolic-links";
   const files = glob(args.slice(followLinks ? 1 : 0).join("\n"), { ...base, followLinks }).filter(

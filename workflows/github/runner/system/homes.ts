@@ -1,4 +1,7 @@
-/** Makes the toolchains use the job's home directory, even if they ignore `HOME` or the image points them to a shared directory. */
+/**
+ * Makes the toolchains use the job's home directory, even if they ignore `HOME` or the image points them to a shared
+ * directory.
+ */
 import { cpSync, existsSync } from "node:fs";
 import { userInfo } from "node:os";
 import { unlessErrno } from "#util/fallback.ts";
@@ -41,7 +44,10 @@ const homes: Readonly<Record<string, Home>> = {
 /** The directories in the home that are on `PATH` on GitHub's Ubuntu runners. */
 const githubBins = [".local/bin", ".cargo/bin", ".config/composer/vendor/bin", ".dotnet/tools"];
 
-/** The JVM reads its home from the user database. `JAVA_TOOL_OPTIONS` would reach every JVM, but makes each one print a message. */
+/**
+ * The JVM reads its home from the user database. `JAVA_TOOL_OPTIONS` would reach every JVM, but makes each one print a
+ * message.
+ */
 const jvmOptions = ["MAVEN_OPTS", "SBT_OPTS", "ANT_OPTS"];
 
 const isShared = (env: Environment, name: string): boolean =>
@@ -87,7 +93,10 @@ export function homeVariables({ home }: JobDirectories, env: Environment): Recor
   };
 }
 
-/** Adds the job's home to the options of the Java build tools. Workflows often set these variables, so their values are kept. */
+/**
+ * Adds the job's home to the options of the Java build tools. Workflows often set these variables, so their values are
+ * kept.
+ */
 export function jvmHomeVariables(directories: JobDirectories, env: Environment): Record<string, string> {
   // The tools split their options at spaces, and the link in the short directory has none.
   const home = /\s/.test(directories.home) ? `${shortDirectory(directories) ?? " "}/home` : directories.home;

@@ -15,7 +15,10 @@ import { toolchainVariables, withGlobalPackages } from "./toolchains.ts";
 /** How a step can be stopped. */
 export interface Deadline {
   readonly signal: AbortSignal;
-  /** Whether the runner enforces a timeout. Otherwise only the executor stops the step, and it signals every process itself. */
+  /**
+   * Whether the runner enforces a timeout. Otherwise only the executor stops the step, and it signals every process
+   * itself.
+   */
   readonly hasTimeout: boolean;
 }
 
@@ -27,7 +30,9 @@ export class Invocation implements CommandEffects {
   readonly directory: string;
   /** Decides whether an output or a variable that this invocation sets is trusted. */
   origin: (name: string, value: string) => Text = (_, value) => outsideText(value);
-  /** What a script or a JavaScript action receives. Values from outside must not add entries to the environment files. */
+  /**
+   * What a script or a JavaScript action receives. Values from outside must not add entries to the environment files.
+   */
   inputs: Text = [];
   /** Whether a workflow command or an environment file was invalid. */
   hasFailed = false;

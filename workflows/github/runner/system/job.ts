@@ -162,7 +162,10 @@ function readState(directory: string): JobState | undefined {
   }
 }
 
-/** As on GitHub, the workspace is `NAME/NAME`, so that its name is the repository's name and its parent belongs to the job. */
+/**
+ * As on GitHub, the workspace is `NAME/NAME`, so that its name is the repository's name and its parent belongs to the
+ * job.
+ */
 function newState({ native, task, contexts }: StepRequest): JobState {
   if (native || task.phase !== "setup") return emptyJobState();
   const name = /\/(\w[\w.-]{0,99})$/.exec(String(contexts.github.repository))?.[1] ?? "repository";

@@ -6,7 +6,9 @@ import type { Environment } from "../secrets.ts";
 import type { Output } from "./job.ts";
 import { runTask } from "./task.ts";
 
-/** `process.stdout` would buffer without a limit. Blocking instead makes a step that prints too fast wait for the log. */
+/**
+ * `process.stdout` would buffer without a limit. Blocking instead makes a step that prints too fast wait for the log.
+ */
 const write: Output = (stream, data) => {
   let rest = typeof data === "string" ? Buffer.from(data) : data;
   while (rest.length > 0) {

@@ -1,4 +1,7 @@
-/** Named pipes for the output of a program. Node.js cannot create pipes, and starting `mkfifo` is slow, so the steps of a job reuse them. */
+/**
+ * Named pipes for the output of a program. Node.js cannot create pipes, and starting `mkfifo` is slow, so the steps of
+ * a job reuse them.
+ */
 import { spawnSync } from "node:child_process";
 import { closeSync, constants, mkdtempSync, openSync, readSync, renameSync, statSync } from "node:fs";
 import { unlessErrno } from "#util/fallback.ts";
@@ -54,7 +57,10 @@ function reachesEnd(fd: number, onChunk: (chunk: Buffer) => void): boolean {
   return false;
 }
 
-/** Renaming is atomic, so two programs never get the same pipes. It fails if the source is missing or the target contains files. */
+/**
+ * Renaming is atomic, so two programs never get the same pipes. It fails if the source is missing or the target
+ * contains files.
+ */
 function move(from: string, to: string): boolean {
   try {
     renameSync(from, to);

@@ -16,12 +16,17 @@ export interface ProcessOptions {
   readonly signal: AbortSignal;
   /** Starts the program in a new process group, so that `signal` also terminates its children. */
   readonly ownGroup: boolean;
-  /** The directories for named pipes. Without them, the program writes to sockets, which it cannot open as `/dev/stderr`. */
+  /**
+   * The directories for named pipes. Without them, the program writes to sockets, which it cannot open as
+   * `/dev/stderr`.
+   */
   readonly pipes?: PipeDirectories;
   onOutput(stream: "stdout" | "stderr", chunk: Buffer): void;
 }
 
-/** The time between SIGTERM and SIGKILL. The runner keeps half a second of its own grace period, to report the result. */
+/**
+ * The time between SIGTERM and SIGKILL. The runner keeps half a second of its own grace period, to report the result.
+ */
 const killGraceMs = (env: ProcessOptions["env"]): number => (Number(env.KRUNTIME_GRACE_PERIOD_MS) || 2000) - 500;
 /** How long to wait for more output after a program has exited, if a background process still holds its pipes. */
 const lingerMs = 100;
@@ -115,8 +120,8 @@ function exitOf(child: ChildProcess, { signal, ownGroup, env }: ProcessOptions):
   signal.addEventListener("abort", terminate);
   return new Promise<number>((resolveCode, reject) => {
     child.once("error", (error) => reject(new StepError(`cannot start ${child.spawnfile}: ${error.message}`)));
-    // A cancellation signals the runner and the program together, and Node.js may report the exit first. The runner must
-    // handle its own signal before it continues, or it would take the exit for a failure and start the next step.
+    // A cancellation signals the runner and the program together, and Node.js may report the exit first. The runner
+    // must handle its own signal before it continues, or it would take the exit for a failure and start the next step.
     child.once("exit", (code, name) => setImmediate(resolveCode, code ?? 128 + (name === null ? 0 : os.signals[name])));
   }).finally(() => {
     clearTimeout(timer);
@@ -125,7 +130,10 @@ function exitOf(child: ChildProcess, { signal, ownGroup, env }: ProcessOptions):
   });
 }
 
-/** Reads the rest of a stream. If a background process keeps it open, `cat` takes over, so that the process never gets SIGPIPE. */
+/**
+ * Reads the rest of a stream. If a background process keeps it open, `cat` takes over, so that the process never gets
+ * SIGPIPE.
+ */
 async function drain(stream: Readable, target: number, env: ProcessOptions["env"]): Promise<void> {
   const hasEnded = () => stream.readableEnded || stream.destroyed;
   if (hasEnded()) return;

@@ -1,6 +1,7 @@
 /**
- * Gives a job a `RUSTUP_HOME` with the machine's toolchains, which `rustup default`, `rustup update` and `rustup target add` can change
- * without changing the machine. A copy would take seconds, so each file is a link. rustup replaces such a link instead of following it.
+ * Gives a job a `RUSTUP_HOME` with the machine's toolchains, which `rustup default`, `rustup update` and
+ * `rustup target add` can change without changing the machine. A copy would take seconds, so each file is a link.
+ * rustup replaces such a link instead of following it.
  */
 import {
   copyFileSync,
@@ -14,7 +15,10 @@ import {
 } from "node:fs";
 import { quote } from "./toolchains.ts";
 
-/** rustup edits the lists in `lib/rustlib` in place. `cargo-clippy` starts the compiler that is next to its own resolved path. */
+/**
+ * rustup edits the lists in `lib/rustlib` in place. `cargo-clippy` starts the compiler that is next to its own resolved
+ * path.
+ */
 const copied = /\/(lib\/rustlib\/[^/]+|bin\/cargo-clippy)$/;
 /** The documentation has tens of thousands of files, and rustup only ever replaces it as a whole. */
 const linkedWhole = /\/share\/doc\/rust\/html$/;
@@ -35,7 +39,10 @@ export function createRustupHome(original: string, home: string): void {
   }
 }
 
-/** A linked compiler would look for targets in the machine's toolchain, so a script passes the job's toolchain as its sysroot. */
+/**
+ * A linked compiler would look for targets in the machine's toolchain, so a script passes the job's toolchain as its
+ * sysroot.
+ */
 function linkToolchain(source: string, target: string): void {
   linkFiles(source, target);
   const option = `case " $* " in *" --sysroot"[=\\ ]*) ;; *) set -- --sysroot ${quote(target)} "$@" ;; esac`;

@@ -1,7 +1,8 @@
 /**
- * Keeps jobs that share a network from using each other's services. A lock is a listening socket with an abstract name. Like a port, it
- * belongs to the network namespace, needs no directory that confined jobs can share, and disappears with the processes that hold it.
- * Only Linux has such sockets. On other systems, a port counts as taken only while a process listens on it.
+ * Keeps jobs that share a network from using each other's services. A lock is a listening socket with an abstract name.
+ * Like a port, it belongs to the network namespace, needs no directory that confined jobs can share, and disappears
+ * with the processes that hold it. Only Linux has such sockets. On other systems, a port counts as taken only while a
+ * process listens on it.
  */
 import { spawn } from "node:child_process";
 import { type AddressInfo, connect, createServer, type NetConnectOpts, type Server } from "node:net";
@@ -10,7 +11,10 @@ import { StepError } from "../step-error.ts";
 import type { Job } from "./job.ts";
 
 const pollMs = 250;
-/** A waiting job occupies a slot of the Pod. If such jobs occupy all slots, the job that they wait for cannot start its next step. */
+/**
+ * A waiting job occupies a slot of the Pod. If such jobs occupy all slots, the job that they wait for cannot start its
+ * next step.
+ */
 const maxIdleMs = 60_000;
 
 const hasLocks = process.platform === "linux";
@@ -112,7 +116,10 @@ export class ServiceLocks {
     return port;
   }
 
-  /** Passes the locks to a process that lives as long as the job, because a service might close the descriptors that it inherits. */
+  /**
+   * Passes the locks to a process that lives as long as the job, because a service might close the descriptors that it
+   * inherits.
+   */
   handOver(): void {
     if (this.#held.size === 0) return;
     const { directories, inherited: env, state } = this.#job;

@@ -6,7 +6,10 @@ import { type TestJob, testJob, writeFiles } from "../testing/job.ts";
 import type { Job } from "./job.ts";
 import { ServiceLocks } from "./service-locks.ts";
 
-/** The programs run until the job's directory is deleted. The Docker client is replaced, so that no test reaches a real daemon. */
+/**
+ * The programs run until the job's directory is deleted. The Docker client is replaced, so that no test reaches a real
+ * daemon.
+ */
 function jobWith(programs: Record<string, string>, value = "") {
   const env = { PATH: "" };
   const job = testJob({ env, contexts: { inputs: { value } } });

@@ -21,7 +21,10 @@ const containerScript = `trap 'docker rm -f "$0"' EXIT; trap exit TERM; docker l
 
 const programOf = ({ image }: Service): string => `service-${basename(image).replace(/[:@].*/, "")}`;
 
-/** Uses the Runtime's program for each image, or else Docker, or else a process that already listens on the service's port. */
+/**
+ * Uses the Runtime's program for each image, or else Docker, or else a process that already listens on the service's
+ * port.
+ */
 export async function startServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
   const programs = new Map(services.map((service) => [service, findProgram(programOf(service), job.inherited.PATH)]));
   const options = { cwd: "/", env: job.inherited, signal, ownGroup: true, onOutput: () => {} };
@@ -55,7 +58,10 @@ net.createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
   client.on("error", () => server.destroy()).pipe(server.on("error", () => client.destroy())).pipe(client);
 }).listen(from);`;
 
-/** Waits for services that are containers of the Pod, and forwards the host ports that differ from the services' own ports. */
+/**
+ * Waits for services that are containers of the Pod, and forwards the host ports that differ from the services' own
+ * ports.
+ */
 export async function connectServices(job: Job, services: readonly Service[], signal: AbortSignal): Promise<void> {
   for (const service of services) {
     const { id, image, ports, user } = service;

@@ -1,6 +1,7 @@
 /**
- * A directory of the job with a short path. The path of a Unix socket is limited to 107 bytes, which a temporary directory inside the
- * workspace volume can exceed alone. Python's multiprocessing, tsx and browsers all create sockets in `TMPDIR`.
+ * A directory of the job with a short path. The path of a Unix socket is limited to 107 bytes, which a temporary
+ * directory inside the workspace volume can exceed alone. Python's multiprocessing, tsx and browsers all create sockets
+ * in `TMPDIR`.
  */
 import { spawn } from "node:child_process";
 import { existsSync, lstatSync, mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync } from "node:fs";
@@ -9,10 +10,16 @@ import { tryOrUndefined } from "#util/fallback.ts";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";
 
-/** Deletes the directory when the executor stops the job's background processes, or when the job's files have been deleted. */
+/**
+ * Deletes the directory when the executor stops the job's background processes, or when the job's files have been
+ * deleted.
+ */
 const cleaner = `trap 'trap "" TERM; rm -rf "$0"' EXIT; trap exit TERM; while [ -d "$1" ]; do sleep 2 & wait; done`;
 
-/** The directory contains the links `tmp` and `home`, so its files move with the job. If `/tmp` is read-only, the job continues without it. */
+/**
+ * The directory contains the links `tmp` and `home`, so its files move with the job. If `/tmp` is read-only, the job
+ * continues without it.
+ */
 export function createShortDirectory({ job, home }: Pick<JobDirectories, "job" | "home">, env: Environment): void {
   if (lstatSync(`${job}/short`, { throwIfNoEntry: false }) !== undefined) return;
   let directory: string;

@@ -40,7 +40,9 @@ export function runStep(stage: Stage, step: GithubStep, path: string, context: S
   return new StepRun(step, path, context).run(stage);
 }
 
-/** Continues a step whose Run was cancelled. In a composite action, the remaining steps run if their `if` is still true. */
+/**
+ * Continues a step whose Run was cancelled. In a composite action, the remaining steps run if their `if` is still true.
+ */
 export function resumeStep(step: GithubStep, path: string, context: StepContext): Promise<void> {
   return new StepRun(step, path, context).resume();
 }
@@ -148,7 +150,10 @@ class StepRun {
     return this.#runAction("pre", action);
   }
 
-  /** The condition can read the step's variables. A step that is skipped does not fail because of them, so an error is returned. */
+  /**
+   * The condition can read the step's variables. A step that is skipped does not fail because of them, so an error is
+   * returned.
+   */
   #evaluateEnv(): unknown {
     try {
       this.#env = evaluateMapping(this.#step.env, "env", this.#scope());
@@ -229,7 +234,10 @@ class StepRun {
     return evaluateIf(condition, { ...scope, contexts: { ...scope.contexts, inputs } });
   }
 
-  /** The step's own `with` sees the `github.action_ref` of the composite action around it. Everything after it sees the used action's. */
+  /**
+   * The step's own `with` sees the `github.action_ref` of the composite action around it. Everything after it sees the
+   * used action's.
+   */
   #inputs(stage: Stage, action: Action): Record<string, Text> {
     const providedInputs = evaluateMapping(this.#step.with, "with", this.#scope());
     this.#github = { ...this.#github, ...repositoryMembers(action.location) };

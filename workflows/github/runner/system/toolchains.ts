@@ -26,8 +26,9 @@ function writeScript(path: string, command: readonly string[]): void {
 }
 
 /**
- * Returns a program that starts the Node.js that the runner uses. In a Pod, Node.js runs through the loader that the injector brought,
- * so `process.execPath` is that loader. The script corrects it, because actions use it to start more processes.
+ * Returns a program that starts the Node.js that the runner uses. In a Pod, Node.js runs through the loader that the
+ * injector brought, so `process.execPath` is that loader. The script corrects it, because actions use it to start more
+ * processes.
  */
 export function nodeLauncher(directories: JobDirectories, execPath = process.execPath): string {
   if (!isLoader(execPath)) return execPath;
@@ -40,7 +41,10 @@ export function nodeLauncher(directories: JobDirectories, execPath = process.exe
 
 const isLoader = (execPath: string): boolean => execPath.endsWith("/lib/ld.so");
 
-/** Returns the command that {@link nodeLauncher} runs. It needs no shell, so an action receives all of its inputs in every image. */
+/**
+ * Returns the command that {@link nodeLauncher} runs. It needs no shell, so an action receives all of its inputs in
+ * every image.
+ */
 export function nodeCommand({ job }: JobDirectories, execPath = process.execPath): readonly [string, ...string[]] {
   if (!isLoader(execPath)) return [execPath];
   const lib = dirname(execPath);
@@ -48,8 +52,8 @@ export function nodeCommand({ job }: JobDirectories, execPath = process.execPath
 }
 
 /**
- * Creates a virtual environment for the job's default Python, so that `pip install` works without root and changes nothing outside the
- * job. The packages of the image stay available.
+ * Creates a virtual environment for the job's default Python, so that `pip install` works without root and changes
+ * nothing outside the job. The packages of the image stay available.
  */
 export function createPython({ job }: JobDirectories, env: Environment): void {
   const python = findProgram("python3", env.PATH);
@@ -65,11 +69,15 @@ export function createPython({ job }: JobDirectories, env: Environment): void {
   }
   for (const name of ["pip", "pip3"]) writeScript(`${directory}/bin/${name}`, [`${directory}/bin/python`, "-m", "pip"]);
   const prefix = dirname(dirname(python));
-  // In a local run, a virtual environment on PATH belongs to the user's shell, and a job on GitHub would not have its packages.
+  // In a local run, a virtual environment on PATH belongs to the user's shell, and a job on GitHub would not have its
+  // packages.
   if (env.RUNNER_USER_HOME === undefined && existsSync(`${prefix}/pyvenv.cfg`)) inheritPackages(prefix, directory);
 }
 
-/** Makes the packages of the image's virtual environment available. Their programs must also find the packages that the job adds. */
+/**
+ * Makes the packages of the image's virtual environment available. Their programs must also find the packages that the
+ * job adds.
+ */
 function inheritPackages(image: string, jobPrefix: string): void {
   for (const version of readdirSync(`${jobPrefix}/lib`)) {
     const packages = `lib/${version}/site-packages`;
@@ -113,8 +121,9 @@ export function toolchainVariables(
 }
 
 /**
- * Adds the directories for `npm install -g` and `corepack enable` to a search path. On GitHub, both write next to `node`, so they get
- * the same precedence here. Corepack writes next to the `corepack` that it finds on the path, so the job gets a link to it.
+ * Adds the directories for `npm install -g` and `corepack enable` to a search path. On GitHub, both write next to
+ * `node`, so they get the same precedence here. Corepack writes next to the `corepack` that it finds on the path, so
+ * the job gets a link to it.
  */
 export function withGlobalPackages({ job }: JobDirectories, path: string): string {
   const jobDirectories = [`${job}/npm/bin`, `${job}/corepack`];

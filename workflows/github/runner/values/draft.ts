@@ -17,7 +17,10 @@ export interface Slot extends Span {
 /** A word that no language splits, expands or unquotes. It can still be the name of a command or a function. */
 export const isPlainWord = (value: string): boolean => /^[\w@+./][\w@+=:,./-]*$/.test(value);
 
-/** A script in which each value from outside is replaced by a placeholder, so that no value affects how the script is parsed. */
+/**
+ * A script in which each value from outside is replaced by a placeholder, so that no value affects how the script is
+ * parsed.
+ */
 export class Draft {
   readonly text: string = "";
   readonly slots: Slot[] = [];

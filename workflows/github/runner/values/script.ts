@@ -1,6 +1,6 @@
 /**
- * Turns a script with evaluated expressions into a file. Text from a workflow or action file is pasted, as on GitHub. A value from
- * outside stays data, usually in an environment variable. Where that cannot be guaranteed, the step fails.
+ * Turns a script with evaluated expressions into a file. Text from a workflow or action file is pasted, as on GitHub. A
+ * value from outside stays data, usually in an environment variable. Where that cannot be guaranteed, the step fails.
  */
 import { ScriptParseError } from "../../../script/placement.ts";
 import { StepError } from "../step-error.ts";

@@ -48,7 +48,10 @@ function write(draft: Draft, slot: Slot, site: Site): string | Problem {
   return checkValue(site, split.words) ?? split.words.map((word) => wordOf(draft, word, expands)).join(" ");
 }
 
-/** The shell splits an unquoted value on GitHub. In these positions, a second word could only change what the command does. */
+/**
+ * The shell splits an unquoted value on GitHub. In these positions, a second word could only change what the command
+ * does.
+ */
 function isOneWord(site: Site): boolean {
   const { kind, command, before } = site;
   if (kind !== "command") return kind === "text";
@@ -71,7 +74,9 @@ function wordOf(draft: Draft, word: string, expands: boolean): string {
   return quoting.write(draft.variable(word));
 }
 
-/** A variable does not work at this position. The value can still be pasted if it has no effect on the code around it. */
+/**
+ * A variable does not work at this position. The value can still be pasted if it has no effect on the code around it.
+ */
 function pasteIfSafe(draft: Draft, slot: Slot, site: Site, rejection: Rejection): string | Problem {
   const { value } = slot;
   const preceding = draft.text.slice(0, slot.start);
@@ -79,7 +84,8 @@ function pasteIfSafe(draft: Draft, slot: Slot, site: Site, rejection: Rejection)
   const document = inQuotedDocument(rejection);
   if (document !== undefined && document.rejection === undefined) {
     const lines = draft.pasted(document.start, document.end).split("\n");
-    // In $( ), bash also ends a here-document at a line that only begins with the delimiter and continues with a parenthesis.
+    // In $( ), bash also ends a here-document at a line that only begins with the delimiter and continues with a
+    // parenthesis.
     const ends = (one: string) =>
       one === document.delimiter || (one.startsWith(document.delimiter) && one.includes(")"));
     const isClosed = lines.some((line) => ends(line.replace(/^\t+/, "")));

@@ -1,6 +1,9 @@
 import type { Piece, Text } from "../text.ts";
 
-/** Splits a command line, such as a custom `shell`, into words. Only trusted spaces and quotes count, so a value cannot add a word. */
+/**
+ * Splits a command line, such as a custom `shell`, into words. Only trusted spaces and quotes count, so a value cannot
+ * add a word.
+ */
 export function wordsOf(line: Text): Text[] {
   const words: Piece[][] = [];
   let word: Piece[] | undefined;
