@@ -62,6 +62,17 @@ test("an unknown component is reported with the list of valid components", async
   expect(code).toBe(2);
 });
 
+test("the agent starts from the bytecode in the image", async () => {
+  const dockerfile = await readFile(new URL("../../Dockerfile", import.meta.url), "utf8");
+  const entrypoint: string[] = JSON.parse(/^ENTRYPOINT (.*)$/m.exec(dockerfile)?.[1] ?? "");
+  const cache = /NODE_COMPILE_CACHE=(\S+)/.exec(dockerfile)?.[1] ?? "";
+  const { output } = await runInRoot(root, [...entrypoint, "agent"], {
+    env: { ...env, NODE_COMPILE_CACHE: cache, NODE_DEBUG_NATIVE: "COMPILE_CACHE" },
+  });
+  expect(output).toMatch(/app\/main-\S+ was accepted/);
+  expect(output).not.toContain("was rejected");
+});
+
 /** A repository with one commit, served as plain files. */
 async function serveRepository(directory: string) {
   const run = promisify(execFile);
