@@ -8,14 +8,14 @@ export interface Equivalent {
   readonly why: string;
 }
 
-const forTypes = "what it asks for cannot be there at that place: the question is the type checker's";
+const forTypes = "the case cannot occur here, and only the type checker needs the check";
 
 export const equivalents: readonly Equivalent[] = [
   {
     file: "sdk/typescript/artifacts/download-files.ts",
     line: "done += (await this.#file.write(bytes, done, bytes.length - done, position + done)).bytesWritten;",
     replacements: ["bytes.length + done", "position - done"],
-    why: "a file of this machine takes what is written whole, or fails",
+    why: "a write to a local file either completes or fails",
   },
   {
     file: "sdk/typescript/workflows/step-runs.ts",
@@ -30,12 +30,6 @@ export const equivalents: readonly Equivalent[] = [
     why: forTypes,
   },
   {
-    file: "controllers/runtime-pool/controller.ts",
-    line: "if (holdOf(old) !== holdOf(next)) wakeLater(next ?? old);",
-    replacements: ["true"],
-    why: "a pool that is looked at more often is the same",
-  },
-  {
     file: "controllers/scheduler/queue.ts",
     line: "if (pool === undefined || entry.cls === undefined) return;",
     replacements: ["false"],
@@ -46,18 +40,6 @@ export const equivalents: readonly Equivalent[] = [
     line: 'if (phase === "Pending" || boundPodUID === undefined) {',
     replacements: ["false"],
     why: "the UID is written together with the phase",
-  },
-  {
-    file: "runtime/artifacts/unpack.ts",
-    line: "if (slash >= 0) {",
-    replacements: ["slash > 0"],
-    why: "no path in an archive begins with a slash here",
-  },
-  {
-    file: "workflows/artifacts.ts",
-    line: "if (found === undefined || ref === undefined) {",
-    replacements: ["false"],
-    why: forTypes,
   },
   {
     file: "workflows/graph.ts",
@@ -93,19 +75,19 @@ export const equivalents: readonly Equivalent[] = [
     file: "controllers/scheduler/reports.ts",
     line: "for (; budget > 0; budget--) {",
     replacements: ["budget >= 0"],
-    why: "whether 1,000 or 1,001 Runs are looked at in one go, the same are reported",
+    why: "the same Runs are reported whether a batch has 1,000 or 1,001",
   },
   {
     file: "controllers/ttl/controller.ts",
     line: "if (cached === undefined || dueIn(cached) === undefined) return done;",
     replacements: ["false"],
-    why: "the object as it is now is asked the same before anything is deleted",
+    why: "the same check runs on the live object before anything is deleted",
   },
   {
     file: "controllers/workflow-run/actions/gates.ts",
     line: 'if (jobPlan === undefined || job.phase !== "Suspended") continue;',
     replacements: ["false"],
-    why: "a job is Suspended in the same write as its gate, which is asked next",
+    why: "a job is Suspended in the same write as its gate, which is checked next",
   },
   {
     file: "controllers/workflow-run/actions/gates.ts",
@@ -126,28 +108,10 @@ export const equivalents: readonly Equivalent[] = [
     why: "the times differ",
   },
   {
-    file: "extension-api/logs/reader.ts",
-    line: "if (endedMs === undefined || beginsMs === undefined || beginsMs <= endedMs) return undefined;",
-    replacements: ["false"],
-    why: forTypes,
-  },
-  {
     file: "runtime/executor/interpreter.ts",
     line: "command: candidates[0] ?? [],",
     replacements: ['["Stryker was here"]'],
     why: forTypes,
-  },
-  {
-    file: "runtime/executor/proc-scan.ts",
-    line: "} catch {\n    return undefined; // ended meanwhile, or not ours to read\n  }",
-    replacements: ["{}"],
-    why: "a function without a return gives undefined, too",
-  },
-  {
-    file: "sdk/typescript/workflows/tree-model.ts",
-    line: "return below.length === 0 ? node : { ...node, children: [...node.children, ...below] };",
-    replacements: ["false"],
-    why: "a copy with no more children is the same node",
   },
   {
     file: "sdk/typescript/artifacts/port-forward.ts",
