@@ -142,7 +142,7 @@ export function poolEffects(deps: ControllerDeps, informers: Informers) {
     try {
       informers.pods.noteWrite(await podClient.patch(pod.metadata, patch));
     } catch (error) {
-      // deleted or replaced, and that event triggers another pass
+      // The object was deleted or replaced, and that event triggers another pass.
       if (!isNotFound(error) && !isConflict(error)) throw error;
     }
   }

@@ -255,7 +255,7 @@ test("no change to a single Run or Pod makes the scheduler examine all waiting R
   expect(c.counters).toMatchObject({ placed: 4, waited: 1 });
   end(c, "r000");
   c.settle();
-  // the next Run in the queue took it, and no other Run was tried
+  // The next Run in the queue took it, and no other Run was tried.
   expect(c.counters).toMatchObject({ placed: 5, waited: 1 });
 });
 

@@ -235,7 +235,7 @@ export class Engine implements Waker {
 
   #unqueue(uid: string): void {
     this.#sleeping.delete(uid);
-    // undoing an assignment is independent of the queue
+    // Undoing an assignment is independent of the queue.
     if (this.#urgent.get(uid)?.kind !== "takeBack") this.#urgent.delete(uid);
     this.#reports.forget(uid);
     if (this.#queue.remove(uid) !== undefined) this.#unhold(uid);

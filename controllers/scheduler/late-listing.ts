@@ -39,7 +39,7 @@ export async function lateListing({ run, intent }: Task, deps: ListingDeps): Pro
     if (lacksStore && live.spec.artifactStore !== undefined) return { kind: "superseded" };
     return listedKeys(live.spec).some((reference) => missing.includes(reference)) ? { kind: "superseded" } : undefined;
   } catch (error) {
-    // its Pods are deleted too, and the component that ends its Runs reports why
+    // A deleted Runtime loses its Pods too, and the component that ends its Runs reports why.
     if (isNotFound(error)) return undefined;
     if (!(error instanceof StatusError || error instanceof TransportError)) throw error;
     deps.logger.warn(

@@ -168,7 +168,7 @@ export function addTaskRoutes(gateway: FastifyInstance, deps: TaskRouteDeps): vo
     (request, reply) =>
       asCaller(request, async (client) => {
         const { namespace, name } = request.params;
-        // read first, so that a rejection is an ordinary response before the stream begins
+        // Read first, so that a rejection is an ordinary response before the stream begins.
         await client.of(runs).get({ namespace, name });
         await follow({ namespace, name }, client, reply, deps);
         return reply;

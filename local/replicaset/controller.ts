@@ -125,7 +125,7 @@ export function createReplicaSetController(deps: ReplicaSetControllerDeps): Repl
       try {
         await podApi.delete(pod.metadata, { preconditions: { uid } });
       } catch (error) {
-        // already deleted, or replaced by a Pod with the same name
+        // The Pod may already be deleted, or replaced by a Pod with the same name.
         if (!isNotFound(error) && !isConflict(error)) throw error;
       }
       podCache.noteDelete(pod);

@@ -93,7 +93,7 @@ async function installFile({ from, to }: Level, { name, isLink }: TreeEntry): Pr
   const source = join(from, name);
   const target = join(to, name);
   if (isLink) await symlink(await readlink(source, { encoding: "buffer" }), target);
-  // creates a new file, so a symlink at the target is never followed
+  // This creates a new file, so a symlink at the target is never followed.
   else await copyFile(source, target, constants.COPYFILE_EXCL);
   return lstat(target, { bigint: true });
 }

@@ -28,7 +28,7 @@ export function parseRule(rule: string): ParsedRule {
     const before = tokens[index - 1];
     const after = tokens[index + 1];
     if (text === "[" && (isName(before) || before === "]" || before === ")") && before !== "in") {
-      // a list may be too short for the index, and accessing its items costs more
+      // A list may be too short for the index, and accessing its items costs more.
       errors.push("only literal maps are indexed");
     }
     if (!isName(text)) continue;

@@ -160,7 +160,7 @@ export class WorkerPool {
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
-    // the owner of the work handles its errors
+    // The owner of the work handles its errors.
     const tracked = work.catch(() => {}).finally(() => this.#inFlight.delete(tracked));
     this.#inFlight.add(tracked);
     return work;

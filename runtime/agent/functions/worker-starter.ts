@@ -157,7 +157,7 @@ export class WorkerStarter {
             .retry(() => executor.input({ ...id, offset: at, data }))
             .catch((error: unknown) => link.close(`the worker is not accepting calls: ${errorMessage(error)}`));
         },
-        // the worker has already exited
+        // An error means that the worker has already exited.
         destroy: () => void executor.input({ ...id, offset, data: new Uint8Array(), end: true }).catch(() => {}),
       },
       maxAnswerBytes,

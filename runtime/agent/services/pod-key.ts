@@ -15,7 +15,7 @@ export async function podKey(clock: Clock, random: Random): Promise<Certificate>
     return JSON.parse(await readFile(file, "utf8")) as Certificate;
   } catch {
     const certificate = loopbackCertificate(clock.now(), random, "agent");
-    // the next agent then publishes a new key
+    // If this write fails, the next agent publishes a new key.
     await writeFile(file, JSON.stringify(certificate), { mode: 0o600 }).catch(() => {});
     return certificate;
   }

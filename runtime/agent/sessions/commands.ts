@@ -116,7 +116,7 @@ export class Commands {
   }
 
   forget(operation: Operation): void {
-    // ending the session discards all operations anyway
+    // Ending the session discards all operations anyway.
     this.#deps.executor.forget(this.#id(operation)).catch(() => {});
   }
 

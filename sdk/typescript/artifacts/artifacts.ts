@@ -143,7 +143,7 @@ async function open(
   const path = agentPath(entry);
   if (path === undefined)
     throw new ArtifactNotReadableError(`the reference to artifact ${ref.name} has no valid location`);
-  // imported lazily, because krt does not need the stores at startup
+  // The import is lazy, because krt does not need the stores at startup.
   const { readersOf } = await import("./artifact-pods.ts");
   const headers = { "if-match": `"${ref.digest}"`, ...(start > 0 && { range: `bytes=${start}-` }) };
   const { namespace } = holder;

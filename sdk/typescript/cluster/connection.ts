@@ -114,7 +114,7 @@ export function openConnection(choice: ClusterChoice, search: ClusterSearchConte
       return gateway;
     },
     async close() {
-      // there was no gateway to close
+      // An error means that there was no gateway to close.
       await Promise.all([transport.close(), gateway?.then((one) => one.close()).catch(() => {})]);
     },
   };

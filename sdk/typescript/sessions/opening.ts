@@ -98,7 +98,7 @@ export async function waitForSession<T>(
     });
   } catch (error) {
     const cause: unknown = stop.aborted ? stop.reason : error;
-    // the first error is the useful one
+    // The first error is the useful one.
     await awaited.cancel?.("the client stopped waiting for the session to open").catch(() => {});
     throw cause;
   } finally {
