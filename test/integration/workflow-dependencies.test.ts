@@ -65,6 +65,9 @@ test("jobs share one installation, and an edit of the code installs nothing", as
     command: job("echo missing > requirements.txt", "greet"),
     inline: { "runs-on": "bash", steps: [{ shell: "python", run: "import from_pth, app" }] },
     compiled: job("python -B -c 'import greeting, os; os.stat(greeting.__cached__)'"),
+    "uncompiled-tests": job(
+      "python -B -c 'import os, greeting_extras.tests.example as test; assert not os.path.exists(test.__cached__)'",
+    ),
     plain: { ...job("test -f app.py", "! python3 app.py"), source: "files" },
     items: { "runs-on": "bash", batch: { completions: 2, run: "python app.py" } },
   });

@@ -69,7 +69,7 @@ async function fill(
   });
   await files.makeDirectory(scratchOf(installation));
   const finish = finishInstallation(installation, ownPackage(project));
-  await runInstaller(plan, installation, {
+  await runInstaller(withoutCompiling(plan), installation, {
     clock,
     files,
     commands,
@@ -83,4 +83,9 @@ async function fill(
   // Other projects with the same dependencies can read the installation.
   await files.remove(directory);
   await files.remove(scratchOf(installation));
+}
+
+/** Only pip compiles by default. {@link finishInstallation} compiles for every installer, and skips test suites. */
+function withoutCompiling(plan: InstallPlan): InstallPlan {
+  return plan.name === "pip" ? { ...plan, args: [...plan.args, "--no-compile"] } : plan;
 }

@@ -157,9 +157,11 @@ write_own_metadata()
 write_search_path()
 write_commands()
 write_template()
-# Only pip compiles by default, and programs cannot write here. Some packages contain files that do not compile.
+# Programs cannot write bytecode here. Some packages contain files that do not compile.
 warnings.simplefilter("ignore")
-compileall.compile_dir(str(packages), quiet=2)
+# Test suites are more than half of pandas and NumPy, and can still be imported without bytecode.
+test_suites = re.compile(re.escape(str(packages)) + "/.+/tests/")
+compileall.compile_dir(str(packages), rx=test_suites, quiet=2)
 `;
 
 /**

@@ -13,6 +13,7 @@ export function wheel(version: string, label = ""): Uint8Array {
     "greeting.py": `version = "${label}${version}"\ndef main(): print("greeting", version)\n`,
     "greeting.pth": "greeting_extras\n",
     "greeting_extras/from_pth.py": "",
+    "greeting_extras/tests/example.py": "",
     [`${info}/entry_points.txt`]: "[console_scripts]\ngreet = greeting:main\n",
     [`${info}/METADATA`]: `Metadata-Version: 2.1\nName: greeting\nVersion: ${version}\n`,
     [`${info}/WHEEL`]: "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
