@@ -1,4 +1,4 @@
-/** Draws the plots of the performance page from its tables, so that each figure is stated only once. */
+/** Draws the plots of the performance pages from their tables, so that each figure is stated only once. */
 import { readFileSync } from "node:fs";
 import { anchor } from "./markdown.ts";
 
@@ -11,6 +11,8 @@ export interface Plot {
   /** The column of kruntimes, followed by the column of the baseline if there is one. */
   readonly columns: readonly string[];
 }
+
+const pages = ["docs/operations/performance.md", "docs/reference/benchmarks.md"];
 
 const time = { title: "Time (shorter is better)", unit: "ms" };
 const share = { title: "Throughput against the baseline (longer is better)", unit: "%" };
@@ -110,8 +112,8 @@ ${shapes.join("\n")}
 }
 
 export function renderPlots(): Map<string, string> {
-  const page = readFileSync(new URL("../docs/operations/performance.md", import.meta.url), "utf8");
+  const markdown = pages.map((path) => readFileSync(new URL(`../${path}`, import.meta.url), "utf8")).join("\n");
   return new Map(
-    plots.map((plot) => [`docs/operations/plots/${anchor(plot.heading).slice(1)}.svg`, drawPlot(page, plot)]),
+    plots.map((plot) => [`docs/operations/plots/${anchor(plot.heading).slice(1)}.svg`, drawPlot(markdown, plot)]),
   );
 }

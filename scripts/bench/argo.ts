@@ -119,7 +119,7 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, optio
     );
   const target = { client: connectTo(cleanup).client, namespace };
   if ((await ignoreNotFound(target.client.of(argoWorkflows).list({ namespace, limit: 1 }))) === undefined)
-    throw new Error("The cluster does not have Argo Workflows. See docs/operations/performance.md for its settings.");
+    throw new Error("The cluster does not have Argo Workflows. See docs/reference/benchmarks.md for its settings.");
   const settings = await prepareArgo(target, cleanup);
   const record: Comparison["record"] = (name, seconds, details) => {
     const ratio = details?.floor ? ` (ratio ${(seconds / details.floor).toFixed(2)})` : "";
