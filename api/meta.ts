@@ -1,7 +1,5 @@
 /** The parts of Kubernetes API objects that every kind shares (Kubernetes API conventions, metav1). */
 
-export type { Json } from "#util/json.ts";
-
 export interface OwnerReference {
   readonly apiVersion: string;
   readonly kind: string;
