@@ -41,9 +41,9 @@ COPY package.json /usr/lib/
 USER 65532:65532
 ENV PATH=/usr/bin HOME=/tmp NODE_COMPILE_CACHE=/var/cache/kruntimes
 # Compiling would take a third of the time that the agent of every new Pod needs to start. Node uses the bytecode only
-# with the same user and the same V8 options. Otherwise, it compiles as usual.
+# with the same user, V8 options and CPU features. Otherwise, it compiles as usual. The pattern omits the entry points.
 RUN ["/usr/lib/kruntimes/node", "--max-semi-space-size=16", "--eval", \
-  "for (const chunk of fs.globSync('/usr/lib/kruntimes/app/*-*.mjs')) import(chunk)"]
+  "for (const chunk of fs.globSync('/usr/lib/kruntimes/app/*-????????.mjs')) import(chunk)"]
 # Node sizes its young generation by the container's memory limit. With 512 MiB, a Pod that prints a lot would spend half
 # of its CPU time on garbage collection. The additional memory is allocated only when it is needed.
 ENTRYPOINT ["/usr/lib/kruntimes/tini", "--", "/usr/lib/kruntimes/node", "--max-semi-space-size=16", "/usr/lib/kruntimes/app/kruntimes.mjs"]
