@@ -25,8 +25,8 @@ export async function resolveRunName(text: string, cluster: ClusterContext): Pro
 }
 
 /**
- * Finds the top-level run that was created last, and reports its name on standard error. @throws CliError if there is
- * none
+ * Finds the top-level run that was created last, and reports its name on standard error.
+ * @throws CliError if there is none
  */
 export async function findLatestRun(
   alias: string,

@@ -17,8 +17,8 @@ export interface SecretFlags {
 }
 
 /**
- * Returns the secret values by key. A variable overrides the file. @throws CliError, which never quotes a possible
- * value
+ * Returns the secret values by key. A variable overrides the file.
+ * @throws CliError, which never quotes a possible value
  */
 export async function readSecrets(
   { secret = [], secretFile }: SecretFlags,

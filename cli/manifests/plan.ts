@@ -68,8 +68,8 @@ export function planOf(manifests: readonly Manifest[], requested: readonly strin
 }
 
 /**
- * Like {@link planOf}, for a cluster that may contain other objects. @throws CliError if there is nothing to execute,
- * ManifestError for WorkflowActions
+ * Like {@link planOf}, for a cluster that may contain other objects.
+ * @throws CliError if there is nothing to execute, ManifestError for WorkflowActions
  */
 export function orderedPlan(manifests: readonly Manifest[], requested: readonly string[] = []): Plan {
   const actionManifests = manifests.filter(({ resource }) => resource.kind === workflowActions.kind);

@@ -53,8 +53,8 @@ function partsUntilEnd(queue: Token[], template: string, inRange: boolean): Part
 }
 
 /**
- * Compiles a path into a function that finds all matching values. @throws CliError that identifies the part that cannot
- * be parsed
+ * Compiles a path into a function that finds all matching values.
+ * @throws CliError that identifies the part that cannot be parsed
  */
 export const compilePath = (path: string) => compileJsonPath(path, unreadable);
 

@@ -37,8 +37,8 @@ export function parseCopy(from: string, to: string) {
 }
 
 /**
- * Copies in the direction that {@link parseCopy} determined. @param warn called with a line for each entry that is not
- * copied
+ * Copies in the direction that {@link parseCopy} determined.
+ * @param warn called with a line for each entry that is not copied
  */
 export async function copy(
   files: CopyFiles,

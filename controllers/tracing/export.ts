@@ -15,8 +15,8 @@ import { type SpanTree, spansOf } from "./spans.ts";
 const maxQueueSize = 16_384;
 
 /**
- * Sends a trace for each WorkflowRun when it ends. An unavailable collector blocks nothing. @param url the OTLP/HTTP
- * endpoint
+ * Sends a trace for each WorkflowRun when it ends. An unavailable collector blocks nothing.
+ * @param url the OTLP/HTTP endpoint
  */
 export function traceWorkflows(informers: Informers, url: string, logger: Logger): { stop(): Promise<void> } {
   const provider = new TracerProvider({

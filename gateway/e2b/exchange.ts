@@ -119,8 +119,8 @@ export class Exchange {
   }
 
   /**
-   * Begins a streamed response, unless it has begun. @param heartbeat what to send at intervals to keep the connection
-   * open
+   * Begins a streamed response, unless it has begun.
+   * @param heartbeat what to send at intervals to keep the connection open
    */
   begin(headers: OutgoingHttpHeaders, heartbeat?: string | Uint8Array): void {
     const { response } = this;

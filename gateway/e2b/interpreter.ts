@@ -40,8 +40,8 @@ function languageOf(name: string | undefined): { language?: CodeLanguage } {
 const contextOf = ({ name, language, directory }: CodeContext) => ({ id: name, language, cwd: directory });
 
 /**
- * E2B's Python SDK also splits lines at Unicode's line separators, so they are escaped. @param message an object, or
- * its JSON
+ * E2B's Python SDK also splits lines at Unicode's line separators, so they are escaped.
+ * @param message an object, or its JSON
  */
 function lineOf(message: object | string): string {
   const json = typeof message === "string" ? message : JSON.stringify(message);

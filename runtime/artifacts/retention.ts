@@ -13,8 +13,8 @@ export interface Retention {
 const maxFileBytes = 16;
 
 /**
- * Returns the retention of an artifact in seconds. @throws ArtifactInvalidError if the program has requested an invalid
- * one
+ * Returns the retention of an artifact in seconds.
+ * @throws ArtifactInvalidError if the program has requested an invalid one
  */
 export async function retentionOf(
   files: Files,

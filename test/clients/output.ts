@@ -1,6 +1,6 @@
 /**
- * Reads the output of a command until it contains `expected`, and returns it. @param onText called with the output so
- * far
+ * Reads the output of a command until it contains `expected`, and returns it.
+ * @param onText called with the output so far
  */
 export async function readUntil(
   command: { readonly output: AsyncIterable<{ readonly data: Buffer }> },

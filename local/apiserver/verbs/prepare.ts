@@ -83,8 +83,8 @@ function changesNothing(draft: Draft, old: StoredObject): boolean {
 }
 
 /**
- * Runs the admission rules for a write, synchronously if the rules are synchronous. @param warnings receives their
- * warnings
+ * Runs the admission rules for a write, synchronously if the rules are synchronous.
+ * @param warnings receives their warnings
  */
 export function admitWrite(
   context: Context,

@@ -20,8 +20,8 @@ const selfReviews: ResourceType<SelfReview> = {
 };
 
 /**
- * Returns the caller's username, or undefined if the cluster does not report it. @throws StatusError 401 for an invalid
- * token
+ * Returns the caller's username, or undefined if the cluster does not report it.
+ * @throws StatusError 401 for an invalid token
  */
 export async function userOf(client: Client): Promise<string | undefined> {
   return (await userInfoOf(client))?.username;

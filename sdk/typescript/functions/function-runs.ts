@@ -56,7 +56,8 @@ export async function deployFunctionRun(run: New<Run>, context: ClientContext, s
 }
 
 /**
- * Lets a function Run finish its calls, and deletes it. @throws the signal's reason, in which case the calls continue
+ * Lets a function Run finish its calls, and deletes it.
+ * @throws the signal's reason, in which case the calls continue
  */
 export async function endFunctionRun(
   { metadata, status }: Pick<Run, "metadata" | "status">,

@@ -177,7 +177,8 @@ export async function rolloutOf(
 }
 
 /**
- * Waits until a rollout has succeeded, has failed or was superseded. @returns undefined if the signal was aborted first
+ * Waits until a rollout has succeeded, has failed or was superseded.
+ * @returns undefined if the signal was aborted first
  */
 export function awaitSettled(
   applied: FunctionResource,

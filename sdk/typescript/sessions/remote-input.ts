@@ -52,8 +52,8 @@ export class RemoteInput {
   }
 
   /**
-   * Sends a whole source and then closes the input. If the operation ends first, the rest is not read. @throws the
-   * source's error
+   * Sends a whole source and then closes the input. If the operation ends first, the rest is not read.
+   * @throws the source's error
    */
   async feed(source: Content): Promise<void> {
     const isIterable = Symbol.iterator in Object(source) || Symbol.asyncIterator in Object(source);

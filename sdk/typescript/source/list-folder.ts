@@ -48,7 +48,8 @@ const neverIncluded: readonly (readonly [RegExp, string])[] = [
 export const trimAdvice = "list the files that the program does not need in .gitignore";
 
 /**
- * Lists the files in a fixed order, and follows symbolic links that stay inside the folder. @throws SourceFolderError
+ * Lists the files in a fixed order, and follows symbolic links that stay inside the folder.
+ * @throws SourceFolderError
  */
 export async function listFolder(
   directory: string,

@@ -8,8 +8,8 @@ export interface ReportRequest {
 }
 
 /**
- * Reads the whole log of a finished attempt, and returns the report on it. @throws StatusError if the log cannot be
- * read
+ * Reads the whole log of a finished attempt, and returns the report on it.
+ * @throws StatusError if the log cannot be read
  */
 export async function readLogReport(
   logs: Logs,

@@ -32,7 +32,8 @@ export function trackingRef(ref: string): string | undefined {
 }
 
 /**
- * Returns the commits at which a history of the given depth ends. @param history the output of `git rev-list --parents`
+ * Returns the commits at which a history of the given depth ends.
+ * @param history the output of `git rev-list --parents`
  */
 export function commitsAtDepth(history: string, head: string, depth: number): string[] {
   const lines = history.split("\n").map((line) => line.split(" "));

@@ -11,7 +11,8 @@ const directoryOf = (cache: string, name: string, version: string) =>
   join(cache, name, version, isMusl() ? `${process.arch}-musl` : process.arch);
 
 /**
- * Returns the cached versions, newest first. @param file a file that every installation has, which becomes its `path`
+ * Returns the cached versions, newest first.
+ * @param file a file that every installation has, which becomes its `path`
  */
 export function cachedVersions({ directories }: BuiltInContext, name: string, file: string): Installation[] {
   const versions = namesIn(join(directories.toolCache, name)).filter((version) => semver.valid(version));
