@@ -51,7 +51,9 @@ export class Timeline {
 
   /** Chooses the items that have finished when their work is interrupted. */
   drawFinished<T>(items: readonly T[]): T[] {
-    return items.filter(() => this.#random.chance(0.3));
+    // Equal Batches finish at almost the same time, which separate draws for each item would rarely produce.
+    const probability = this.#random.pick([0.3, 0.3, 1]);
+    return items.filter(() => this.#random.chance(probability));
   }
 
   /** Chooses whether a Batch still had items to start when it was suspended. */
