@@ -36,6 +36,7 @@ test.each<[string, Scenario, string]>([
   [inScript("./run.sh", "SyntaxError: invalid syntax"), {}, "shell: bash"],
   ["ModuleNotFoundError: No module named 'helpers'", {}, "flow/helpers.py is on this machine"],
   [missing("helpers.py"), { commit: "abc" }, "Check that the Workflow's source includes the file"],
+  ["ModuleNotFoundError: No module named 'helpers'", { commit: "abc" }, "PYTHONPATH"],
   [missing("data/*.csv"), { workingDir: "app", artifact: "./data/a.csv" }, "Use ../data/a.csv in the script, or"],
   [missing("app/x"), { workingDir: "./app/", artifact: "app/x" }, "Use x in the script."],
   [

@@ -38,7 +38,7 @@ async function hintFor(
   const missing = missingPaths(output);
   if (missing.length === 0) return undefined;
   const stepRun = await deps.findRun(log.runName);
-  return (stepRun && artifactPathHint(missing, stepRun)) ?? (await localFileHint(missing, run, deps));
+  return (stepRun && artifactPathHint(missing, stepRun)) ?? (await localFileHint(missing, output, run, deps));
 }
 
 /** How each interpreter reports the line of a step's script that it does not understand. */
@@ -81,6 +81,7 @@ function artifactPathHint(missing: readonly string[], { spec }: Run): string | u
 
 async function localFileHint(
   missing: readonly string[],
+  output: string,
   { spec, status }: WorkflowRun,
   { manifestPaths, files }: StepHintDeps,
 ): Promise<string | undefined> {
@@ -89,6 +90,8 @@ async function localFileHint(
   const file = await findBeside(missing, manifestPaths, files);
   if (file === undefined) return undefined;
   const hasSource = (status?.sources ?? []).length > 0 || Boolean(status?.commit);
+  if (hasSource && output.includes("ModuleNotFoundError"))
+    return `${file} is on this machine, but Python could not import it. Check that the Workflow's source includes it. If the script is in a subfolder, set \`env: {PYTHONPATH: .}\` in the spec of the Workflow.`;
   return hasSource
     ? `${file} is on this machine, but the step did not find it. Check that the Workflow's source includes the file, and that the path is relative to the step's working directory.`
     : `${file} is on this machine, but a job starts in an empty directory. To give the jobs your files, set \`source: {path: .}\` in the spec of a Workflow.`;
