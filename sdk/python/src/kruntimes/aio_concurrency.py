@@ -66,6 +66,9 @@ class AsyncWorker(Generic[T]):
     def cancel(self) -> None:
         self._task.cancel()
 
+    def wait_for_exit(self, timeout: float) -> None:
+        """Unlike a thread, a cancelled task reads nothing more, so there is no need to wait."""
+
     @staticmethod
     async def _call(function: Callable[..., Coroutine[Any, Any, T]], args: tuple[Any, ...]) -> T:
         return await function(*args)

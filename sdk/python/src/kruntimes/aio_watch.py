@@ -67,6 +67,11 @@ class AsyncWatch:
             self._stop()
         self._notify(None, error)
 
+    def wait_for_exit(self, timeout: float) -> None:
+        """Waits until a watch that has ended no longer uses its connection."""
+        if self._worker is not None:
+            self._worker.wait_for_exit(timeout)
+
     def _stop(self) -> None:
         self.has_ended = True
         if self._worker is not None:
@@ -99,7 +104,8 @@ class AsyncWatch:
                         return self.fail(error)
                     pause = retry
             self._response = None
-            await sleep(max(0, pause - (monotonic() - started)))
+            if not self.has_ended:
+                await sleep(max(0, pause - (monotonic() - started)))
 
     async def _read(self) -> None:
         may_have_gap = self._version is None

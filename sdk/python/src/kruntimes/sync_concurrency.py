@@ -38,7 +38,8 @@ class Worker(Generic[T]):
 
     def __init__(self, function: Callable[..., T], *args: Any) -> None:
         self._outcome: Future[T] = Future()
-        Thread(target=self._call, args=(function, args), name="kruntimes", daemon=True).start()
+        self._thread = Thread(target=self._call, args=(function, args), name="kruntimes", daemon=True)
+        self._thread.start()
 
     def join(self) -> T:
         """Returns the function's result, or raises its error."""
@@ -46,6 +47,10 @@ class Worker(Generic[T]):
 
     def cancel(self) -> None:
         """A thread cannot be cancelled. The caller must also close what the function reads from."""
+
+    def wait_for_exit(self, timeout: float) -> None:
+        """Waits until the function has ended, or for at most `timeout` seconds."""
+        self._thread.join(timeout)
 
     def _call(self, function: Callable[..., T], args: tuple[Any, ...]) -> None:
         try:

@@ -68,6 +68,11 @@ class Watch:
             self._stop()
         self._notify(None, error)
 
+    def wait_for_exit(self, timeout: float) -> None:
+        """Waits until a watch that has ended no longer uses its connection."""
+        if self._worker is not None:
+            self._worker.wait_for_exit(timeout)
+
     def _stop(self) -> None:
         self.has_ended = True
         if self._worker is not None:
@@ -100,7 +105,8 @@ class Watch:
                         return self.fail(error)
                     pause = retry
             self._response = None
-            sleep(max(0, pause - (monotonic() - started)))
+            if not self.has_ended:
+                sleep(max(0, pause - (monotonic() - started)))
 
     def _read(self) -> None:
         may_have_gap = self._version is None
