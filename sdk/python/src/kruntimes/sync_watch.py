@@ -74,6 +74,8 @@ class Watch:
             self._worker.wait_for_exit(timeout)
 
     def _stop(self) -> None:
+        if self.has_ended:
+            return
         self.has_ended = True
         if self._worker is not None:
             self._worker.cancel()
