@@ -4,7 +4,6 @@ import asyncio
 import os
 import subprocess
 import sys
-import threading
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -115,11 +114,3 @@ def test_a_log_is_whole_whatever_its_lines_have(cluster: Cluster, follow: bool) 
     task = cluster.run("bash", r"printf 'a\342\200\250b\302\205c\ncaf\351\n'; seq 1200")
     lines = [line.message for line in cluster.logs(task.name, follow=follow)]
     assert lines == ["a\u2028b\x85c", "caf\ufffd", *map(str, range(1, 1201))]
-
-
-def test_closing_waits_for_the_threads_that_read_its_connections() -> None:
-    """A thread that outlives its socket would read from the next file that gets the same descriptor."""
-    earlier = set(threading.enumerate())
-    with connect() as cluster:
-        cluster.run("bash", "true")
-    assert [thread for thread in threading.enumerate() if thread not in earlier] == []

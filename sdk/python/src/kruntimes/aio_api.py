@@ -7,7 +7,6 @@ from collections.abc import AsyncGenerator, Callable
 from contextlib import aclosing
 from time import monotonic
 from typing import Any
-from weakref import WeakSet
 
 from .aio_concurrency import AsyncQueue
 from .aio_transport import AsyncTransport
@@ -19,8 +18,6 @@ from .servers import Endpoints
 
 MAX_DEDICATED_WATCHES = 8
 """A few objects are watched one by one, which spares the client the changes of a busy namespace. Any others share one watch."""
-CLOSE_TIMEOUT = 2
-"""How many seconds `close` waits for watches, which cannot be interrupted while they connect."""
 
 
 class AsyncApi(AsyncTransport):
@@ -31,8 +28,6 @@ class AsyncApi(AsyncTransport):
         self._lock = threading.Lock()
         self._dedicated: set[AsyncWatch] = set()
         self._shared: dict[str, AsyncWatch] = {}
-        self._watches: WeakSet[AsyncWatch] = WeakSet()
-        """Includes the watches that have ended, for as long as their workers run."""
         self._may_share = True
         self.polls: set[object] = set()
         """The waits that are polling the gateway."""
@@ -113,14 +108,8 @@ class AsyncApi(AsyncTransport):
             watch.unsubscribe(name, notices)
 
     async def close(self) -> None:
-        with self._lock:
-            watches = list(self._watches)
-        for watch in watches:
+        for watch in (*self._dedicated.copy(), *self._shared.values()):
             watch.fail(KruntimesError("the client was closed"))
-        # OpenSSL keeps the descriptor of a closed socket, so a late read would take bytes from the next file that is opened.
-        deadline = monotonic() + CLOSE_TIMEOUT
-        for watch in watches:
-            watch.wait_for_exit(max(0, deadline - monotonic()))
         await super().close()
 
     def _subscribe(self, plural: str, known: dict[str, Any], notices: AsyncQueue[Notice]) -> AsyncWatch:
@@ -128,7 +117,6 @@ class AsyncApi(AsyncTransport):
         with self._lock:
             if len(self._dedicated) < MAX_DEDICATED_WATCHES or not self._may_share:
                 watch = AsyncWatch(self, path, name, known["metadata"]["resourceVersion"])
-                self._watches.add(watch)
                 self._dedicated.add(watch)
                 watch.subscribe(name, notices)
                 return watch
@@ -136,7 +124,6 @@ class AsyncApi(AsyncTransport):
                 notices.put_nowait(None)  # the object may have changed since it was read
             else:
                 self._shared[plural] = AsyncWatch(self, path)
-                self._watches.add(self._shared[plural])
                 self._shared[plural].subscribe(name, notices)
             return self._shared[plural]
 

@@ -19,6 +19,7 @@ __all__ = [
     "AsyncLock",
     "AsyncQueue",
     "AsyncSemaphore",
+    "AsyncSocketGuard",
     "AsyncWorker",
     "interrupt",
     "opens",
@@ -66,9 +67,6 @@ class AsyncWorker(Generic[T]):
     def cancel(self) -> None:
         self._task.cancel()
 
-    def wait_for_exit(self, timeout: float) -> None:
-        """Unlike a thread, a cancelled task reads nothing more, so there is no need to wait."""
-
     @staticmethod
     async def _call(function: Callable[..., Coroutine[Any, Any, T]], args: tuple[Any, ...]) -> T:
         return await function(*args)
@@ -92,6 +90,16 @@ async def receive(socket: Connection, timeout: float | None = None) -> str | byt
 
 def interrupt(response: httpx.Response) -> None:
     """Wakes a worker that reads the response. Cancelling a task already does that."""
+
+
+class AsyncSocketGuard:
+    """Unlike a thread, a task cannot read from a closed socket, so the sockets are closed immediately."""
+
+    async def send(self, client: httpx.AsyncClient, request: httpx.Request) -> httpx.Response:
+        return await client.send(request, stream=True)
+
+    async def close(self, close_sockets: Callable[[], Awaitable[None]]) -> None:
+        await close_sockets()
 
 
 async def _within(work: Awaitable[T], timeout: float | None) -> T:

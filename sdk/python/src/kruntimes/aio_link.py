@@ -14,7 +14,7 @@ from websockets.exceptions import InvalidStatus, WebSocketException
 from websockets.typing import Subprotocol
 
 from . import requests
-from .aio_concurrency import to_thread
+from .aio_concurrency import AsyncSocketGuard, to_thread
 from .errors import StatusError, TransportError
 from .requests import Request
 from .servers import Server
@@ -41,6 +41,7 @@ class AsyncLink:
             self._proxy_tls = self._tls.for_proxy()
         self._lock = threading.Lock()
         self._clients: dict[bytes | None, httpx.AsyncClient] = {}
+        self._guard = AsyncSocketGuard()
         self._is_closed = False
 
     async def send(self, request: Request, timeout: httpx.Timeout) -> httpx.Response:
@@ -56,7 +57,7 @@ class AsyncLink:
                 content=request.content,
                 timeout=timeout,
             )
-            response = await client.send(built, stream=True)
+            response = await self._guard.send(client, built)
             self.has_connected = True
             if not requests.failed(response):
                 return response
@@ -104,6 +105,9 @@ class AsyncLink:
     async def close(self) -> None:
         with self._lock:
             self._is_closed = True
+        await self._guard.close(self._close_clients)
+
+    async def _close_clients(self) -> None:
         for client in self._clients.values():
             await client.aclose()
 

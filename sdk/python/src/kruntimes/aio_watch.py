@@ -67,11 +67,6 @@ class AsyncWatch:
             self._stop()
         self._notify(None, error)
 
-    def wait_for_exit(self, timeout: float) -> None:
-        """Waits until a watch that has ended no longer uses its connection."""
-        if self._worker is not None:
-            self._worker.wait_for_exit(timeout)
-
     def _stop(self) -> None:
         if self.has_ended:
             return

@@ -8,7 +8,6 @@ from collections.abc import Generator, Callable
 from contextlib import closing
 from time import monotonic
 from typing import Any
-from weakref import WeakSet
 
 from .sync_concurrency import Queue
 from .sync_transport import Transport
@@ -20,8 +19,6 @@ from .servers import Endpoints
 
 MAX_DEDICATED_WATCHES = 8
 """A few objects are watched one by one, which spares the client the changes of a busy namespace. Any others share one watch."""
-CLOSE_TIMEOUT = 2
-"""How many seconds `close` waits for watches, which cannot be interrupted while they connect."""
 
 
 class Api(Transport):
@@ -32,8 +29,6 @@ class Api(Transport):
         self._lock = threading.Lock()
         self._dedicated: set[Watch] = set()
         self._shared: dict[str, Watch] = {}
-        self._watches: WeakSet[Watch] = WeakSet()
-        """Includes the watches that have ended, for as long as their workers run."""
         self._may_share = True
         self.polls: set[object] = set()
         """The waits that are polling the gateway."""
@@ -114,14 +109,8 @@ class Api(Transport):
             watch.unsubscribe(name, notices)
 
     def close(self) -> None:
-        with self._lock:
-            watches = list(self._watches)
-        for watch in watches:
+        for watch in (*self._dedicated.copy(), *self._shared.values()):
             watch.fail(KruntimesError("the client was closed"))
-        # OpenSSL keeps the descriptor of a closed socket, so a late read would take bytes from the next file that is opened.
-        deadline = monotonic() + CLOSE_TIMEOUT
-        for watch in watches:
-            watch.wait_for_exit(max(0, deadline - monotonic()))
         super().close()
 
     def _subscribe(self, plural: str, known: dict[str, Any], notices: Queue[Notice]) -> Watch:
@@ -129,7 +118,6 @@ class Api(Transport):
         with self._lock:
             if len(self._dedicated) < MAX_DEDICATED_WATCHES or not self._may_share:
                 watch = Watch(self, path, name, known["metadata"]["resourceVersion"])
-                self._watches.add(watch)
                 self._dedicated.add(watch)
                 watch.subscribe(name, notices)
                 return watch
@@ -137,7 +125,6 @@ class Api(Transport):
                 notices.put_nowait(None)  # the object may have changed since it was read
             else:
                 self._shared[plural] = Watch(self, path)
-                self._watches.add(self._shared[plural])
                 self._shared[plural].subscribe(name, notices)
             return self._shared[plural]
 

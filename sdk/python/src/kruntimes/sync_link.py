@@ -15,7 +15,7 @@ from websockets.exceptions import InvalidStatus, WebSocketException
 from websockets.typing import Subprotocol
 
 from . import requests
-from .sync_concurrency import to_thread
+from .sync_concurrency import SocketGuard, to_thread
 from .errors import StatusError, TransportError
 from .requests import Request
 from .servers import Server
@@ -42,6 +42,7 @@ class Link:
             self._proxy_tls = self._tls.for_proxy()
         self._lock = threading.Lock()
         self._clients: dict[bytes | None, httpx.Client] = {}
+        self._guard = SocketGuard()
         self._is_closed = False
 
     def send(self, request: Request, timeout: httpx.Timeout) -> httpx.Response:
@@ -57,7 +58,7 @@ class Link:
                 content=request.content,
                 timeout=timeout,
             )
-            response = client.send(built, stream=True)
+            response = self._guard.send(client, built)
             self.has_connected = True
             if not requests.failed(response):
                 return response
@@ -105,6 +106,9 @@ class Link:
     def close(self) -> None:
         with self._lock:
             self._is_closed = True
+        self._guard.close(self._close_clients)
+
+    def _close_clients(self) -> None:
         for client in self._clients.values():
             client.close()
 
