@@ -72,6 +72,8 @@ function resourceClient<T extends KubeObject>(transport: Transport, resource: Re
         },
         ...withoutUndefined({ signal: options.signal, onBytes: options.onBytes }),
       });
+      // An empty PartialObjectMetadataList has `items: null`.
+      list.items ??= [];
       // The API server omits these two fields from the items of built-in kinds. Add them, so that readers need not know
       // that.
       for (const item of list.items) {
