@@ -127,6 +127,21 @@ test("a workspace waits for a ready Pod, gets its finalizer, and is bound with P
   });
 });
 
+const podLosses: Record<string, (lost: Pod) => Promise<unknown>> = {
+  "is deleted": ({ metadata }) => plane.client.of(pods).delete(metadata, { gracePeriodSeconds: 0 }),
+  "is no longer ready": (lost) => plane.client.of(pods).update({ ...lost, status: { phase: "Running" } }, "status"),
+};
+
+test.each(Object.entries(podLosses))("an unbound workspace notices when the last ready Pod %s", async (_, lose) => {
+  const lastPod = await pod("p", await pool());
+  await workspace({ bindingMode: "WaitForFirstRun" });
+  await run("waiting");
+  expect((await read())?.status?.reason).toBe("WaitingForFirstRun");
+  await lose(lastPod);
+  await plane.settle();
+  expect((await read())?.status?.reason).toBe("NoReadyRuntimePods");
+});
+
 test("a workspace that is waiting for its Runtime notices when the Runtime is created or deleted", async () => {
   await workspace();
   expect((await read())?.status).toMatchObject({ phase: "Pending", reason: "RuntimeNotFound" });

@@ -112,12 +112,7 @@ export function createPersistentWorkspace(
     if (pod === undefined) return;
     for (const workspace of informers.workspaces.byIndex("pod", keyOf(pod))) controller.enqueue(keyOf(workspace));
     if (isIsolated(pod)) wakeClaimant(setOf(pod));
-    else if (
-      next !== undefined &&
-      isCandidate(next) &&
-      (old === undefined || !isCandidate(old) || hasNewSpace(old, next))
-    )
-      wakeUnbound(runtimeOf(next));
+    else if (affectsBinding(old, next)) wakeUnbound(runtimeOf(pod));
   });
   informers.replicaSets.onChange((old, next) => {
     for (const set of [old, next]) wakeClaimant(set);
@@ -391,3 +386,10 @@ const isCandidate = (pod: Pod) =>
   isReady(pod) && !isDeleting(pod) && !hasEnded(pod) && !isDraining(pod) && !isIsolated(pod);
 
 const hasNewSpace = (old: Pod, next: Pod): boolean => spaceOf(old)?.freeBytes !== spaceOf(next)?.freeBytes;
+
+/** Whether a change of a Pod can bind a workspace, or change the reason why it waits. */
+function affectsBinding(old: Pod | undefined, next: Pod | undefined): boolean {
+  const wasCandidate = old !== undefined && isCandidate(old);
+  if (next === undefined || !isCandidate(next)) return wasCandidate;
+  return !wasCandidate || hasNewSpace(old, next);
+}
