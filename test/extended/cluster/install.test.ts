@@ -89,7 +89,9 @@ describe.runIf(ownCluster)("a new cluster", () => {
   });
 
   test("krt map prints its results", async () => {
-    expect(await run("seq 1 3 | krt map --runtime bash -- echo item {}")).toContain("item 1\nitem 2\nitem 3\n");
+    expect(await run("seq 1 3 | krt map --keep-order --runtime bash -- echo item {}")).toContain(
+      "item 1\nitem 2\nitem 3\n",
+    );
   });
 
   test.each([
