@@ -1,4 +1,4 @@
-import type { KubeList, KubeObject } from "#api/meta.ts";
+import type { KubeObject } from "#api/meta.ts";
 import { runs, workflowRuns } from "#api/resources.ts";
 import { reasons } from "#api/status/reasons.ts";
 import { namespaces, pods } from "#kube/builtin.ts";
@@ -19,6 +19,11 @@ const maxNames = 500;
 
 /** Requests only metadata, not full objects. */
 const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
+
+interface MetadataList {
+  /** Null if the list is empty. */
+  readonly items: readonly KubeObject[] | null;
+}
 
 /** The resources to list for the words that are not the name of a kruntimes kind. */
 const objects: Partial<Record<WordKind & string, readonly ResourceType<KubeObject>[]>> = {
@@ -55,7 +60,7 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
     return await inCluster(flags, env, async ({ client, namespace }) => {
       const lists = await Promise.all(
         resources.map((resource) =>
-          client.transport.request<KubeList<KubeObject>>({
+          client.transport.request<MetadataList>({
             method: "GET",
             path: pathOf(resource, { namespace }),
             query: { limit: String(maxNames), fieldSelector },
@@ -64,7 +69,8 @@ async function namesOf(kind: WordKind, cluster: Next["cluster"], env: Environmen
           }),
         ),
       );
-      return lists.flatMap(({ items }) => items.map(({ metadata }) => metadata.name));
+      const items = lists.flatMap((list) => list.items ?? []);
+      return items.map(({ metadata }) => metadata.name);
     });
   } finally {
     cancel();

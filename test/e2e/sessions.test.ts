@@ -67,7 +67,8 @@ test("by default a role with get on everything can connect, and krt doctor names
   expect((await krt.run(["session", "exec", "-n", namespace.name, session.run.name, "--", "echo", "in"])).stdout).toBe(
     "in\n",
   );
-  const { out } = await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
+  const { out, err } = await krtInProcess(inject("kubeconfig"), ["doctor", "-n", namespace.name]);
+  expect(out, `the later checks also run: ${err}`).toContain("Runtimes:");
   expect(out).toContain(`sessions: Role ${namespace.name}/auditor can run commands in sessions`);
   expect(out).not.toMatch(/ClusterRole (system:|cluster-admin|edit|view)/);
 });

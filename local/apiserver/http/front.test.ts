@@ -188,6 +188,12 @@ test("returns only metadata on request", async () => {
   });
 });
 
+test("the items of an empty metadata list are null, as in Kubernetes", async () => {
+  const { send } = start();
+  const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
+  expect(json(await send("GET", widgets, undefined, { accept }))).toMatchObject({ items: null });
+});
+
 test("a watch of tables sends the columns once", async () => {
   const { send } = start();
   await send("POST", widgets, widget("a"));

@@ -40,7 +40,8 @@ export function representation(
       const metadata = isObject(body.metadata) ? body.metadata : {};
       const items = body.items as StoredObject[];
       if (as.kind === "Table") return table(items, metadata, kind);
-      const partial = items.map((item) => partialOf(item, as.apiVersion));
+      // Kubernetes encodes the nil slice of an empty list as null.
+      const partial = items.length === 0 ? null : items.map((item) => partialOf(item, as.apiVersion));
       return { kind: "PartialObjectMetadataList", apiVersion: as.apiVersion, metadata, items: partial };
     }
     if (body.kind !== kind.kind || body.apiVersion !== kind.apiVersion) return body;
