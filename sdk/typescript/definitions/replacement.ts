@@ -4,7 +4,7 @@ import { annotations } from "#api/labels.ts";
 import type { KubeObject, ObjectMeta } from "#api/meta.ts";
 import { runtimes } from "#api/resources.ts";
 import { secrets } from "#kube/builtin.ts";
-import { jsonBytes } from "#util/json.ts";
+import { jsonBytes, jsonEqual } from "#util/json.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
 import { withPauses } from "./pauses.ts";
 
@@ -73,4 +73,13 @@ export function replacement(
   const { spec } = object as Partial<Runtime>;
   const replicas = spec?.replicas ?? (existing as Partial<Runtime>).spec?.replicas;
   return { ...next, spec: { ...spec, ...(replicas !== undefined && { replicas }) } };
+}
+
+/**
+ * Whether an update has left an object as it was. The resourceVersion does not show that, because the first update also
+ * stores the default status.
+ */
+export function isUnchanged(before: KubeObject, after: KubeObject): boolean {
+  const metadata = { ...after.metadata, resourceVersion: before.metadata.resourceVersion };
+  return jsonEqual(before, { ...after, metadata });
 }

@@ -7,7 +7,7 @@ import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound } from "#kube/transport.ts";
 import { withPlaceholderSource } from "#workflows/source.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
-import { firstVersion, mergePatch, replacement } from "./replacement.ts";
+import { firstVersion, isUnchanged, mergePatch, replacement } from "./replacement.ts";
 
 /**
  * Kinds that are patched, because the server fills in fields that cannot be removed. All other kinds are replaced, so a
@@ -86,8 +86,7 @@ export async function createOrReplace(
       const stored = patched.has(definition.resource.kind)
         ? await objects.patch({ name, namespace }, mergePatch(definition, existing))
         : await objects.update(replacement(definition, existing));
-      const isSame = stored.metadata.resourceVersion === existing.metadata.resourceVersion;
-      return { outcome: isSame ? "unchanged" : "configured", stored };
+      return { outcome: isUnchanged(existing, stored) ? "unchanged" : "configured", stored };
     } catch (error) {
       if (!isConflict(error) || tries === maxTries) throw error;
     }

@@ -48,6 +48,12 @@ def replacement(definition: Object, existing: Object) -> Object:
     return updated
 
 
+def is_unchanged(before: Object, after: Object) -> bool:
+    """Ignores the resourceVersion, because the first update also stores the default status."""
+    metadata = {**after["metadata"], "resourceVersion": before["metadata"]["resourceVersion"]}
+    return before == {**after, "metadata": metadata}
+
+
 def _triggers_key(spec: Object) -> str:
     """kubectl reads an unquoted `on` as `true`."""
     return "on" if "on" in spec else "true"

@@ -28,7 +28,7 @@ from .definitions import (
     read_definitions,
 )
 from .errors import NoClusterError, StatusError
-from .replacement import as_deployed, first_version, replacement
+from .replacement import as_deployed, first_version, is_unchanged, replacement
 from .requests import Request, json_request, resource_path
 from .workflows import new_workflow_run
 
@@ -150,4 +150,4 @@ def _replace(api: Api, definition: Object, params: Mapping[str, str]) -> str:
     existing = api.json(Request("GET", path))
     method = "PATCH" if definition["kind"] in PATCHED else "PUT"
     stored = api.json(json_request(method, path, replacement(definition, existing), params=params))
-    return "unchanged" if stored["metadata"]["resourceVersion"] == existing["metadata"]["resourceVersion"] else "configured"
+    return "unchanged" if is_unchanged(existing, stored) else "configured"
