@@ -66,9 +66,7 @@ async function differencesIfValid(scenario: Scenario): Promise<readonly Differen
     if (interpret(scenario, new RandomStream(0, "timing"), simulatedLatencyMs).outcomes.at(-1)?.phase === "Stuck")
       return [];
     const outcomes = await playSimulated(scenario);
-    return outcomes[0]?.reason === "InvalidWorkflow"
-      ? []
-      : compare(scenario, outcomes, simulatedLatencyMs, 400).differences;
+    return outcomes[0]?.reason === "InvalidWorkflow" ? [] : compare(scenario, outcomes, simulatedLatencyMs).differences;
   } catch {
     return [];
   }

@@ -1,6 +1,7 @@
 import { RandomStream } from "#test/simulation/random-stream.ts";
 import { type AttemptOutcome, type Facts, factsOf } from "./facts.ts";
 import { interpret } from "./interpreter/interpret.ts";
+import type { TimingOptions } from "./interpreter/timeline.ts";
 import type { Scenario } from "./scenario.ts";
 
 export interface Difference {
@@ -27,21 +28,30 @@ interface Candidate extends Comparison {
   readonly draws: readonly number[];
 }
 
+interface SearchOptions extends TimingOptions {
+  readonly latencyMs: number;
+  readonly maxTimings: number;
+}
+
 /**
- * Searches for one timing with which the interpreter predicts everything that really happened. Random timings rarely
- * get several races right at once, so the search also varies the closest timing so far.
+ * Searches for one timing with which the interpreter predicts everything that really happened. The limits are fixed,
+ * because shrinking and replaying a scenario must give the same result.
  */
-export function compare(
-  scenario: Scenario,
-  outcomes: readonly AttemptOutcome[],
-  latencyMs: number,
-  maxTimings = 4000,
-): Comparison {
+export function compare(scenario: Scenario, outcomes: readonly AttemptOutcome[], latencyMs: number): Comparison {
   const actual = factsOf(outcomes);
+  const closest = search(scenario, actual, { latencyMs, maxTimings: 4000 });
+  const hasActions = scenario.attempts.some(({ actions = [] }) => actions.length > 0);
+  if (closest.differences.length === 0 || !hasActions) return closest;
+  const atJobEnd = search(scenario, actual, { latencyMs, maxTimings: 400, actsAtJobEnd: true });
+  return atJobEnd.differences.length < closest.differences.length ? atJobEnd : closest;
+}
+
+/** Random timings rarely get several races right at once, so the search also varies the closest timing so far. */
+function search(scenario: Scenario, actual: Facts, { latencyMs, maxTimings, ...options }: SearchOptions): Comparison {
   const random = new RandomStream(0, "timing");
   function predict(latencyFactor: number, kept: readonly (number | undefined)[] = []): Candidate {
     const timing = new RecordingStream(random, kept);
-    const prediction = interpret(scenario, timing, latencyFactor * latencyMs);
+    const prediction = interpret(scenario, timing, latencyFactor * latencyMs, options);
     const differences = differencesBetween(factsOf(prediction.outcomes), actual);
     return { differences, applied: prediction.applied, latencyFactor, draws: timing.draws };
   }

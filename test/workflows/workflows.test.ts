@@ -42,13 +42,26 @@ test("the comparison rejects facts that are each possible, but not with the same
   const scenario = scenarioOf({ a: job("sim output saw a\nsim lasts 1950", { timeout: "2s" }) });
   const agrees = (run: string, phase: string, step: string) => {
     const jobs = { a: { phase, steps: [{ name: "script1", phase: step }] } };
-    return (
-      compare(scenario, [{ phase: run, jobs, executions: ["a"] }], simulatedLatencyMs, 400).differences.length === 0
-    );
+    return compare(scenario, [{ phase: run, jobs, executions: ["a"] }], simulatedLatencyMs).differences.length === 0;
   };
   expect(agrees("Succeeded", "Succeeded", "Succeeded")).toBe(true);
   expect(agrees("Failed", "Failed", "Cancelled")).toBe(true);
   expect(agrees("Succeeded", "Failed", "Cancelled")).toBe(false);
+});
+
+test.each([
+  { when: "as the last job ends", atMs: 20_100, isAccepted: true },
+  { when: "long before the last job ends", atMs: 100, isAccepted: false },
+  { when: "long after the last job ends", atMs: 60_000, isAccepted: false },
+])("a Stop $when can explain a stopped run whose job succeeded: $isAccepted", ({ atMs, isAccepted }) => {
+  const scenario: Scenario = {
+    ...scenarioOf({ a: job("sim output saw a\nsim lasts 20000") }),
+    attempts: [{ actions: [{ action: "Stop", atMs }] }],
+  };
+  const jobs = { a: { phase: "Succeeded", steps: [{ name: "script1", phase: "Succeeded" }] } };
+  const outcome = { phase: "Failed", reason: "Stopped", jobs, executions: ["a"] };
+  const { differences } = compare(scenario, [outcome], simulatedLatencyMs);
+  expect(differences.length === 0).toBe(isAccepted);
 });
 
 test("shrinking removes the jobs, keys and lines that a failure does not need", async () => {

@@ -18,7 +18,7 @@ import {
   required,
   type StoredRun,
 } from "./state.ts";
-import { anyOf, type Task, Timeline, toMs } from "./timeline.ts";
+import { anyOf, type Task, Timeline, type TimingOptions, toMs } from "./timeline.ts";
 import { declarationsOf, resolveInputs } from "./values.ts";
 
 export interface Prediction {
@@ -32,7 +32,12 @@ export interface Prediction {
 /**
  * Returns one result that the manual allows. Another random stream gives another result only if it depends on timing.
  */
-export function interpret({ program, attempts }: Scenario, random: RandomStream, latencyMs: number): Prediction {
+export function interpret(
+  { program, attempts }: Scenario,
+  random: RandomStream,
+  latencyMs: number,
+  options?: TimingOptions,
+): Prediction {
   const { jobs, workflowRef, inputs = {} } = program.run;
   const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);
   let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);
@@ -52,7 +57,7 @@ export function interpret({ program, attempts }: Scenario, random: RandomStream,
       continue;
     }
     stored = next;
-    const time = new Timeline(random, latencyMs);
+    const time = new Timeline(random, latencyMs, options);
     const outcome = runAttempt(
       {
         program,
@@ -99,7 +104,8 @@ function runAttempt(environment: Environment, stored: StoredRun, { actions = [] 
   function* act(): Task {
     for (const { atMs, action, hasReviewedNothing } of actions) {
       yield time.after(Math.max(0, atMs - time.now));
-      yield time.latency();
+      const endedJobs = run.jobs.size;
+      yield anyOf(time.latency(), () => time.actsAtJobEnd && run.jobs.size > endedJobs);
       applied.add(`run: ${action}`);
       if (action === "Resume") resume(hasReviewedNothing);
       if (action === "Suspend") isSuspended = true;

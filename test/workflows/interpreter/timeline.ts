@@ -5,6 +5,14 @@ export type Predicate = () => boolean;
 /** A coroutine. `yield predicate` waits until the predicate is true. */
 export type Task<T = void> = Generator<Predicate, T, void>;
 
+export interface TimingOptions {
+  /**
+   * If a job ends while a WorkflowAction is pending, the WorkflowAction is the next event. This happens when one
+   * reconcile observes both, but independent latencies almost never end at the same time.
+   */
+  readonly actsAtJobEnd?: boolean;
+}
+
 export const never: Predicate = () => false;
 
 /**
@@ -13,6 +21,7 @@ export const never: Predicate = () => false;
  */
 export class Timeline {
   now = 0;
+  readonly actsAtJobEnd: boolean;
   readonly #random: RandomStream;
   readonly #latencyMs: number;
   /** The order of the file is the most likely order, which random choices would rarely produce. */
@@ -20,9 +29,11 @@ export class Timeline {
   readonly #waiting = new Map<Task, Predicate>();
   readonly #deadlines = new Set<number>();
 
-  constructor(random: RandomStream, latencyMs: number) {
+  constructor(random: RandomStream, latencyMs: number, { actsAtJobEnd = false }: TimingOptions = {}) {
+    this.actsAtJobEnd = actsAtJobEnd;
     this.#random = random;
-    this.#isOrdered = random.chance(0.6);
+    // In a random order, the next job could evaluate its condition before the WorkflowAction takes effect.
+    this.#isOrdered = actsAtJobEnd || random.chance(0.6);
     this.#latencyMs = latencyMs;
   }
 
