@@ -16,6 +16,8 @@ import {
 } from "./oracle.ts";
 
 const podReasons = ["PodDeleted", "PodEvicted", "NodeLost", "RuntimeDeleted"];
+/** The agent reports these reasons when it stops an attempt that has outlasted the drain of its Pod. */
+const interruptReasons = ["PodDeleted", "PodEvicted"];
 /** Phases of sessions and functions. */
 const serving = ["Ready", "Finalizing"];
 const terminal = ["Succeeded", "Failed", "Timeout", "Cancelled"];
@@ -27,6 +29,7 @@ function writersOf({ before, event, after }: Move): readonly string[] {
     return event.type === "RUNTIME_DELETED" ? ["controller"] : ["scheduler"];
   }
   const reason = "reason" in event ? String(event.reason) : String(after.reason);
+  if (event.type === "FAIL" && interruptReasons.includes(reason)) return ["agent"];
   if (podReasons.includes(reason)) return ["controller"];
   return after.reason === "TakenBack" ? ["scheduler"] : ["agent"];
 }

@@ -72,6 +72,8 @@ export const runSamples: Samples<RunEvent> = {
           now: at(100),
         }) as const,
     ),
+    { type: "FAIL", reason: "PodDeleted", message, retry: once, now: at(100) },
+    { type: "FAIL", reason: "PodEvicted", message, retry: twice, now: at(100) },
     { type: "FAIL", reason: "StartFailed", message, retry: timeouts, now: at(100) },
     { type: "FAIL", reason: "Timeout", message, retry: once, now: at(100) },
     { type: "FAIL", reason: "Timeout", message, retry: timeouts, now: at(100) },
