@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
+import type { PersistentWorkspaceStatus } from "#api/kinds/persistent-workspace.ts";
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { labels } from "#api/labels.ts";
-import { persistentWorkspaces, workflows } from "#api/resources.ts";
+import { persistentWorkspaces, runs, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
+import { timestamp } from "#util/time.ts";
 
 let fixture: ActionFixture;
 beforeEach(async () => {
@@ -18,10 +20,18 @@ const jobStatus = async () => (await fixture.status("ci")).jobs?.a;
 const retry = (more: WorkflowActionSpec["retry"] = {}) =>
   fixture.requestAction("ci", "Retry", { retry: { fromFailedStep: true, ...more } });
 
-async function setWorkspace(phase: "Bound" | "Lost"): Promise<void> {
-  const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w" };
+async function setWorkspace(phase: "Bound" | "Lost", more: Partial<PersistentWorkspaceStatus> = {}): Promise<void> {
+  const status = { phase, runtime: "bash", boundPod: "p", boundPodUID: "u", path: "/workspace/persistent/w", ...more };
   for (const workspace of await workspaces()) await api().update({ ...workspace, status }, "status");
   await fixture.plane.settle();
+}
+
+/** Removes the finalizers of deleted workspaces as their agent would, and lets the controller retry its requests. */
+async function finishDeletions(): Promise<void> {
+  for (const { metadata } of await workspaces()) {
+    if (metadata.deletionTimestamp !== undefined) await api().patch(metadata, { metadata: { finalizers: null } });
+  }
+  await fixture.plane.elapse(10_000);
 }
 
 async function failCheck(): Promise<void> {
@@ -67,6 +77,33 @@ test("a job whose workspace is deleted after the Retry does not continue in an e
   await fixture.finish("other", "b", "hold");
   expect(await jobStatus()).toMatchObject({ phase: "Failed", reason: "WorkspaceLost" });
   expect(await workspaces()).toEqual([]);
+});
+
+test("saved files are not restored while a Run of the earlier attempt could still start in them", async () => {
+  const { plane } = fixture;
+  await fixture.run("ci", { a: runbook });
+  await setWorkspace("Bound");
+  await fixture.finish("ci", "a", "reboot");
+  const earlierRun = (await fixture.child("ci", "a", "check"))?.metadata.name ?? "";
+  plane.api.faults.onRequest = ({ verb, name }) =>
+    verb === "patch" && name === earlierRun ? { kind: "internal" } : undefined;
+  const archive = `save.1@sha256:${"0".repeat(64)}`;
+  await setWorkspace("Bound", { save: { reason: "NodeDrain", time: timestamp(plane.clock.now()), archive } });
+  await finishDeletions();
+  await setWorkspace("Bound");
+  await setWorkspace("Lost", { reason: "RestoreFailed", message: "the store is unavailable" });
+  expect(await jobStatus()).toMatchObject({ phase: "Failed" });
+
+  await retry();
+  await finishDeletions();
+  expect(await jobStatus()).toMatchObject({ phase: "Running", attempt: 2 });
+  expect(await workspaces()).toEqual([]);
+
+  plane.api.faults.onRequest = undefined;
+  await plane.elapse(120_000);
+  expect((await plane.find(runs, earlierRun))?.spec.termination).toMatchObject({ mode: "Immediate" });
+  expect(await workspaces()).toMatchObject([{ spec: { restoreFrom: { archive } } }]);
+  expect((await fixture.child("ci", "a", "check"))?.metadata.labels?.[labels.attempt]).toBe("2");
 });
 
 test("a job that is stopped before it continues can still continue later", async () => {

@@ -30,7 +30,7 @@ import type { Effect } from "../run/effects.ts";
 import { buildRun } from "../step/build-run.ts";
 import { findStep } from "../step/context.ts";
 import { neverClaimed } from "../step/observe-script.ts";
-import { evictionThresholdFor, followUps } from "./follow-ups.ts";
+import { earlierRunsIn, evictionThresholdFor, followUps } from "./follow-ups.ts";
 
 type EffectOf<Type extends Effect["type"]> = Extract<Effect, { type: Type }>;
 
@@ -106,6 +106,11 @@ export function createEffects(deps: ControllerDeps, informers: Informers, option
     const workspace = childWorkspace({ ...input, pod: planned.ok ? planned.pod : undefined });
     // The Runtime has changed since the job was checked.
     if (!planned.ok) return recordRejection(observed, workspace, planned.message);
+    if (archive !== undefined) {
+      // Runs refer to a workspace by name, so a pending Run of an earlier attempt would start in the restored files.
+      // The follow-up that cancels the Run is concurrent, and can fail.
+      for (const run of earlierRunsIn(observed, workspace.metadata.name, attempt)) await cancel(run, observed);
+    }
     if (await create(observed, workspace, workspaceClient, informers.workspaces)) return;
     // A child Run must never refer to another owner's workspace, so the remaining effects wait for the next reconcile.
     const { namespace } = observed.run.metadata;

@@ -34,6 +34,15 @@ export interface FollowUps {
 export const needsTermination = ({ spec, status, metadata }: Run): boolean =>
   !isTerminal(status?.phase) && metadata.deletionTimestamp === undefined && spec.termination === undefined;
 
+/** Returns the Runs that earlier attempts of a job have left in its workspace, and that still need termination. */
+export const earlierRunsIn = ({ runs }: ObservedState, workspaceName: string, attempt: number): Run[] =>
+  allOwned(runs).filter(
+    (run) =>
+      run.spec.workspace?.name === workspaceName &&
+      Number(run.metadata.labels?.[labels.attempt] ?? 1) < attempt &&
+      needsTermination(run),
+  );
+
 /** Whether the workspace has no TTL, and would be kept forever. */
 export const lacksTtl = ({ spec, metadata }: PersistentWorkspace): boolean =>
   spec.ttlSecondsAfterUnused === undefined && metadata.deletionTimestamp === undefined;

@@ -1,6 +1,6 @@
 import type { PersistentWorkspace } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import { apiVersion } from "#api/labels.ts";
+import { apiVersion, labels } from "#api/labels.ts";
 import { persistentWorkspaces, runs, workflowActions } from "#api/resources.ts";
 import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
@@ -194,13 +194,25 @@ const workspacesWithPod = ({ stored, lost }: State): string[] =>
     .map(({ metadata }) => metadata.name);
 
 /** A Pod that is leaving finishes the Runs that it has, and gets no others. */
-function hasPod({ stored, lost }: State, { spec, status }: Run): boolean {
+function hasPod({ stored, lost }: State, run: Run): boolean {
+  const { spec, status } = run;
   const workspace = named(stored.workspacesInUse, spec.workspace?.name);
   if (workspace === undefined || lost.includes(workspace.metadata.name) || podStateOf(workspace) === "deleted")
     return false;
   if (podStateOf(workspace) && (status?.phase ?? "Pending") !== "Pending") return true;
-  return workspace.status?.phase === "Bound" && !holdsRuns(workspace);
+  return workspace.status?.phase === "Bound" && !holdsRuns(workspace) && !isCancelledBeforeRestore(run, workspace);
 }
+
+/**
+ * The scheduler never assigns a Run that has `spec.termination` (scheduler/policies/pending.ts), and an assignment from
+ * a stale cache conflicts (scheduler/writer.ts). The model otherwise allows that order, to represent an assignment just
+ * before the request. That assignment is impossible here, because `createWorkspace` makes the request first.
+ */
+const isCancelledBeforeRestore = ({ metadata, spec, status }: Run, workspace: PersistentWorkspace): boolean =>
+  spec.termination !== undefined &&
+  (status?.phase ?? "Pending") === "Pending" &&
+  workspace.spec.restoreFrom !== undefined &&
+  Number(metadata.labels?.[labels.attempt]) < Number(workspace.metadata.labels?.[labels.attempt]);
 
 /** Any subset of the workspaces may share the lost Pod. Choosing the subset this late covers every placement. */
 const podLosses = (state: State): Move<State>[] =>
