@@ -58,7 +58,7 @@ class Worker(Generic[T]):
         return self._outcome.result()
 
     def cancel(self) -> None:
-        """A thread cannot be cancelled. The caller must also close what the function reads from."""
+        """A thread cannot be cancelled. The caller must also interrupt what the function reads from."""
 
     def _call(self, function: Callable[..., T], args: tuple[Any, ...]) -> None:
         try:
