@@ -45,7 +45,7 @@ class AsyncCluster(
         self._api = AsyncApi(target, retry_timeout)
 
     async def close(self) -> None:
-        """Closes the client's HTTP connections."""
+        """Closes the client's HTTP connections. The synchronous client defers that while a thread waits for a response."""
         await self._api.close()
 
     async def __aenter__(self) -> AsyncCluster:

@@ -46,7 +46,7 @@ class Cluster(
         self._api = Api(target, retry_timeout)
 
     def close(self) -> None:
-        """Closes the client's HTTP connections."""
+        """Closes the client's HTTP connections. The synchronous client defers that while a thread waits for a response."""
         self._api.close()
 
     def __enter__(self) -> Cluster:
