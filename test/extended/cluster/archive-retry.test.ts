@@ -104,12 +104,14 @@ test.runIf(ownCluster)(
     expect(firstBuild).toHaveLength(before.status.jobs.build.steps.length);
     expect(before.status.jobs).toMatchObject({ build: { phase: "Succeeded" }, deploy: { phase: "Failed" } });
     await postgres.kill();
-    await tokenWith(namespace, "ann", [
-      { apiGroups: ["kruntimes.io"], resources: ["workflowactions"], verbs: ["create"] },
-    ]);
-    await kubectl(["create", "--as=ann", "-n", namespace, "-f", "-"], {
-      input: retry.replace("ARCHIVED_UID", before.metadata.uid),
-    });
+    async function retryAs(user: string, resources: string[]): Promise<void> {
+      await tokenWith(namespace, user, [{ apiGroups: ["kruntimes.io"], resources, verbs: ["create"] }]);
+      const input = retry.replace("ARCHIVED_UID", before.metadata.uid);
+      await kubectl(["create", `--as=${user}`, "-n", namespace, "-f", "-"], { input });
+    }
+    // Without the archive, admission cannot check whether the Retry would switch off a gate.
+    await expect(retryAs("ann", ["workflowactions"])).rejects.toThrow("the archive is unavailable; try again later");
+    await retryAs("bob", ["workflowactions", "workflowruns"]);
     const action = { name: "retry-demo", namespace };
     await until(client, workflowActions, action, ({ status }) => status?.reason === "ArchiveUnavailable");
     await expect.poll(agentLog, polling).toContain("could not sweep artifacts");
