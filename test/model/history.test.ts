@@ -81,6 +81,12 @@ const cases = [
   },
 ] as const;
 
+/** The releases without a history did not have these events, and only their controller reported a lost Pod. */
+function isNewerThanHistory({ type, reason }: Event): boolean {
+  if (type === "FAIL") return reason === "PodDeleted" || reason === "PodEvicted";
+  return /PARENT_ENDING|SUPERSEDED|SAVE|RESTORE/.test(type);
+}
+
 describe.each(cases)("the timeline of $name", ({ kind, spec, events }) => {
   const writes = fc.array(fc.record({ event: fc.constantFrom(...events), flag: fc.boolean() }), {
     minLength: 30,
@@ -103,9 +109,7 @@ describe.each(cases)("the timeline of $name", ({ kind, spec, events }) => {
     fc.assert(
       fc.property(writes, (list) => {
         const subject = new Subject(kind, spec);
-        // The releases without a history did not have these events.
-        for (const { event, flag } of list)
-          subject.send(event, { isOld: flag && !/PARENT_ENDING|SUPERSEDED|SAVE|RESTORE/.test(event.type) });
+        for (const { event, flag } of list) subject.send(event, { isOld: flag && !isNewerThanHistory(event) });
         const remaining = subject.happened.values();
         for (const { writer: _, ...entry } of subject.entries) {
           const fits = (real: TimelineEntry) =>
