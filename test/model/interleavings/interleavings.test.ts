@@ -4,6 +4,8 @@ import { type Bounds, explore, summarize } from "./search.ts";
 import { diamond, gate, matrix, movingJob, runbook } from "./workflows.ts";
 
 const isFull = process.env.KRT_MODEL === "full";
+/** A complete search can take hours on a busy machine. Zero disables the timeout. */
+const timeoutMs = isFull ? 0 : 3_600_000;
 
 const complete: Bounds = { actions: 2, lostPods: 1, crashes: 1 };
 const actionAndCrash: Bounds = { actions: 1, lostPods: 0, crashes: 1 };
@@ -33,7 +35,7 @@ const cases = [
 for (const { name, scenario, bounded, full = complete } of cases) {
   for (const bounds of isFull ? [full] : bounded) {
     const title = `${name} (WorkflowActions: ${bounds.actions}, lost Pods: ${bounds.lostPods}, crashes: ${bounds.crashes})`;
-    test(`every interleaving of ${title} follows the rules`, { timeout: 3_600_000 }, async () => {
+    test(`every interleaving of ${title} follows the rules`, { timeout: timeoutMs }, async () => {
       const exploration = await explore(modelOf(scenario), bounds);
       console.log(`${title}: ${summarize(exploration)}`);
       expect(exploration.counterexample, summarize(exploration)).toBeUndefined();
