@@ -80,7 +80,9 @@ export class LastSaves {
     const podEnd = this.#podEnd;
     if (podEnd === undefined) return;
     const sizes = new Map(this.#transfers.pendingSaves().map((name) => [name, this.#sizes.get(name) ?? empty]));
-    const starts = latestStarts(sizes, podEnd);
+    // A deletion with its own grace period can end the Pod before the drain timeout.
+    const drainMs = Math.min(drainEnd, podEnd) - this.#start;
+    const starts = latestStarts(sizes, podEnd, drainMs);
     for (const runner of this.#runners.values()) {
       const { workspace = "", isRunningTask } = runner;
       // Only the failure of a running task allows a save without the processes, so stopping other Runs gains nothing.

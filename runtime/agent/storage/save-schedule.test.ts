@@ -9,7 +9,8 @@ test("saves add up, and a large workspace takes no time away from a small one", 
     ["empty", { bytes: 0, entries: 0 }],
     ["many files", { bytes: gib, entries: 100_000 }],
   ]);
-  const seconds = [...latestStarts(sizes, 330_000)].map(([name, start]) => [name, Math.round(start / 1000)]);
+  const starts = latestStarts(sizes, 330_000, 300_000);
+  const seconds = [...starts].map(([name, start]) => [name, Math.round(start / 1000)]);
   expect(Object.fromEntries(seconds)).toEqual({ empty: 315, "many files": 233, large: 137 });
 });
 
@@ -26,4 +27,20 @@ test.each<[string, boolean, number, number | undefined, number | undefined]>([
 ])("%s", (_, isRunningTask, now, saveStart, want) => {
   const times = { now, saveStart, drainEnd: 300_000, podEnd: 390_000 };
   expect(graceIfDue({ graceMs: 60_000, isRunningTask }, times)).toBe(want);
+});
+
+test.each([
+  ["a short drain timeout sets aside the estimate", 90, 96],
+  ["the default drain timeout sets aside the estimate", 300, 96],
+  ["a longer drain timeout gives half of its extra time to the save", 600, 246],
+  ["a save gets at most four times its estimate", 3600, 384],
+])("%s", (_, drainSeconds, saveSeconds) => {
+  const sizes = new Map([
+    ["large", { bytes: 3 * gib, entries: 0 }],
+    ["empty", { bytes: 0, entries: 0 }],
+  ]);
+  const starts = latestStarts(sizes, (drainSeconds + 30) * 1000, drainSeconds * 1000);
+  const lastStart = (drainSeconds + 15) * 1000;
+  expect(starts.get("empty")).toBe(lastStart);
+  expect(starts.get("large")).toBeCloseTo(lastStart - saveSeconds * 1000);
 });

@@ -1,4 +1,5 @@
 /** Determines how long the Runs of a terminating Pod can continue without endangering the saves of their workspaces. */
+import { defaultDrainMs } from "#api/runtimes/spec.ts";
 import { snapshotLimits } from "#runtime/snapshots/format.ts";
 import { killGraceMs } from "../deps.ts";
 
@@ -10,6 +11,9 @@ export interface WorkspaceSize {
 /** These rates are low on purpose. A slower save loses the workspace, but a faster save only stops a Run early. */
 const bytesPerMs = (32 * 1024 ** 2) / 1000;
 const entriesPerMs = 2;
+
+/** With a long drain timeout, saves can be this many times slower, as they are on a busy node or with a slow store. */
+const maxSlowdown = 4;
 
 /** The time for reporting the Run's result and the archive, and for files that are newer than their measurement. */
 const marginMs = 15_000;
@@ -26,14 +30,22 @@ const isTooLarge = ({ bytes, entries }: WorkspaceSize): boolean =>
  * Returns the latest start of each workspace's save. The saves share a disk and a network, so their durations add up.
  * The largest save comes first, so that it takes no time away from the Runs of a small workspace. A workspace that
  * is too large to save is omitted, because stopping its Runs early would gain nothing.
+ *
+ * @param drainMs the length of the drain. Runs and saves share the part that exceeds the default.
  */
-export function latestStarts(sizes: ReadonlyMap<string, WorkspaceSize>, podEnd: number): Map<string, number> {
+export function latestStarts(
+  sizes: ReadonlyMap<string, WorkspaceSize>,
+  podEnd: number,
+  drainMs: number,
+): Map<string, number> {
+  const spareMs = Math.max(drainMs - defaultDrainMs, 0) / 2;
   const starts = new Map<string, number>();
-  let start = podEnd - marginMs;
+  let estimateMs = 0;
   for (const [name, size] of [...sizes].sort(([, a], [, b]) => durationOf(a) - durationOf(b))) {
     if (isTooLarge(size)) continue;
-    start -= durationOf(size);
-    starts.set(name, start);
+    estimateMs += durationOf(size);
+    const reservedMs = Math.min(estimateMs + spareMs, estimateMs * maxSlowdown);
+    starts.set(name, podEnd - marginMs - reservedMs);
   }
   return starts;
 }
