@@ -81,6 +81,20 @@ test("busy workspaces are saved in the order of their sizes, and other Runs get 
   expect(simulation.cluster.object(runs, "run-1")?.status?.phase).toBe("Succeeded");
 });
 
+test.each([
+  ["leaves time for a slow save", {}, 8],
+  ["does not stop a Run early if the deletion has a shorter grace period", { gracePeriodSeconds: 300 }, 2],
+])("a long drain timeout %s", async (_, options, runningMinutes) => {
+  using simulation = await createSavingSimulation({ drain: { timeout: "15m" } });
+  simulation.node.bytesOf = (path) => (path.endsWith("/.kruntimes/persistent/large") ? 3 * gib : 0);
+  await startBusy(simulation, "large");
+  await simulation.deletePods(options);
+  await simulation.elapse(runningMinutes * minute);
+  expect(simulation.cluster.object(runs, "large")?.status?.phase).toBe("Running");
+  await simulation.elapse(2 * minute);
+  expect(isSaved(simulation, "large")).toBe(true);
+});
+
 test("a step whose workspace is too large to save gets the whole drain", async () => {
   using simulation = await createSavingSimulation();
   simulation.node.bytesOf = () => 11 * gib;

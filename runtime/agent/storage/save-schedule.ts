@@ -12,7 +12,7 @@ export interface WorkspaceSize {
 const bytesPerMs = (32 * 1024 ** 2) / 1000;
 const entriesPerMs = 2;
 
-/** With a long drain timeout, saves can be this many times slower, as they are on a busy node or with a slow store. */
+/** A long drain gives saves up to this multiple of their estimate, for a busy node or a slow store. */
 const maxSlowdown = 4;
 
 /** The time for reporting the Run's result and the archive, and for files that are newer than their measurement. */
