@@ -5,6 +5,7 @@ import { RandomStream } from "#test/simulation/random-stream.ts";
 import { type Comparison, compare, type Difference, describeDifference } from "./compare.ts";
 import { generateScenario } from "./generator/scenario.ts";
 import { interpret } from "./interpreter/interpret.ts";
+import { uniformTiming } from "./interpreter/timeline.ts";
 import type { Scenario } from "./scenario.ts";
 import { shrink } from "./shrink.ts";
 import { playSimulated, simulatedLatencyMs, simulatedOptions } from "./simulated-cluster.ts";
@@ -63,8 +64,8 @@ async function writeMinimal(seed: number, scenario: Scenario, original: Differen
 /** Removing a part can leave a dangling reference, or a Suspend without its Resume. */
 async function differencesIfValid(scenario: Scenario): Promise<readonly Difference[]> {
   try {
-    if (interpret(scenario, new RandomStream(0, "timing"), simulatedLatencyMs).outcomes.at(-1)?.phase === "Stuck")
-      return [];
+    const timing = uniformTiming(new RandomStream(0, "timing"), simulatedLatencyMs);
+    if (interpret(scenario, timing).outcomes.at(-1)?.phase === "Stuck") return [];
     const outcomes = await playSimulated(scenario);
     return outcomes[0]?.reason === "InvalidWorkflow" ? [] : compare(scenario, outcomes, simulatedLatencyMs).differences;
   } catch {

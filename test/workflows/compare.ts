@@ -2,6 +2,7 @@ import { RandomStream } from "#test/simulation/random-stream.ts";
 import { type AttemptOutcome, type Facts, factsOf } from "./facts.ts";
 import { interpret } from "./interpreter/interpret.ts";
 import type { TimingOptions } from "./interpreter/timeline.ts";
+import { RecordedTiming } from "./recorded-timing.ts";
 import type { Scenario } from "./scenario.ts";
 
 export interface Difference {
@@ -17,15 +18,14 @@ export interface Comparison {
   readonly applied: ReadonlySet<string>;
 }
 
-const latencyFactors = [1, 0.5, 2, 1, 0.1, 4];
-
 /** The number of unrelated timings that are tried before the search also varies the closest timing. */
 const independentTimings = 30;
 
+/** The closest timing can be a dead end. The search leaves it after this many variations that are no closer. */
+const maxVariations = 300;
+
 interface Candidate extends Comparison {
-  readonly latencyFactor: number;
-  /** The random numbers that determine the timing. */
-  readonly draws: readonly number[];
+  readonly timing: RecordedTiming;
 }
 
 interface SearchOptions extends TimingOptions {
@@ -49,43 +49,22 @@ export function compare(scenario: Scenario, outcomes: readonly AttemptOutcome[],
 /** Random timings rarely get several races right at once, so the search also varies the closest timing so far. */
 function search(scenario: Scenario, actual: Facts, { latencyMs, maxTimings, ...options }: SearchOptions): Comparison {
   const random = new RandomStream(0, "timing");
-  function predict(latencyFactor: number, kept: readonly (number | undefined)[] = []): Candidate {
-    const timing = new RecordingStream(random, kept);
-    const prediction = interpret(scenario, timing, latencyFactor * latencyMs, options);
-    const differences = differencesBetween(factsOf(prediction.outcomes), actual);
-    return { differences, applied: prediction.applied, latencyFactor, draws: timing.draws };
+  function predict(timing: RecordedTiming): Candidate {
+    const { outcomes, applied } = interpret(scenario, (path) => timing.of(path), options);
+    return { differences: differencesBetween(factsOf(outcomes), actual), applied, timing };
   }
-  let closest = predict(1);
+  let closest = predict(new RecordedTiming(random, latencyMs));
+  let current = closest;
+  let variations = 0;
   for (let count = 1; count < maxTimings && closest.differences.length > 0; count++) {
-    const candidate =
-      count < independentTimings || random.chance(0.3)
-        ? predict(random.pick(latencyFactors))
-        : predict(closest.latencyFactor, dropSome(random, closest.draws));
-    if (candidate.differences.length <= closest.differences.length) closest = candidate;
+    const isDeadEnd = variations++ >= maxVariations;
+    const isIndependent = isDeadEnd || count < independentTimings || random.chance(0.15);
+    const candidate = predict(isIndependent ? current.timing.redraw() : current.timing.vary());
+    if (isDeadEnd || candidate.differences.length < current.differences.length) variations = 0;
+    if (isDeadEnd || candidate.differences.length <= current.differences.length) current = candidate;
+    if (current.differences.length <= closest.differences.length) closest = current;
   }
   return { differences: closest.differences, applied: closest.applied };
-}
-
-/** Repeats the numbers in `kept`, and draws the missing numbers from `source`. */
-class RecordingStream extends RandomStream {
-  readonly draws: number[] = [];
-  override readonly generator: RandomStream["generator"];
-
-  constructor(source: RandomStream, kept: readonly (number | undefined)[]) {
-    super(0, "unused");
-    const next = () => {
-      const value = kept[this.draws.length] ?? source.generator.next();
-      this.draws.push(value);
-      return value;
-    };
-    this.generator = { ...source.generator, next };
-  }
-}
-
-/** Drops either the end of a timing, or scattered numbers. */
-function dropSome(random: RandomStream, draws: readonly number[]): (number | undefined)[] {
-  if (random.chance(0.5)) return draws.slice(0, random.int(0, draws.length));
-  return draws.map((value) => (random.chance(0.1) ? undefined : value));
 }
 
 function differencesBetween(expected: Facts, actual: Facts): Difference[] {

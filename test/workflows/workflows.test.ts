@@ -64,6 +64,32 @@ test.each([
   expect(differences.length === 0).toBe(isAccepted);
 });
 
+test("the comparison accepts a late Resume that is followed by a fast Retry", () => {
+  const ids = ["script1", "script2", "script3", "script4"];
+  const steps = ids.map((id) => ({ id, run: `sim output saw ${id}` }));
+  const jobs = { a: { "runs-on": "bash", timeout: "2s", steps } };
+  const scenario: Scenario = {
+    program: { actions: {}, workflows: {}, run: { jobs, suspend: true, timeout: "10s" } },
+    attempts: [{ actions: [{ action: "Resume", atMs: 100 }] }, { retry: {} }],
+  };
+  const succeeded = { phase: "Succeeded", steps: ids.map((name) => ({ name, phase: "Succeeded" })) };
+  const outcomes = [
+    { phase: "Failed", reason: "TimedOut", jobs: { a: { phase: "Skipped" } } },
+    { phase: "Succeeded", jobs: { a: succeeded }, executions: ids },
+  ];
+  expect(compare(scenario, outcomes, 600).differences).toEqual([]);
+});
+
+test("the comparison accepts many independent races, in which some jobs are fast and others are slow", () => {
+  const ids = Array.from({ length: 16 }, (_, index) => `job${index}`);
+  const racing = (id: string) => job(`sim output saw ${id}\nsim lasts 1000`, { timeout: "2s" });
+  const scenario = scenarioOf(Object.fromEntries(ids.map((id) => [id, racing(id)])));
+  const fast = { phase: "Succeeded", steps: [{ name: "script1", phase: "Succeeded" }] };
+  const slow = { phase: "Failed", steps: [{ name: "script1", phase: "Cancelled" }] };
+  const jobs = Object.fromEntries(ids.map((id, index) => [id, index % 2 === 0 ? fast : slow]));
+  expect(compare(scenario, [{ phase: "Failed", jobs, executions: ids }], 600).differences).toEqual([]);
+});
+
 test("shrinking removes the jobs, keys and lines that a failure does not need", async () => {
   const large = scenarioOf({
     a: job("sim output saw a"),

@@ -1,6 +1,7 @@
 import { RandomStream } from "#test/simulation/random-stream.ts";
 import { interpret } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
+import { uniformTiming } from "../interpreter/timeline.ts";
 import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
 import { addGitSources } from "./git.ts";
 import { generateWithCleanup } from "./pipeline.ts";
@@ -22,7 +23,7 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   const reviewRandom = new RandomStream(seed, "review");
   const attempts: Attempt[] = [];
   const predict = (...more: Attempt[]) =>
-    interpret({ program, attempts: [...attempts, ...more] }, new RandomStream(seed, "aim"), 0);
+    interpret({ program, attempts: [...attempts, ...more] }, uniformTiming(new RandomStream(seed, "aim"), 0));
   let start: Attempt = program.run.suspend ? { actions: [{ atMs: 1000, action: "Resume" }] } : {};
   for (;;) {
     const answer = () => random.weighted({ yes: 4, no: 1, reject: 2 });

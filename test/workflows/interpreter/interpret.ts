@@ -2,7 +2,6 @@
  * A reference interpreter for workflows. It is written from the manual, and must not import the controller's decisions.
  */
 
-import type { RandomStream } from "#test/simulation/random-stream.ts";
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
 import type { Attempt, Scenario } from "../scenario.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
@@ -18,7 +17,7 @@ import {
   required,
   type StoredRun,
 } from "./state.ts";
-import { anyOf, type Task, Timeline, type TimingOptions, toMs } from "./timeline.ts";
+import { anyOf, type Task, Timeline, type Timing, type TimingOptions, toMs } from "./timeline.ts";
 import { declarationsOf, resolveInputs } from "./values.ts";
 
 export interface Prediction {
@@ -30,14 +29,9 @@ export interface Prediction {
 }
 
 /**
- * Returns one result that the manual allows. Another random stream gives another result only if it depends on timing.
+ * Returns one result that the manual allows. The paths that `timing` receives begin with the index of the attempt.
  */
-export function interpret(
-  { program, attempts }: Scenario,
-  random: RandomStream,
-  latencyMs: number,
-  options?: TimingOptions,
-): Prediction {
+export function interpret({ program, attempts }: Scenario, timing: Timing, options?: TimingOptions): Prediction {
   const { jobs, workflowRef, inputs = {} } = program.run;
   const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);
   let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);
@@ -57,7 +51,7 @@ export function interpret(
       continue;
     }
     stored = next;
-    const time = new Timeline(random, latencyMs, options);
+    const time = new Timeline((path) => timing(`${index}/${path}`), options);
     const outcome = runAttempt(
       {
         program,

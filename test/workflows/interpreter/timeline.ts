@@ -5,6 +5,24 @@ export type Predicate = () => boolean;
 /** A coroutine. `yield predicate` waits until the predicate is true. */
 export type Task<T = void> = Generator<Predicate, T, void>;
 
+/** Determines the latencies and the other random choices of a task. */
+export interface TaskTiming {
+  readonly random: RandomStream;
+  /** The mean latency of an API request. */
+  readonly latencyMs: number;
+}
+
+/**
+ * Returns the timing of a task. The path of a task is the path of the task that spawned it, followed by a number and a
+ * slash. The empty path stands for the order of simultaneous events.
+ */
+export type Timing = (path: string) => TaskTiming;
+
+/** Gives all tasks the same stream and the same mean latency. */
+export const uniformTiming =
+  (random: RandomStream, latencyMs: number): Timing =>
+  () => ({ random, latencyMs });
+
 export interface TimingOptions {
   /**
    * If a job ends while a WorkflowAction is pending, the WorkflowAction is the next event. This happens when one
@@ -15,6 +33,13 @@ export interface TimingOptions {
 
 export const never: Predicate = () => false;
 
+interface TaskState {
+  readonly path: string;
+  readonly timing: TaskTiming;
+  spawnCount: number;
+  isReady: Predicate;
+}
+
 /**
  * Runs tasks in imaginary time. The manual promises no latencies, and no order for simultaneous events, so both are
  * random.
@@ -22,19 +47,29 @@ export const never: Predicate = () => false;
 export class Timeline {
   now = 0;
   readonly actsAtJobEnd: boolean;
-  readonly #random: RandomStream;
-  readonly #latencyMs: number;
+  readonly #timing: Timing;
+  readonly #root: TaskState;
+  #current: TaskState;
   /** The order of the file is the most likely order, which random choices would rarely produce. */
   readonly #isOrdered: boolean;
-  readonly #waiting = new Map<Task, Predicate>();
+  readonly #waiting = new Map<Task, TaskState>();
   readonly #deadlines = new Set<number>();
 
-  constructor(random: RandomStream, latencyMs: number, { actsAtJobEnd = false }: TimingOptions = {}) {
+  constructor(timing: Timing, { actsAtJobEnd = false }: TimingOptions = {}) {
     this.actsAtJobEnd = actsAtJobEnd;
-    this.#random = random;
+    this.#timing = timing;
+    this.#root = this.#newState("");
+    this.#current = this.#root;
     // In a random order, the next job could evaluate its condition before the WorkflowAction takes effect.
-    this.#isOrdered = actsAtJobEnd || random.chance(0.6);
-    this.#latencyMs = latencyMs;
+    this.#isOrdered = actsAtJobEnd || this.#random.chance(0.6);
+  }
+
+  get #random(): RandomStream {
+    return this.#current.timing.random;
+  }
+
+  #newState(path: string): TaskState {
+    return { path, timing: this.#timing(path), spawnCount: 0, isReady: () => true };
   }
 
   /** Returns a predicate that becomes true after the given time, if there is one. */
@@ -73,12 +108,13 @@ export class Timeline {
   }
 
   drawLatency(requests: number): number {
-    return this.#random.withMean(requests * this.#latencyMs);
+    return this.#random.withMean(requests * this.#current.timing.latencyMs);
   }
 
   /** Starts a task, and returns a predicate that becomes true when the task has finished. */
   spawn(task: Task): Predicate {
-    this.#waiting.set(task, () => true);
+    const parent = this.#current;
+    this.#waiting.set(task, this.#newState(`${parent.path}${parent.spawnCount++}/`));
     return () => !this.#waiting.has(task);
   }
 
@@ -86,15 +122,16 @@ export class Timeline {
   complete(main: Task): boolean {
     const hasFinished = this.spawn(main);
     while (!hasFinished()) {
-      const ready: Task[] = [];
-      this.#waiting.forEach((isReady, task) => {
-        if (isReady()) ready.push(task);
+      const ready: [Task, TaskState][] = [];
+      this.#waiting.forEach((state, task) => {
+        if (state.isReady()) ready.push([task, state]);
       });
       if (ready[0]) {
-        const task = this.#isOrdered ? ready[0] : this.#random.pick(ready);
+        const [task, state] = this.#isOrdered ? ready[0] : this.#root.timing.random.pick(ready);
+        this.#current = state;
         const next = task.next();
         if (next.done) this.#waiting.delete(task);
-        else this.#waiting.set(task, next.value);
+        else state.isReady = next.value;
       } else {
         if (this.#deadlines.size === 0) return false;
         this.now = Math.min(...this.#deadlines);
