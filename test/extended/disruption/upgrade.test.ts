@@ -4,9 +4,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse, stringify } from "yaml";
-import { runs } from "#api/resources.ts";
+import { runs, workflowActions, workflowRuns } from "#api/resources.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import type { Client } from "#kube/resource.ts";
 import { bashRun, bashRuntime, finished, installPlatform, podsOf, readyRuntime } from "#test/cluster/platform.ts";
-import { adminClient, attempt, kubectl, testNamespace } from "#test/cluster/support.ts";
+import { adminClient, attempt, kubectl, testNamespace, until } from "#test/cluster/support.ts";
 
 let directory: string;
 beforeAll(async () => {
@@ -36,15 +38,29 @@ async function olderChart(): Promise<string> {
   return chart;
 }
 
+/** The controller retries a missing kind with a back-off, so it needs some time to notice the new CRD. */
+async function expectResumeToWork(client: Client, namespace: string): Promise<void> {
+  const metadata = { name: "suspended", namespace };
+  const jobs = { only: { "runs-on": "bash", steps: [{ run: "true" }] } };
+  await client.of(workflowRuns).create({ metadata, spec: { jobs, suspend: true } });
+  await until(client, workflowRuns, metadata, ({ status }) => status?.suspended === true);
+  await client
+    .of(workflowActions)
+    .create({ metadata, spec: { action: "Resume", workflowRef: { name: metadata.name } } });
+  const { status } = await until(client, workflowRuns, metadata, (run) => hasEnded(run.status?.phase));
+  expect(status?.phase).toBe("Succeeded");
+}
+
 test("upgrading older CRDs adds the missing kind, field and rule without losing a Run", {
-  timeout: 240_000,
+  timeout: 360_000,
 }, async () => {
   const client = adminClient();
   await using namespace = await testNamespace("upgrade");
   await installPlatform({}, { chart: await olderChart() });
+  // A controller that is still starting would wait for the missing CRD. A ready Runtime shows that it has started.
+  await readyRuntime(client, bashRuntime(namespace.name));
   // Simulate a cluster that never had this CRD. An earlier release could not have kept it.
   await kubectl(["delete", "crd", "workflowactions.kruntimes.io", "--timeout=60s"]);
-  await readyRuntime(client, bashRuntime(namespace.name));
   const before = await client.of(runs).create(bashRun(namespace.name, "before", "true"));
   const ended = await finished(client, before);
   const warm = (await podsOf(client, namespace.name, "bash")).map(({ metadata }) => metadata.uid);
@@ -60,4 +76,5 @@ test("upgrading older CRDs adds the missing kind, field and rule without losing 
   const after = await client.of(runs).create(bashRun(namespace.name, "after", "true", { priority: 5 }));
   expect((await finished(client, after)).status?.phase).toBe("Succeeded");
   expect((await podsOf(client, namespace.name, "bash")).map(({ metadata }) => metadata.uid)).toEqual(warm);
+  await expectResumeToWork(client, namespace.name);
 });
