@@ -18,11 +18,14 @@ export interface Comparison {
   readonly applied: ReadonlySet<string>;
 }
 
+/** The mean latency that comparisons assume for the test cluster. */
+export const clusterLatencyMs = 600;
+
 /** The number of unrelated timings that are tried before the search also varies the closest timing. */
 const independentTimings = 30;
 
-/** The closest timing can be a dead end. The search leaves it after this many variations that are no closer. */
-const maxVariations = 300;
+/** A close timing can be a dead end, so the search restarts after this many timings that are no closer. */
+const maxTimingsWithoutProgress = 300;
 
 interface Candidate extends Comparison {
   readonly timing: RecordedTiming;
@@ -46,7 +49,10 @@ export function compare(scenario: Scenario, outcomes: readonly AttemptOutcome[],
   return atJobEnd.differences.length < closest.differences.length ? atJobEnd : closest;
 }
 
-/** Random timings rarely get several races right at once, so the search also varies the closest timing so far. */
+/**
+ * Random timings rarely get several races right at once, so the search also varies the closest timing since its last
+ * restart.
+ */
 function search(scenario: Scenario, actual: Facts, { latencyMs, maxTimings, ...options }: SearchOptions): Comparison {
   const random = new RandomStream(0, "timing");
   function predict(timing: RecordedTiming): Candidate {
@@ -55,12 +61,12 @@ function search(scenario: Scenario, actual: Facts, { latencyMs, maxTimings, ...o
   }
   let closest = predict(new RecordedTiming(random, latencyMs));
   let current = closest;
-  let variations = 0;
+  let timingsWithoutProgress = 0;
   for (let count = 1; count < maxTimings && closest.differences.length > 0; count++) {
-    const isDeadEnd = variations++ >= maxVariations;
+    const isDeadEnd = timingsWithoutProgress++ >= maxTimingsWithoutProgress;
     const isIndependent = isDeadEnd || count < independentTimings || random.chance(0.15);
     const candidate = predict(isIndependent ? current.timing.redraw() : current.timing.vary());
-    if (isDeadEnd || candidate.differences.length < current.differences.length) variations = 0;
+    if (isDeadEnd || candidate.differences.length < current.differences.length) timingsWithoutProgress = 0;
     if (isDeadEnd || candidate.differences.length <= current.differences.length) current = candidate;
     if (current.differences.length <= closest.differences.length) closest = current;
   }

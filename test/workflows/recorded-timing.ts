@@ -4,7 +4,7 @@ import type { TaskTiming } from "./interpreter/timeline.ts";
 /** A task is between ten times faster and four times slower than usual. */
 const latencyFactors = [1, 0.5, 2, 1, 0.1, 4];
 
-/** The choices that a task repeats. It draws the missing numbers again. */
+/** The choices that a task repeats. The task draws the missing numbers again. */
 interface Choices {
   readonly latencyFactor: number;
   readonly draws: readonly (number | undefined)[];

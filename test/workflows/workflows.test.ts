@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { compare, describeDifference } from "./compare.ts";
+import { clusterLatencyMs, compare, describeDifference } from "./compare.ts";
 import { checkScenario } from "./compare-seeds.ts";
 import { generateScenario } from "./generator/scenario.ts";
 import type { Scenario } from "./scenario.ts";
@@ -64,6 +64,16 @@ test.each([
   expect(differences.length === 0).toBe(isAccepted);
 });
 
+test("the latencies of a real cluster do not explain a Stop that is ignored for half a minute", () => {
+  const scenario: Scenario = {
+    ...scenarioOf({ a: job("sim output saw a\nsim lasts 30000") }),
+    attempts: [{ actions: [{ action: "Stop", atMs: 100 }] }],
+  };
+  const jobs = { a: { phase: "Succeeded", steps: [{ name: "script1", phase: "Succeeded" }] } };
+  const outcome = { phase: "Succeeded", jobs, executions: ["a"] };
+  expect(compare(scenario, [outcome], clusterLatencyMs).differences).not.toEqual([]);
+});
+
 test("the comparison accepts a late Resume that is followed by a fast Retry", () => {
   const ids = ["script1", "script2", "script3", "script4"];
   const steps = ids.map((id) => ({ id, run: `sim output saw ${id}` }));
@@ -77,7 +87,7 @@ test("the comparison accepts a late Resume that is followed by a fast Retry", ()
     { phase: "Failed", reason: "TimedOut", jobs: { a: { phase: "Skipped" } } },
     { phase: "Succeeded", jobs: { a: succeeded }, executions: ids },
   ];
-  expect(compare(scenario, outcomes, 600).differences).toEqual([]);
+  expect(compare(scenario, outcomes, clusterLatencyMs).differences).toEqual([]);
 });
 
 test("the comparison accepts many independent races, in which some jobs are fast and others are slow", () => {
@@ -87,7 +97,7 @@ test("the comparison accepts many independent races, in which some jobs are fast
   const fast = { phase: "Succeeded", steps: [{ name: "script1", phase: "Succeeded" }] };
   const slow = { phase: "Failed", steps: [{ name: "script1", phase: "Cancelled" }] };
   const jobs = Object.fromEntries(ids.map((id, index) => [id, index % 2 === 0 ? fast : slow]));
-  expect(compare(scenario, [{ phase: "Failed", jobs, executions: ids }], 600).differences).toEqual([]);
+  expect(compare(scenario, [{ phase: "Failed", jobs, executions: ids }], clusterLatencyMs).differences).toEqual([]);
 });
 
 test("shrinking removes the jobs, keys and lines that a failure does not need", async () => {

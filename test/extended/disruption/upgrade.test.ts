@@ -38,7 +38,7 @@ async function olderChart(): Promise<string> {
   return chart;
 }
 
-/** The controller retries a missing kind with a back-off, so it needs some time to notice the new CRD. */
+/** The controller retries a missing kind with a backoff, so it needs some time to notice the new CRD. */
 async function expectResumeToWork(client: Client, namespace: string): Promise<void> {
   const metadata = { name: "suspended", namespace };
   const jobs = { only: { "runs-on": "bash", steps: [{ run: "true" }] } };
