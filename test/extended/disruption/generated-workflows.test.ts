@@ -15,12 +15,13 @@ import { bashRuntime, installPlatform, readyRuntime } from "#test/cluster/platfo
 import { adminClient, apply, kubectl, nodeAddress, testNamespace } from "#test/cluster/support.ts";
 import { claimOf, volumeFor } from "#test/cluster/volumes.ts";
 import { forBash } from "#test/workflows/bash.ts";
-import { compare, describeDifference } from "#test/workflows/compare.ts";
+import { clusterLatencyMs, compare, describeDifference } from "#test/workflows/compare.ts";
 import { ExecutionLog } from "#test/workflows/executions.ts";
+import type { AttemptOutcome } from "#test/workflows/facts.ts";
 import { generateScenario } from "#test/workflows/generator/scenario.ts";
 import { play, type TestCluster } from "#test/workflows/play.ts";
+import type { Scenario } from "#test/workflows/scenario.ts";
 
-const latencyMs = 600;
 const pollMs = 400;
 
 const ending = new AsyncDisposableStack();
@@ -97,12 +98,12 @@ async function deleteBusyPod(name: string): Promise<boolean> {
   return true;
 }
 
-function clusterFor(name: string, isDisrupted: boolean): TestCluster {
+function clusterFor(name: string, deletesPod: boolean): TestCluster {
   const log = new ExecutionLog();
   const logged = new Set<unknown>();
   const isNew = (key: unknown) => !logged.has(key) && logged.add(key);
   let family: WorkflowRun[] = [];
-  let needsDeletion = isDisrupted;
+  let needsDeletion = deletesPod;
   return {
     client,
     namespace,
@@ -117,7 +118,7 @@ function clusterFor(name: string, isDisrupted: boolean): TestCluster {
       family.forEach(checkGuarantees);
     },
     async takeExecutions() {
-      if (isDisrupted) return [];
+      if (deletesPod) return [];
       const { items } = await client.of(runs).list({ namespace, labelSelector: `${labels.runtime}=steady` });
       for (const start of starts.filter(({ saw }) => saw.startsWith(name))) {
         const run = items.find(({ metadata }) => metadata.uid === start.uid);
@@ -134,22 +135,37 @@ function clusterFor(name: string, isDisrupted: boolean): TestCluster {
 // The seeds have equal lengths, so that no name is a prefix of another.
 const seeds = Array.from({ length: 50 }, (_, index) => 101 + index);
 
+const isDisrupted = (seed: number): boolean => seed % 2 === 0;
+
+const scenarioOf = (seed: number): Scenario =>
+  generateScenario(seed, {
+    name: `flow${seed}`,
+    runtimes: [isDisrupted(seed) ? "disrupted" : "steady"],
+    without: ["longSteps"],
+  });
+
+const outcomesBySeed = new Map<number, readonly AttemptOutcome[]>();
+
 test.concurrent.each(seeds)(
   "generated workflow %i ends and keeps the guarantees",
   async (seed) => {
     const name = `flow${seed}`;
-    const isDisrupted = seed % 2 === 0;
-    const scenario = generateScenario(seed, {
-      name,
-      runtimes: [isDisrupted ? "disrupted" : "steady"],
-      without: ["longSteps"],
-    });
-    const outcomes = await play(clusterFor(name, isDisrupted), name, forBash(scenario, reportFile));
+    const outcomes = await play(clusterFor(name, isDisrupted(seed)), name, forBash(scenarioOf(seed), reportFile));
+    outcomesBySeed.set(seed, outcomes);
     expect(outcomes.map(({ phase }) => phase)).not.toContain("Stuck");
-    if (!isDisrupted) expect(compare(scenario, outcomes, latencyMs).differences.map(describeDifference)).toEqual([]);
   },
   900_000,
 );
+
+// A comparison can block this process for seconds, which would delay the WorkflowActions of running workflows.
+test.each(seeds.filter((seed) => !isDisrupted(seed)))("generated workflow %i agrees with the interpreter", (seed) => {
+  const outcomes = outcomesBySeed.get(seed);
+  if (outcomes === undefined)
+    throw new Error(`generated workflow ${seed} has no result, because it did not run or end`);
+  const { differences } = compare(scenarioOf(seed), outcomes, clusterLatencyMs);
+  // The namespace is deleted after the tests, so only this message keeps the times of the jobs and steps.
+  expect(differences.map(describeDifference), JSON.stringify(outcomes)).toEqual([]);
+});
 
 test("no attempt of a step started twice, although Pods were deleted", () => {
   expect(deletedPods).toBeGreaterThan(0);
