@@ -30,7 +30,7 @@ import { createInformer } from "#kube/informer.ts";
 import type { Recorder } from "#kube/recorder.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Clock, Logger, Random } from "#system/ports.ts";
-import { usedBy } from "#workflows/collect-templates.ts";
+import { usedBy } from "#workflows/templates/collect-templates.ts";
 import type { DeletionTracker } from "./decision-log/deletions.ts";
 import { reservationOf } from "./pods.ts";
 import type { Tally } from "./tally.ts";

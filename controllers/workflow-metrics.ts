@@ -5,7 +5,7 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { by, type Metric } from "#process/metrics.ts";
 import { parseTime } from "#util/time.ts";
-import { type Entry, firstOpenTime, recordedEntries } from "#workflows/scheduled-run.ts";
+import { type Entry, firstOpenTime, recordedEntries } from "#workflows/schedules/scheduled-run.ts";
 import { isFailing } from "./workflow-result/results.ts";
 import { expectedSuccessTime } from "./workflow-schedule/results.ts";
 

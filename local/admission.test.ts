@@ -12,8 +12,8 @@ import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
-import { childMeta } from "#workflows/child-meta.ts";
-import { childWorkspace } from "#workflows/child-workspace.ts";
+import { childMeta } from "#workflows/children/meta.ts";
+import { childWorkspace } from "#workflows/children/workspace.ts";
 import { localAdmission, localMutation } from "./admission.ts";
 import { controllerUser, tokenUser } from "./identities.ts";
 

@@ -2,7 +2,7 @@ import { assert, expect, test } from "vitest";
 import { parse } from "yaml";
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { finish } from "#util/work.ts";
-import { compilingWorkflow } from "#workflows/compile-workflow.ts";
+import { compilingWorkflow } from "#workflows/compile/workflow.ts";
 import { artifactWarnings } from "./artifact-warnings.ts";
 
 async function runtime(_: string, name: string): Promise<Runtime | undefined> {

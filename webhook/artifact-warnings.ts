@@ -1,6 +1,6 @@
-import { builtinInfo } from "#workflows/built-in-actions.ts";
+import { isFromJob } from "#workflows/compile/references.ts";
 import { artifactsUsedBy, type JobPlan, runsOnOf, type StepPlan, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
-import { isFromJob } from "#workflows/references.ts";
+import { builtinInfo } from "#workflows/step-runner/built-in-actions.ts";
 import type { Lookups } from "./lookups.ts";
 
 /**

@@ -1,9 +1,9 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { changedByYaml } from "#workflows/changed-by-yaml.ts";
-import { gateConditionWarnings } from "#workflows/gate-conditions.ts";
-import { scheduleWarnings } from "#workflows/scheduled-run.ts";
-import { skippedJobWarnings } from "#workflows/skipped-jobs.ts";
-import { stringConditionWarnings } from "#workflows/string-conditions.ts";
+import { scheduleWarnings } from "#workflows/schedules/scheduled-run.ts";
+import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
+import { gateConditionWarnings } from "#workflows/warnings/gate-conditions.ts";
+import { skippedJobWarnings } from "#workflows/warnings/skipped-jobs.ts";
+import { stringConditionWarnings } from "#workflows/warnings/string-conditions.ts";
 import type { Warning } from "./verdict.ts";
 
 /** Returns the warnings about a valid Workflow, whether it is stored, part of a trial, or the jobs of a WorkflowRun. */

@@ -2,9 +2,9 @@ import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { trialDefinitions } from "#api/workflows/trials.ts";
 import { isObject } from "#util/json.ts";
-import { emptyApproverErrors } from "#workflows/approvers.ts";
-import { type FieldError, under } from "#workflows/field-error.ts";
-import { membersOf } from "#workflows/written-values.ts";
+import { type FieldError, under } from "#workflows/compile/field-error.ts";
+import { membersOf } from "#workflows/compile/written-values.ts";
+import { emptyApproverErrors } from "#workflows/gates/approvers.ts";
 
 const { lastApplied } = annotations;
 

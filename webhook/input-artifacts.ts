@@ -1,7 +1,7 @@
 import { inputArtifacts } from "#api/artifacts/input-artifacts.ts";
 import type { WorkflowAction } from "#api/kinds/workflow-action.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { under } from "#workflows/field-error.ts";
+import { under } from "#workflows/compile/field-error.ts";
 import { type Check, checkCreatePermission } from "./check.ts";
 import { admitted } from "./verdict.ts";
 

@@ -1,9 +1,9 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { collectTemplates, templatesOf } from "#workflows/collect-templates.ts";
-import { compilingWorkflow } from "#workflows/compile-workflow.ts";
-import type { FieldError } from "#workflows/field-error.ts";
+import type { FieldError } from "#workflows/compile/field-error.ts";
+import { compilingWorkflow } from "#workflows/compile/workflow.ts";
 import { checkoutWarnings } from "#workflows/git/checkout-warnings.ts";
 import type { Compiled, WorkflowPlan } from "#workflows/plan.ts";
+import { collectTemplates, templatesOf } from "#workflows/templates/collect-templates.ts";
 import { unlistedReferenceErrors } from "#workflows/value-from/unlisted.ts";
 import type { Lookups } from "./lookups.ts";
 

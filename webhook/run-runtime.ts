@@ -4,7 +4,7 @@ import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { referencesOf, requiredKeys, unlistedErrors } from "#api/runs/references.ts";
 import { identityErrors } from "#api/runtimes/program-identity.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { whyUnreadable } from "#workflows/artifacts.ts";
+import { whyUnreadable } from "#workflows/artifacts/artifacts.ts";
 import type { Check } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import { verdictOf } from "./verdict.ts";

@@ -1,5 +1,5 @@
-import { usedBy } from "#workflows/collect-templates.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
+import { usedBy } from "#workflows/templates/collect-templates.ts";
 import { checkRunPermissionIf, type Review } from "./check.ts";
 import type { Lookups } from "./lookups.ts";
 import type { Verdict } from "./verdict.ts";

@@ -1,7 +1,7 @@
 import type { Run } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { whyUnreadable } from "#workflows/artifacts.ts";
+import { whyUnreadable } from "#workflows/artifacts/artifacts.ts";
 import type { Check } from "./check.ts";
 import { admitted, type Verdict, verdictOf } from "./verdict.ts";
 

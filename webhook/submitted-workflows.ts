@@ -9,7 +9,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { type FieldError, fieldPath } from "#api/kubernetes/field-error.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { trialDefinitions } from "#api/workflows/trials.ts";
-import { submittedFinder } from "#workflows/submitted.ts";
+import { submittedFinder } from "#workflows/templates/submitted.ts";
 import type { Lookups } from "./lookups.ts";
 
 const pathOf = (name: string) => fieldPath("spec", "github", "workflows", name);

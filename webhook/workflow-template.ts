@@ -3,11 +3,11 @@
 import type { Action, Workflow } from "#api/kinds/workflow.ts";
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import { jsonEqual } from "#util/json.ts";
-import { changedByYaml } from "#workflows/changed-by-yaml.ts";
-import { compilingAction, findingErrors } from "#workflows/compile-workflow.ts";
-import { importedFrom } from "#workflows/dialects.ts";
+import { importedFrom } from "#workflows/compile/dialects.ts";
+import { compilingAction, findingErrors } from "#workflows/compile/workflow.ts";
 import { automaticTrigger } from "#workflows/plain/triggers.ts";
-import { stringConditionWarnings } from "#workflows/string-conditions.ts";
+import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
+import { stringConditionWarnings } from "#workflows/warnings/string-conditions.ts";
 import { type Check, checkCreatePermission, type Review } from "./check.ts";
 import { definitionWarnings } from "./definition-warnings.ts";
 import { droppedApproverErrors } from "./dropped-approvers.ts";

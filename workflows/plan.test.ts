@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
-import { compileWorkflow } from "./compile-workflow.ts";
+import { compileWorkflow } from "./compile/workflow.ts";
 import { evaluateCondition, evaluateTemplate } from "./expressions/evaluate.ts";
-import { instancesOf } from "./matrix.ts";
+import { instancesOf } from "./matrix/matrix.ts";
 import type { JobPlan, StepPlan, WorkflowPlan } from "./plan.ts";
 import { stepsOf } from "./plan.ts";
 

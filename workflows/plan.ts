@@ -8,17 +8,17 @@ import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import type { Trigger, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { RetryRules } from "#api/runs/spec.ts";
+import type { ArtifactReference, ArtifactSource } from "./compile/references.ts";
+import type { ResourcesPlan } from "./compile/resources.ts";
 import type { Condition, Template } from "./expressions/compile.ts";
 import type { ContextValues, EvaluationResult } from "./expressions/evaluate.ts";
 import type { ExternalValue } from "./expressions/external-value.ts";
 import type { ValueTemplate } from "./expressions/value.ts";
-import type { InputPlan, InputValue } from "./inputs.ts";
+import type { InputPlan, InputValue } from "./inputs/inputs.ts";
 import type { JobForm, WorkflowForm } from "./plain/github-forms.ts";
 import type { ListedStep } from "./plain/github-steps.ts";
-import type { ArtifactReference, ArtifactSource } from "./references.ts";
-import type { ResourcesPlan } from "./resources.ts";
-import type { StepTask } from "./runner-protocol.ts";
 import type { Language } from "./script/language.ts";
+import type { StepTask } from "./step-runner/protocol.ts";
 
 /** Variables by name. A variable with `valueFrom` has `external`, and an empty template. */
 export type EnvPlan = ReadonlyMap<string, Template & { readonly external?: ExternalValue }>;

@@ -4,8 +4,13 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { createSummaryClient, listAll } from "#kube/client.ts";
 import { countsFor } from "#kube/workflow-history.ts";
 import { sleep } from "#system/ports.ts";
-import { isScheduleNext } from "#workflows/backfill.ts";
-import { type Entry, exclusiveRuns, recordedEntries, unfinishedRunsSelector } from "#workflows/scheduled-run.ts";
+import { isScheduleNext } from "#workflows/schedules/backfill.ts";
+import {
+  type Entry,
+  exclusiveRuns,
+  recordedEntries,
+  unfinishedRunsSelector,
+} from "#workflows/schedules/scheduled-run.ts";
 import { type BackfillContext, followRun } from "./follow.ts";
 
 const recheckMs = 1000;

@@ -1,9 +1,9 @@
 import { runtimes } from "#api/resources.ts";
 import { sourceJobId } from "#api/sources/git.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
-import { writtenRuntime } from "#workflows/runtime-name.ts";
-import { maxLevels } from "#workflows/uses.ts";
-import { listed } from "#workflows/written-values.ts";
+import { writtenRuntime } from "#workflows/compile/runtime-name.ts";
+import { listed } from "#workflows/compile/written-values.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { CliError } from "../errors.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { ClusterContext } from "./context.ts";

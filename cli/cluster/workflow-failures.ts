@@ -4,7 +4,7 @@ import { runs, workflowRuns } from "#api/resources.ts";
 import { printable } from "#sdk/text.ts";
 import { failuresOf, hasFailed } from "#sdk/workflows/failures.ts";
 import type { RunTree } from "#sdk/workflows/watch-run.ts";
-import { listOf } from "#workflows/field-error.ts";
+import { listOf } from "#workflows/compile/field-error.ts";
 import { batchOfFailure, readErrorLines } from "../batches/errors.ts";
 import { workflowFailureLines } from "../summary/failures.ts";
 import type { ClusterContext } from "./context.ts";

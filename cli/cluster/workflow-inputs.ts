@@ -3,7 +3,7 @@ import { cut, printable, size } from "#sdk/text.ts";
 import { readRunSnapshot } from "#sdk/workflows/run-snapshot.ts";
 import type { RunTree } from "#sdk/workflows/watch-run.ts";
 import { isObject } from "#util/json.ts";
-import { effectiveInputs, givenInputs } from "#workflows/run-inputs.ts";
+import { effectiveInputs, givenInputs } from "#workflows/inputs/run-inputs.ts";
 import type { ClusterContext } from "./context.ts";
 
 /** An input can have 32,768 characters. */

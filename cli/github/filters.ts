@@ -1,5 +1,5 @@
 /** Applies the `branches`, `tags`, `paths` and `types` filters of a trigger. */
-import { listed, type YamlMap } from "#workflows/written-values.ts";
+import { listed, type YamlMap } from "#workflows/compile/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /**

@@ -3,8 +3,8 @@
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject, jsonBytes, parseJson } from "#util/json.ts";
-import { checkRuntimeName } from "#workflows/runtime-name.ts";
-import type { YamlMap } from "#workflows/written-values.ts";
+import { checkRuntimeName } from "#workflows/compile/runtime-name.ts";
+import type { YamlMap } from "#workflows/compile/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { parseEnvFile } from "../local/env-file.ts";

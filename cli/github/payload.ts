@@ -1,5 +1,5 @@
 /** Builds the payload that GitHub would send for an event, from what Git knows about the repository. */
-import type { YamlMap } from "#workflows/written-values.ts";
+import type { YamlMap } from "#workflows/compile/written-values.ts";
 import type { Repository } from "../environment.ts";
 
 /** The user who triggers every event. */

@@ -4,17 +4,17 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
+import { listed, type YamlMap } from "#workflows/compile/written-values.ts";
 import { callsStatusFunction, usageOf } from "#workflows/expressions/usage.ts";
 import { conditionSource, evaluateIf, expressionsIn, parseSource } from "#workflows/github/expression.ts";
 import { callArguments } from "#workflows/github/plan/call.ts";
 import { isKnownEarly, mayHold } from "#workflows/github/plan/early.ts";
 import { excludedByFilter, noRunnerMessage, placementOf } from "#workflows/github/plan/placement.ts";
 import { type GithubValues, githubValues } from "#workflows/github/plan/run-values.ts";
-import { instancesOf } from "#workflows/matrix.ts";
+import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
+import { instancesOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, Templates } from "#workflows/plan.ts";
-import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { listed, type YamlMap } from "#workflows/written-values.ts";
 import { member } from "../manifests/members.ts";
 
 /** `may run` means that the outcome depends on the outputs or results of other jobs. */

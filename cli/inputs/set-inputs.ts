@@ -1,7 +1,7 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { formatFieldError } from "#api/kubernetes/field-error.ts";
 import { workflows } from "#api/resources.ts";
-import { compileInputs, type InputValue, inputValues } from "#workflows/inputs.ts";
+import { compileInputs, type InputValue, inputValues } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { suggestion } from "../closest.ts";
 import { CliError } from "../errors.ts";

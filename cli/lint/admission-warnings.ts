@@ -2,7 +2,7 @@
 import type { FieldError } from "#api/kubernetes/field-error.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
-import { changedByYaml } from "#workflows/changed-by-yaml.ts";
+import { changedByYaml } from "#workflows/warnings/changed-by-yaml.ts";
 import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { member } from "../manifests/members.ts";
 import { isSamePosition, type Problem } from "../manifests/problem.ts";

@@ -1,6 +1,6 @@
 /** `--list` and `--dry-run` of `krt local run`. */
 import { workflowRuns } from "#api/resources.ts";
-import { listed } from "#workflows/written-values.ts";
+import { listed } from "#workflows/compile/written-values.ts";
 import type { Environment } from "../environment.ts";
 import { type Prediction, predict } from "../github/predict.ts";
 import { typedInputs } from "../inputs/set-inputs.ts";

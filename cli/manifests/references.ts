@@ -1,6 +1,6 @@
-import { builtinInfo } from "#workflows/built-in-actions.ts";
-import { writtenRuntime } from "#workflows/runtime-name.ts";
-import { asString } from "#workflows/written-values.ts";
+import { writtenRuntime } from "#workflows/compile/runtime-name.ts";
+import { asString } from "#workflows/compile/written-values.ts";
+import { builtinInfo } from "#workflows/step-runner/built-in-actions.ts";
 import { suggestion } from "../closest.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";

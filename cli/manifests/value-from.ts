@@ -1,6 +1,6 @@
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
 import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
-import { asString } from "#workflows/written-values.ts";
+import { asString } from "#workflows/compile/written-values.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
 

@@ -4,7 +4,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
 import { printable } from "#sdk/text.ts";
 import { noneUsed, type UsedRuns } from "#sdk/workflows/used-runs.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import type { View } from "./view.ts";
 
 /**

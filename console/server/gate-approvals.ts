@@ -2,7 +2,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Client } from "#kube/resource.ts";
 import { userInfoOf } from "#sdk/cluster/user.ts";
 import { topLevelRun } from "#sdk/workflows/submitted-workflow.ts";
-import { authorsOf, whyNotApprover } from "#workflows/approvers.ts";
+import { authorsOf, whyNotApprover } from "#workflows/gates/approvers.ts";
 import type { GateApproval } from "../protocol.ts";
 import { definitionOf } from "./planned-jobs.ts";
 

@@ -5,12 +5,12 @@ import type { Client } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import { readRunSnapshot } from "#sdk/workflows/run-snapshot.ts";
 import { submittedWorkflow } from "#sdk/workflows/submitted-workflow.ts";
+import { buildGraph } from "#workflows/compile/graph.ts";
 import { listedJobs } from "#workflows/git/listed-jobs.ts";
-import { buildGraph } from "#workflows/graph.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import type { PlainStep } from "#workflows/plain/model.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import type { Snapshot } from "#workflows/snapshot.ts";
+import type { Snapshot } from "#workflows/templates/snapshot.ts";
 import type { PlannedJob, PlannedStep } from "../protocol.ts";
 
 /** Fills in the values that a dialect provides for the title of a job or step. */

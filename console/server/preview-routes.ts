@@ -11,7 +11,7 @@ import { failure, StatusError } from "#kube/transport.ts";
 import { findRuns } from "#kube/workflow-history.ts";
 import { addRoute } from "#process/routes.ts";
 import type { Clock } from "#system/ports.ts";
-import { supersededRuns } from "#workflows/backfill.ts";
+import { supersededRuns } from "#workflows/schedules/backfill.ts";
 import { PreviewRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";
 

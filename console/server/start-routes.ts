@@ -6,7 +6,7 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { Text } from "#api/schema/contract.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { addRoute } from "#process/routes.ts";
-import { compileInputs, inputValues } from "#workflows/inputs.ts";
+import { compileInputs, inputValues } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
 import { StartRequest } from "../schemas.ts";
 import type { CallerOf } from "./authentication.ts";

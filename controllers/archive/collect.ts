@@ -11,8 +11,8 @@ import { hasLostJobs } from "#archive/record.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { ControllerRevision } from "#kube/builtin.ts";
 import { parseTime } from "#util/time.ts";
-import { isChildOf } from "#workflows/child-meta.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { isChildOf } from "#workflows/children/meta.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 
 /** The cached Runs have no script and no environment. The definition in the snapshot or the spec specifies both. */
 export function collectRecord(informers: Informers, run: WorkflowRun, snapshot?: ControllerRevision): ArchiveRecord {

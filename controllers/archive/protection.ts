@@ -8,8 +8,8 @@ import { workflowRuns } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { familyOf, ownerOf } from "#controllers/workflow-run/run/family.ts";
-import { isPlaceholder } from "#workflows/restored-run.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { isPlaceholder } from "#workflows/runs/restored-run.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 
 /** How often postponed cleanup is checked again, in milliseconds. */
 export const holdRecheckMs = 15_000;

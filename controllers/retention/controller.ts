@@ -17,7 +17,7 @@ import { after, type Outcome, retry } from "#kube/outcome.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isConflict, isNotFound } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { recordedEntries } from "#workflows/scheduled-run.ts";
+import { recordedEntries } from "#workflows/schedules/scheduled-run.ts";
 import { expiredWork, type FinishedWork, overridesHistoryLimits, type RetentionSettings, whyExpired } from "./plan.ts";
 
 /** A reconcile scans the caches, so it runs on a timer instead of after each change. */

@@ -5,7 +5,7 @@
 import type { JobStatus, StepStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { parseTime } from "#util/time.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 
 export interface SpanTree {
   readonly name: string;

@@ -7,7 +7,7 @@ import { isHeld } from "#controllers/archive/protection.ts";
 import type { ControllerDeps, Informers } from "#controllers/informers.ts";
 import { ownerOf } from "#controllers/workflow-run/run/family.ts";
 import { isNeededBySchedule } from "#controllers/workflow-schedule/decide.ts";
-import { runTtl } from "#workflows/run-ttl.ts";
+import { runTtl } from "#workflows/runs/run-ttl.ts";
 
 /** Returns the stored Workflow to whose history a run belongs. */
 export const workflowOf = ({ workflows }: Informers, { metadata, spec }: WorkflowRun): Workflow | undefined =>

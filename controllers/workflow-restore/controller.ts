@@ -23,7 +23,7 @@ import { type Controller, createController } from "#kube/controller.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { StatusError } from "#kube/transport.ts";
-import { isPlaceholder } from "#workflows/restored-run.ts";
+import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { archiveObservers, rejectionObservers } from "./observe-archive.ts";
 import { completePlaceholder, isCopyOf, placeholderOf } from "./recreate.ts";
 import { retryArchived } from "./retry-archived.ts";

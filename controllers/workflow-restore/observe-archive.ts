@@ -4,7 +4,7 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { parseTime } from "#util/time.ts";
-import { isPlaceholder } from "#workflows/restored-run.ts";
+import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 
 export interface ObservedArchive {
   readonly action: WorkflowAction;

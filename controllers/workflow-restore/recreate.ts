@@ -18,10 +18,10 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import type { ResourceClient } from "#kube/resource.ts";
 import { failure, isAlreadyExists, StatusError } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
-import { isChildOf } from "#workflows/child-meta.ts";
-import { childWorkflowRun } from "#workflows/child-workflow-run.ts";
-import { isPlaceholder } from "#workflows/restored-run.ts";
-import { snapshotOf } from "#workflows/snapshot.ts";
+import { isChildOf } from "#workflows/children/meta.ts";
+import { childWorkflowRun } from "#workflows/children/workflow-run.ts";
+import { isPlaceholder } from "#workflows/runs/restored-run.ts";
+import { snapshotOf } from "#workflows/templates/snapshot.ts";
 import { inheritedStatus } from "./retry-archived.ts";
 
 /**

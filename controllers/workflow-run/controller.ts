@@ -17,7 +17,7 @@ import { after, done, type Outcome, retry } from "#kube/outcome.ts";
 import { reconcileObject } from "#kube/reconcile.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { inSlices } from "#system/in-slices.ts";
-import { isPlaceholder } from "#workflows/restored-run.ts";
+import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { readChangedTemplates, readRevision } from "./actions/changed-templates.ts";
 import { createActionInbox } from "./actions/inbox.ts";
 import { createEffects, maxConcurrentEffects } from "./children/effects.ts";

@@ -3,8 +3,8 @@ import { longestGracePeriod } from "#api/runs/grace-period.ts";
 import { cachedTemplates } from "#controllers/cached-templates.ts";
 import type { Informers } from "#controllers/informers.ts";
 import { cleanupMs } from "#machines/work/cleanup.ts";
-import { workflowCleanupMs } from "#workflows/cleanup-time.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
+import { workflowCleanupMs } from "#workflows/runs/cleanup-time.ts";
 
 /**
  * Returns how long a new run waits for the cleanup of a replaced run. A cleanup that hangs must not block the schedule.

@@ -12,7 +12,7 @@ import { findCondition } from "#api/status/conditions.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { parseTime } from "#util/time.ts";
-import { runTtl } from "#workflows/run-ttl.ts";
+import { runTtl } from "#workflows/runs/run-ttl.ts";
 import {
   belongsTo,
   type Entry,
@@ -24,7 +24,7 @@ import {
   recordedEntries,
   runName,
   runSpec,
-} from "#workflows/scheduled-run.ts";
+} from "#workflows/schedules/scheduled-run.ts";
 import { hasUnrecordedResult } from "./results.ts";
 
 /**

@@ -2,10 +2,10 @@
 
 import type { ObservedSchedule, Workflow } from "#api/kinds/workflow.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import type { FieldError } from "#workflows/field-error.ts";
+import type { FieldError } from "#workflows/compile/field-error.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { type Fingerprint, findPredecessors, fingerprintOf, newId } from "#workflows/schedule-identity.ts";
-import type { EntryStatus } from "#workflows/scheduled-run.ts";
+import { type Fingerprint, findPredecessors, fingerprintOf, newId } from "#workflows/schedules/schedule-identity.ts";
+import type { EntryStatus } from "#workflows/schedules/scheduled-run.ts";
 
 /**
  * Returns `status.schedules` for the current spec, in the order of its entries.

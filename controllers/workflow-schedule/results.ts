@@ -7,8 +7,8 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { resultsOf, withResults } from "#controllers/workflow-result/results.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
-import { nextTime } from "#workflows/schedule.ts";
-import { belongsTo, type Entry, type EntryStatus } from "#workflows/scheduled-run.ts";
+import { nextTime } from "#workflows/schedules/schedule.ts";
+import { belongsTo, type Entry, type EntryStatus } from "#workflows/schedules/scheduled-run.ts";
 
 /** Returns the entry's status with the last success and the last failure of its own runs. */
 export function withEntryResults(entry: Entry, runs: readonly WorkflowRun[]): EntryStatus {

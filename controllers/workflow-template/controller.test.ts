@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Workflow } from "#api/kinds/workflow.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { templateStatus } from "./controller.ts";
 
 const now = Date.parse("2026-01-01T00:00:00Z");

@@ -15,8 +15,8 @@ import { isNotFound } from "#kube/transport.ts";
 import { inSlices } from "#system/in-slices.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { Work } from "#util/work.ts";
-import { compilingAction, compilingWorkflow } from "#workflows/compile-workflow.ts";
-import { type FieldError, formatErrors } from "#workflows/field-error.ts";
+import { type FieldError, formatErrors } from "#workflows/compile/field-error.ts";
+import { compilingAction, compilingWorkflow } from "#workflows/compile/workflow.ts";
 
 /** The result of compiling one template, as reported in the Valid condition. */
 export type Verdict = { readonly ok: true } | { readonly ok: false; readonly errors: readonly FieldError[] };

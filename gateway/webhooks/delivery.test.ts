@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { annotations } from "#api/labels.ts";
-import { workflowErrors } from "#workflows/compile-workflow.ts";
+import { workflowErrors } from "#workflows/compile/workflow.ts";
 import { type Delivery, decideDelivery } from "./delivery.ts";
 
 const specWith = (webhook: unknown): Workflow["spec"] => ({

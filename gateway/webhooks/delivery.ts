@@ -11,14 +11,14 @@ import { isObject, isTextDeeper } from "#util/json.ts";
 import { isRounded } from "#util/rounding.ts";
 import { clip } from "#util/text.ts";
 import { timestamp } from "#util/time.ts";
+import { type FieldError, formatErrors } from "#workflows/compile/field-error.ts";
 import { ExactNumber } from "#workflows/expressions/data.ts";
-import { type FieldError, formatErrors } from "#workflows/field-error.ts";
-import { compileInputs } from "#workflows/inputs.ts";
+import { compileInputs } from "#workflows/inputs/inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { multilineRanges, senderParts } from "#workflows/sender-text.ts";
-import { evaluateWebhook, type WebhookRequest } from "#workflows/webhook-decision.ts";
-import { untrustedInputs } from "#workflows/webhook-text.ts";
-import { compileWebhook, type WebhookPlan } from "#workflows/webhook-trigger.ts";
+import { evaluateWebhook, type WebhookRequest } from "#workflows/webhooks/decision.ts";
+import { multilineRanges, senderParts } from "#workflows/webhooks/sender-text.ts";
+import { compileWebhook, type WebhookPlan } from "#workflows/webhooks/trigger.ts";
+import { untrustedInputs } from "#workflows/webhooks/untrusted-text.ts";
 
 /** An authenticated request. */
 export interface Delivery {

@@ -6,9 +6,9 @@
 import { hash } from "node:crypto";
 import { type LabelRequirement, parseLabelRequirements } from "#api/kubernetes/label-selector.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { effectiveInputs, givenInputs } from "#workflows/inputs/run-inputs.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { effectiveInputs, givenInputs } from "#workflows/run-inputs.ts";
-import { readSnapshot } from "#workflows/snapshot.ts";
+import { readSnapshot } from "#workflows/templates/snapshot.ts";
 import { type ArchiveQuery, type ArchiveRecord, InvalidQueryError, type MemberRef } from "./port.ts";
 import { entriesOf, expiringEntriesOf, membersOf } from "./record.ts";
 

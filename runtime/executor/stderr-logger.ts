@@ -1,5 +1,5 @@
 /**
- * Adapter that logs JSON lines to stderr in the format of `lib/system/adapters.ts`. It avoids that module's library,
+ * Adapter that logs JSON lines to stderr in the format of `system/adapters.ts`. It avoids that module's library,
  * which would cost the executor 7 MB.
  */
 import type { Logger } from "#system/ports.ts";

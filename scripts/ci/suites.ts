@@ -31,7 +31,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
     "**/*.extended.test.ts",
   ],
   fuzz: [
-    "{api,extension-api,gateway,kube,lib,local,runtime,util,webhook,workflows}/**",
+    "{api,extension-api,gateway,kube,lib,local,runtime,system,util,webhook,workflows}/**",
     "cli/manifests/**",
     "test/fuzz/**",
   ],
@@ -39,7 +39,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   mutation: ["{machines,test/model}/**", "scripts/{mutation,statecharts-diff}{.ts,/**}"],
   installations: ["bin/**", "scripts/{build.ts,build/**,ci/installations.sh}"],
   local: [
-    "{api,cli,controllers,docs,examples,gateway,kube,lib,local,runtime,sdk,util,workflows}/**",
+    "{api,cli,controllers,docs,examples,gateway,kube,lib,local,runtime,sdk,system,util,workflows}/**",
     "test/{extended/local,clients,simulation}/**",
     "README.md",
   ],
@@ -71,7 +71,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   "power-failure": [
     ...long("power-failure"),
     "controllers/{runtime-pool,run-recovery}/**",
-    "{kube,lib/agent-link,lib/system}/**",
+    "{kube,lib/agent-link,system}/**",
   ],
   gvisor: [...long("gvisor"), "{runtime,lib/files,controllers/runtime-pool}/**"],
   clients: [...long("client"), "{sdk,gateway,extension-api,test/clients}/**"],
@@ -79,7 +79,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   webhooks: [
     ...long("webhooks"),
     "{gateway/webhooks,runtime/agent/identity}/**",
-    "workflows/webhook-trigger.ts",
+    "workflows/webhooks/trigger.ts",
     "docs/tasks/{alert-runbook,gitea-build}.md",
   ],
   archive: [
@@ -111,7 +111,7 @@ const suites: Readonly<Record<string, readonly string[]>> = {
   lifecycle: long("lifecycle"),
   chaos: ["test/extended/cluster/chaos*", "test/cluster/chaos/**"],
   month: [...long("month"), "scripts/install.sh", "controllers/{retention,workflow-schedule}/**"],
-  soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link,lib/system}/**"],
+  soak: ["test/extended/cluster/soak*", "{kube,lib/agent-link,system}/**"],
 };
 
 const affectsAll = ["package{,-lock}.json", ".ci/*", "vitest.config.ts", "test/{setup,support,integration/support}/**"];

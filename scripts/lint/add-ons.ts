@@ -113,7 +113,7 @@ export const assembly: readonly string[] = [
   "machines/index.ts",
   "runtime/agent/run-modes.ts",
   "webhook/review.ts",
-  "workflows/dialects.ts",
+  "workflows/compile/dialects.ts",
   "workflows/jobs/kinds.ts",
   // The SDK's clients.
   "sdk/typescript/client.ts",

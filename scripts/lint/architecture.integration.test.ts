@@ -1,7 +1,8 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { adapters, check, performsIo } from "./architecture.ts";
+import manifest from "../../package.json" with { type: "json" };
+import { adapters, check, layerOf, layers, performsIo } from "./architecture.ts";
 
 const cases: Record<string, { file: string; text: string; want: string[] }> = {
   "an import against the layer order is rejected": {
@@ -68,6 +69,20 @@ test.each(Object.entries(cases))("%s", (_, { file, text, want }) => {
 test("the whole project follows the rules", () => {
   const files = execFileSync("git", ["ls-files", "*.ts"], { encoding: "utf8" }).split("\n").filter(existsSync);
   expect(files.flatMap((file) => check(file, readFileSync(file, "utf8")))).toEqual([]);
+});
+
+test("no two top-level folders may import each other", () => {
+  const folders = Object.values(manifest.imports).map((pattern) => pattern.slice("./".length, -1));
+  const topLevel = new Map(folders.map((folder) => [layerOf(folder), folder.split("/")[0]]));
+  const imports = Object.entries(layers).flatMap(([layer, below]) =>
+    below.map((other) => ({ from: topLevel.get(layer), to: topLevel.get(other) })),
+  );
+
+  const mutual = imports.filter(
+    ({ from, to }) => from !== to && imports.some((other) => other.from === to && other.to === from),
+  );
+
+  expect(mutual).toEqual([]);
 });
 
 test("every adapter in the list exists", () => {

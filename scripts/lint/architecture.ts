@@ -50,7 +50,6 @@ export const layers: Readonly<Record<string, readonly string[]>> = {
 
 /** Additional layers that some files may import, mostly where `krt` starts a server in its own process. */
 const hosts: Readonly<Record<string, readonly string[]>> = {
-  "kube/testing/": ["tls"],
   // GitHub's parser does not export its schema.
   "workflows/github/file/github-parser.ts": ["node_modules"],
   "cli/local/": ["local"],
@@ -78,10 +77,10 @@ const packages: Readonly<Record<string, readonly string[]>> = {
 
 /** Files that may have side effects. A trailing `/` denotes a folder. All other files must use a port. */
 export const adapters: readonly string[] = [
-  "lib/system/clock.ts",
-  "lib/system/random.ts",
-  "lib/system/testing/virtual-clock.ts",
-  "lib/system/testing/eventually.ts",
+  "system/clock.ts",
+  "system/random.ts",
+  "system/testing/virtual-clock.ts",
+  "system/testing/eventually.ts",
   "kube/testing/",
   "kube/streamed-response.ts",
   "kube/buffered-response.ts",

@@ -42,13 +42,13 @@ export const equivalents: readonly Equivalent[] = [
     why: "the UID is written together with the phase",
   },
   {
-    file: "workflows/graph.ts",
+    file: "workflows/compile/graph.ts",
     line: "for (const need of [...(needs.get(id) ?? [])]) {",
     replacements: ['["Stryker was here"]'],
     why: forTypes,
   },
   {
-    file: "workflows/graph.ts",
+    file: "workflows/compile/graph.ts",
     line: "(needs.get(id) ?? []).filter((other) => other !== need),",
     replacements: ['["Stryker was here"]'],
     why: forTypes,
@@ -96,7 +96,7 @@ export const equivalents: readonly Equivalent[] = [
     why: forTypes,
   },
   {
-    file: "workflows/written-values.ts",
+    file: "workflows/compile/written-values.ts",
     line: '.replace(/^.*\\//, "")',
     replacements: ["/.*\\//"],
     why: "the first match begins at the start anyway",

@@ -7,7 +7,7 @@ import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { installPlatform, release } from "#test/cluster/platform.ts";
 import { adminClient, apply, kubectl, testNamespace } from "#test/cluster/support.ts";
 import { createTeam, otherServer } from "#test/cluster/team.ts";
-import { withPlaceholderSource } from "#workflows/source.ts";
+import { withPlaceholderSource } from "#workflows/source/source.ts";
 
 beforeAll(() => installPlatform());
 

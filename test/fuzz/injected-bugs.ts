@@ -25,7 +25,7 @@ import { unpackSnapshot } from "#runtime/snapshots/unpack.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { parseDuration } from "#util/duration.ts";
 import { parseTime } from "#util/time.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { compileCondition, compileTemplate } from "#workflows/expressions/compile.ts";
 import { evaluateCondition, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { compileScript } from "#workflows/script/compile-script.ts";

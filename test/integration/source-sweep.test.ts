@@ -13,7 +13,7 @@ import { asWorkflowSource } from "#sdk/source/upload.ts";
 import { runUidOf } from "#stores/location.ts";
 import { receiveUpload } from "#stores/uploads.ts";
 import { silentLogger as logger } from "#system/silent-logger.ts";
-import { snapshotOf } from "#workflows/snapshot.ts";
+import { snapshotOf } from "#workflows/templates/snapshot.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 
 const hour = 3_600_000;

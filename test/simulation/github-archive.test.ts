@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { Run } from "#api/kinds/run.ts";
 import { runs, workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
-import type { JsonObject } from "#workflows/runner-protocol.ts";
+import type { JsonObject } from "#workflows/step-runner/protocol.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 import { namespace, resourceOf } from "./cluster.ts";
 import { createFaultFreeSimulation } from "./fault-free.ts";

@@ -5,7 +5,7 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { Found, ObservedState } from "#controllers/workflow-run/run/context.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 
 /** Steps full of expressions. */
 const steps = (count: number) =>

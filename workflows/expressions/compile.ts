@@ -1,6 +1,6 @@
 import type { Expr } from "@actions/expressions";
 import { tooLong } from "#api/validation/rule.ts";
-import type { FieldError } from "../field-error.ts";
+import type { FieldError } from "../compile/field-error.ts";
 import { type Progress, statusFunctions } from "./functions.ts";
 import { limits } from "./limits.ts";
 import { parseExpression } from "./parse.ts";

@@ -10,7 +10,7 @@ import {
 } from "@actions/expressions/ast";
 import { TokenType } from "@actions/expressions/lexer";
 import { errorMessage } from "#util/error-message.ts";
-import { listOf } from "../field-error.ts";
+import { listOf } from "../compile/field-error.ts";
 import type { Condition, Expression, Template } from "./compile.ts";
 import { fromData, isStructured, toExactData } from "./data.ts";
 import { isEqual } from "./equal.ts";

@@ -3,7 +3,7 @@ import type { Token } from "@actions/expressions/lexer";
 import { TokenType } from "@actions/expressions/lexer";
 import { BoundedMap } from "#util/bounded-map.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { listOf } from "../field-error.ts";
+import { listOf } from "../compile/field-error.ts";
 import { functionNames, isFunction, isStatusFunction, ownFunctions, statusFunctions } from "./functions.ts";
 import { limits } from "./limits.ts";
 import type { Scope } from "./scopes.ts";

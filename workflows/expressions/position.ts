@@ -1,5 +1,5 @@
 import { invalid } from "#api/validation/rule.ts";
-import type { FieldError } from "../field-error.ts";
+import type { FieldError } from "../compile/field-error.ts";
 
 /** A position in the value of a field. Both numbers start at 1, and columns count UTF-16 units, as in editors. */
 export interface Position {

@@ -11,8 +11,8 @@ import {
   Unary,
 } from "@actions/expressions/ast";
 import { TokenType } from "@actions/expressions/lexer";
-import { listOf } from "../field-error.ts";
-import { quotesAdvice } from "../yaml-words.ts";
+import { listOf } from "../compile/field-error.ts";
+import { quotesAdvice } from "../compile/yaml-words.ts";
 import type { Scope } from "./scopes.ts";
 import { type List, type Shape, same } from "./shape.ts";
 

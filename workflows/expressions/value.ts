@@ -1,5 +1,5 @@
 import type { FieldError } from "#api/kubernetes/field-error.ts";
-import { under } from "../field-error.ts";
+import { under } from "../compile/field-error.ts";
 import { compileTemplate, type Template } from "./compile.ts";
 import { type ContextValues, evaluateTemplate, evaluateValue } from "./evaluate.ts";
 import type { Scope } from "./scopes.ts";

@@ -2,9 +2,9 @@
 
 import type { GitSource } from "#api/kinds/git-source.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { builtinInfo } from "../built-in-actions.ts";
-import { type FieldError, under } from "../field-error.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import { callOf, type EnvPlan, type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
+import { builtinInfo } from "../step-runner/built-in-actions.ts";
 
 interface Checkout {
   /** The repository and the ref, as they are written. */

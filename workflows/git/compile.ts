@@ -6,10 +6,10 @@ import { fetchStepName, sourceJobId } from "#api/sources/git.ts";
 import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
 import { forbidden, invalid } from "#api/validation/rule.ts";
 import { repositoryErrors } from "#api/validation/run-source.ts";
-import { compileTexts } from "../compile-texts.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
+import { compileTexts } from "../compile/texts.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import { actionScopes, gitRefScope } from "../expressions/scopes.ts";
-import { type FieldError, under } from "../field-error.ts";
 import { plainTriggers } from "../plain/triggers.ts";
 import type { FetchWork, JobPlan, WorkflowPlan } from "../plan.ts";
 

@@ -5,8 +5,8 @@ import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { repositoryErrors } from "#api/validation/run-source.ts";
 import { jsonEqual } from "#util/json.ts";
+import { formatErrors } from "../compile/field-error.ts";
 import { evaluateTemplate } from "../expressions/evaluate.ts";
-import { formatErrors } from "../field-error.ts";
 import type { FetchWork, RunValues } from "../plan.ts";
 
 export type GitStatus = Pick<WorkflowRunStatus, "commit" | "gitSources">;

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { codeInputs } from "../code-inputs.ts";
-import { compileWorkflow, workflowErrors } from "../compile-workflow.ts";
-import { formatErrors } from "../field-error.ts";
+import { formatErrors } from "../compile/field-error.ts";
+import { compileWorkflow, workflowErrors } from "../compile/workflow.ts";
+import { codeInputs } from "../inputs/code-inputs.ts";
 import { checkoutWarnings } from "./checkout-warnings.ts";
 
 const job = { "runs-on": "bash", steps: [{ run: "true" }] };

@@ -1,6 +1,6 @@
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { fetchStepName, sourceJobId } from "#api/sources/git.ts";
-import { listed } from "../written-values.ts";
+import { listed } from "../compile/written-values.ts";
 
 /** Returns the jobs of a Workflow for display, where the job that fetches the Git source comes before all others. */
 export function listedJobs({ jobs, source }: Pick<WorkflowSpec, "jobs" | "source">): WorkflowSpec["jobs"] {

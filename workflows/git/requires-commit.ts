@@ -1,7 +1,7 @@
-import { builtinInfo } from "../built-in-actions.ts";
-import { conditionUsesCommit, usesCommit } from "../input-use.ts";
+import { conditionUsesCommit, usesCommit } from "../inputs/input-use.ts";
 import { type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "../plan.ts";
-import { receivesSource } from "../source.ts";
+import { receivesSource } from "../source/source.ts";
+import { builtinInfo } from "../step-runner/built-in-actions.ts";
 
 /** Whether a job must not start if the Git source could not be fetched. */
 export function requiresCommit(plan: WorkflowPlan, job: JobPlan): boolean {

@@ -14,7 +14,7 @@ import { functions, type Progress, withStatus } from "../expressions/functions.t
 import { limits } from "../expressions/limits.ts";
 import { type Span, splitTemplate } from "../expressions/template.ts";
 import { callsStatusFunction } from "../expressions/usage.ts";
-import type { Json, Scalar } from "../runner-protocol.ts";
+import type { Json, Scalar } from "../step-runner/protocol.ts";
 
 /** An expression is invalid, or its evaluation failed. The message quotes the expression. */
 export class GithubExpressionError extends Error {

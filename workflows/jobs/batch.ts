@@ -2,13 +2,13 @@ import type { JobBatch } from "#api/kinds/job.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
+import { compileSingleArtifact } from "../compile/references.ts";
+import { compileResources, requestTemplates } from "../compile/resources.ts";
+import { runtimeName } from "../compile/runtime-name.ts";
 import { compileTemplate } from "../expressions/compile.ts";
-import { type FieldError, under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { BatchWork } from "../plan.ts";
-import { compileSingleArtifact } from "../references.ts";
-import { compileResources, requestTemplates } from "../resources.ts";
-import { runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 

@@ -1,12 +1,12 @@
 import type { Work } from "#util/work.ts";
-import { compileWith } from "../compile-with.ts";
-import { type FieldError, under } from "../field-error.ts";
-import { compileArtifactArguments } from "../passed-artifacts.ts";
+import { compileArtifactArguments } from "../artifacts/passed-artifacts.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
+import { compileWith } from "../compile/with.ts";
 import type { PlainJob } from "../plain/model.ts";
 import { hasGate, type WorkflowWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";
-import { checkUsedName } from "../used-name.ts";
-import { useErrors } from "../uses.ts";
+import { checkUsedName } from "../templates/used-name.ts";
+import { useErrors } from "../templates/uses.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 
 /** A job with `uses`, which runs a Workflow as a child WorkflowRun. */

@@ -1,12 +1,12 @@
 import type { Work } from "#util/work.ts";
+import type { JobGraph } from "../compile/graph.ts";
+import type { Sources } from "../compile/references.ts";
 import type { Template } from "../expressions/compile.ts";
 import type { JobScopes } from "../expressions/scopes.ts";
-import type { JobGraph } from "../graph.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { CompileOptions } from "../plan.ts";
-import type { Sources } from "../references.ts";
 import type { CompiledWork } from "../steps/kind.ts";
-import type { Uses } from "../uses.ts";
+import type { Uses } from "../templates/uses.ts";
 
 /** The workflow-level context in which jobs are compiled. */
 export interface Workflow extends Required<Sources> {

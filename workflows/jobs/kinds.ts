@@ -1,6 +1,6 @@
 import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
-import { rejectedFieldErrors, under } from "../field-error.ts";
+import { rejectedFieldErrors, under } from "../compile/field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { JobPlan, StepsWork } from "../plan.ts";
 import type { CompiledWork } from "../steps/kind.ts";

@@ -1,13 +1,13 @@
 import { invalid, required } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
-import { compileSteps } from "../compile-steps.ts";
+import { under } from "../compile/field-error.ts";
+import { checkArtifacts } from "../compile/references.ts";
+import { compileResources, requestTemplates } from "../compile/resources.ts";
+import { runtimeFor, runtimeName } from "../compile/runtime-name.ts";
+import { compileSteps } from "../compile/steps.ts";
 import { compileTemplate } from "../expressions/compile.ts";
-import { under } from "../field-error.ts";
 import type { PlainJob } from "../plain/model.ts";
 import type { StepPlan, StepsWork } from "../plan.ts";
-import { checkArtifacts } from "../references.ts";
-import { compileResources, requestTemplates } from "../resources.ts";
-import { runtimeFor, runtimeName } from "../runtime-name.ts";
 import type { CompiledWork } from "../steps/kind.ts";
 import type { JobCompileContext, JobKind } from "./kind.ts";
 

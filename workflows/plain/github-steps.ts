@@ -2,9 +2,9 @@ import { Check } from "@sinclair/typebox/value";
 import { JobSpec } from "#api/kinds/job.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { clip } from "#util/text.ts";
-import { builtinInfo } from "../built-in-actions.ts";
-import { truncateName } from "../step-names.ts";
-import { membersOf } from "../written-values.ts";
+import { truncateName } from "../compile/step-names.ts";
+import { membersOf } from "../compile/written-values.ts";
+import { builtinInfo } from "../step-runner/built-in-actions.ts";
 import { StepForm } from "./github-forms.ts";
 import type { PlainStep } from "./model.ts";
 

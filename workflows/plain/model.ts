@@ -7,8 +7,8 @@ import { Errors } from "@sinclair/typebox/errors";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import type { FieldError, PathSegment } from "#api/kubernetes/field-error.ts";
 import { invalid } from "#api/validation/rule.ts";
-import { under } from "../field-error.ts";
-import type { StepTask } from "../runner-protocol.ts";
+import { under } from "../compile/field-error.ts";
+import type { StepTask } from "../step-runner/protocol.ts";
 
 export interface PlainStep extends StepSpec {
   readonly name: string;

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
-import { workflowErrors } from "../compile-workflow.ts";
+import { workflowErrors } from "../compile/workflow.ts";
 import { plainJobs } from "./jobs.ts";
 
 const workflow = (job: object, top: object = {}): WorkflowSpec => ({

@@ -1,10 +1,10 @@
 import { identifierPattern, type JobSpec, type StepSpec } from "#api/kinds/job.ts";
 import { forbidden, invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
-import { builtinInfo } from "../built-in-actions.ts";
-import { type FieldError, under } from "../field-error.ts";
-import { firstLines, nameSteps } from "../step-names.ts";
-import { listed, membersOf, minutes } from "../written-values.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
+import { firstLines, nameSteps } from "../compile/step-names.ts";
+import { listed, membersOf, minutes } from "../compile/written-values.ts";
+import { builtinInfo } from "../step-runner/built-in-actions.ts";
 import type { PlainStep } from "./model.ts";
 
 export interface NormalizeContext {

@@ -4,8 +4,8 @@ import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { Described } from "#api/schema/kind.ts";
 import { duplicate, invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
-import { type FieldError, under } from "../field-error.ts";
-import { listed, membersOf } from "../written-values.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
+import { listed, membersOf } from "../compile/written-values.ts";
 import { closed, hasForm } from "./model.ts";
 
 const oneOf = <const Word extends string>(...words: Word[]) =>

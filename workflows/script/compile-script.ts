@@ -1,9 +1,9 @@
 import { RunSpec } from "#api/kinds/run.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { tooLong } from "#api/validation/rule.ts";
+import type { FieldError } from "../compile/field-error.ts";
 import type { Expression, Template } from "../expressions/compile.ts";
 import { located } from "../expressions/position.ts";
-import type { FieldError } from "../field-error.ts";
 import type { Shell } from "../plan.ts";
 import type { Language } from "./language.ts";
 import { placeInNode } from "./node.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { scriptVariables } from "../env.ts";
 import { templateOf } from "../testing/templates.ts";
+import { scriptVariables } from "../values/env.ts";
 import { compileScript } from "./compile-script.ts";
 
 const words = "${{ words(steps.a.outputs.v) }}";

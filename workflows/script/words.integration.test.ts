@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { scriptVariables } from "../env.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import { evaluateTemplate } from "../expressions/evaluate.ts";
 import { scope } from "../testing/templates.ts";
+import { scriptVariables } from "../values/env.ts";
 import { compileScript } from "./compile-script.ts";
 
 /**

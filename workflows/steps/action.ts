@@ -1,10 +1,10 @@
 import type { StepSpec } from "#api/kinds/job.ts";
-import { compileWith } from "../compile-with.ts";
+import { under } from "../compile/field-error.ts";
+import { compileWith } from "../compile/with.ts";
 import type { Scope } from "../expressions/scopes.ts";
-import { under } from "../field-error.ts";
 import type { ActionPlan, ActionWork } from "../plan.ts";
-import { checkUsedName } from "../used-name.ts";
-import { type Uses, useErrors } from "../uses.ts";
+import { checkUsedName } from "../templates/used-name.ts";
+import { type Uses, useErrors } from "../templates/uses.ts";
 import type { CompiledWork, StepKind } from "./kind.ts";
 
 /** A step with `uses`, which runs the steps of an Action. */

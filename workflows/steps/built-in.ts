@@ -1,7 +1,7 @@
 import { invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import { compileTemplate, type Template } from "../expressions/compile.ts";
-import { type FieldError, under } from "../field-error.ts";
 import type { BuiltInWork } from "../plan.ts";
 import type { StepKind } from "./kind.ts";
 

@@ -2,10 +2,10 @@ import type { StepSpec } from "#api/kinds/job.ts";
 import { checkDuration } from "#api/validation/duration.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { parseDuration } from "#util/duration.ts";
-import { approverErrors } from "../approvers.ts";
+import { type FieldError, listOf, under } from "../compile/field-error.ts";
 import { compileTemplate } from "../expressions/compile.ts";
 import type { Scope } from "../expressions/scopes.ts";
-import { type FieldError, listOf, under } from "../field-error.ts";
+import { approverErrors } from "../gates/approvers.ts";
 import type { GateWork } from "../plan.ts";
 import type { CompiledWork, StepKind } from "./kind.ts";
 

@@ -1,5 +1,5 @@
 import { forbidden } from "#api/validation/rule.ts";
-import { under } from "../field-error.ts";
+import { under } from "../compile/field-error.ts";
 import type { GithubWork } from "../plan.ts";
 import type { StepKind } from "./kind.ts";
 

@@ -1,11 +1,11 @@
 import type { StepSpec } from "#api/kinds/job.ts";
+import type { FieldError } from "../compile/field-error.ts";
 import type { Template } from "../expressions/compile.ts";
 import type { StepScopes } from "../expressions/scopes.ts";
-import type { FieldError } from "../field-error.ts";
 import type { PlainStep } from "../plain/model.ts";
 import type { StepPlan } from "../plan.ts";
 import type { Language } from "../script/language.ts";
-import type { Uses } from "../uses.ts";
+import type { Uses } from "../templates/uses.ts";
 
 /** The context in which the work of a step is compiled. */
 export interface StepCompileContext {

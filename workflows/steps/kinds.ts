@@ -1,6 +1,6 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid, required } from "#api/validation/rule.ts";
-import { listOf, rejectedFieldErrors } from "../field-error.ts";
+import { listOf, rejectedFieldErrors } from "../compile/field-error.ts";
 import type { PlainStep } from "../plain/model.ts";
 import { noScript, type StepPlan } from "../plan.ts";
 import { actionStep } from "./action.ts";

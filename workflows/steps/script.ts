@@ -1,7 +1,7 @@
 import type { StepSpec } from "#api/kinds/job.ts";
 import { invalid } from "#api/validation/rule.ts";
+import { type FieldError, listOf, under } from "../compile/field-error.ts";
 import { compileTemplate } from "../expressions/compile.ts";
-import { type FieldError, listOf, under } from "../field-error.ts";
 import type { ScriptWork, Shell } from "../plan.ts";
 import { compileScript } from "../script/compile-script.ts";
 import { languageOf } from "../script/language.ts";

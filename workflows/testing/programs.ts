@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect } from "vitest";
-import { formatErrors } from "../field-error.ts";
+import { formatErrors } from "../compile/field-error.ts";
 import { compileScript } from "../script/compile-script.ts";
 import type { Language } from "../script/language.ts";
 import { templateOf } from "./templates.ts";

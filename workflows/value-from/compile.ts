@@ -2,8 +2,8 @@ import { Type } from "@sinclair/typebox";
 import { KeyRef } from "#api/kinds/run.ts";
 import { invalid } from "#api/validation/rule.ts";
 import { isObject } from "#util/json.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import { ExternalValue } from "../expressions/external-value.ts";
-import { type FieldError, under } from "../field-error.ts";
 import { closed, hasForm } from "../plain/model.ts";
 
 const Key = (description: string) => Type.Optional(Type.Object(KeyRef("").properties, closed(description)));

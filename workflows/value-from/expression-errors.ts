@@ -4,9 +4,9 @@
  */
 
 import { invalid } from "#api/validation/rule.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import type { Expression, Template } from "../expressions/compile.ts";
 import { externalValueAdvice } from "../expressions/external-value.ts";
-import { type FieldError, under } from "../field-error.ts";
 import type { ActionPlan, EnvPlan, StepPlan } from "../plan.ts";
 import { stepKind } from "../steps/kinds.ts";
 

@@ -3,7 +3,7 @@
 import { maxMaskedKeys } from "#api/kinds/run-program.ts";
 import { type Reference, referencesIn, type ValueFrom } from "#api/runs/references.ts";
 import { tooLong } from "#api/validation/rule.ts";
-import { type FieldError, under } from "../field-error.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import { jobKind } from "../jobs/kinds.ts";
 import { type EnvPlan, fetchOf, gateOf, type JobPlan, stepsOf } from "../plan.ts";
 

@@ -1,8 +1,8 @@
 import type { Runtime } from "#api/kinds/runtime.ts";
 import { type Reference, referenceKey, unlistedErrors } from "#api/runs/references.ts";
-import { type FieldError, under } from "../field-error.ts";
-import { installReferences } from "../install.ts";
+import { type FieldError, under } from "../compile/field-error.ts";
 import type { JobPlan, WorkflowPlan } from "../plan.ts";
+import { installReferences } from "../source/install.ts";
 import { referencesOfJob } from "./references.ts";
 
 type RuntimeReference = Reference & { readonly runtime: string };

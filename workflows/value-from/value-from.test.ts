@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { StepSpec } from "#api/kinds/job.ts";
-import { compileAction, compileWorkflow, workflowErrors } from "../compile-workflow.ts";
-import { formatErrors } from "../field-error.ts";
+import { formatErrors } from "../compile/field-error.ts";
+import { compileAction, compileWorkflow, workflowErrors } from "../compile/workflow.ts";
 import { unlistedReferenceErrors } from "./unlisted.ts";
 
 const ref = { name: "settings", key: "mode" };

@@ -15,7 +15,7 @@ import { createSummaryClient, listAll } from "#kube/client.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import type { Transport } from "#kube/transport.ts";
 import { parseTime } from "#util/time.ts";
-import { runTtl } from "#workflows/run-ttl.ts";
+import { runTtl } from "#workflows/runs/run-ttl.ts";
 import { ifVisible } from "./if-visible.ts";
 
 /** A finished Run, WorkflowRun or Batch that has no owner. */

@@ -6,7 +6,7 @@ import { step, type TakenTransition } from "#machines/lib/settle.ts";
 import { clip } from "#machines/lib/text.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
-import { listOf } from "#workflows/field-error.ts";
+import { listOf } from "#workflows/compile/field-error.ts";
 import { requestObservers } from "./observe-request.ts";
 import { type ActionRequest, type ActionTarget, type Applied, requestOf } from "./request.ts";
 import { resume } from "./resume.ts";

@@ -1,7 +1,7 @@
 /** Finds out whether the finished and the remaining steps of a job would see different attempt numbers. */
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { AttemptUse } from "#machines/workflow-action/partial-jobs.ts";
-import { usesAttempt } from "#workflows/input-use.ts";
+import { usesAttempt } from "#workflows/inputs/input-use.ts";
 import { type JobPlan, type StepPlan, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
 

@@ -12,9 +12,9 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client, ResourceType } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
 import { jsonEqual } from "#util/json.ts";
-import { withRunNumbers } from "#workflows/dialects.ts";
+import { withRunNumbers } from "#workflows/compile/dialects.ts";
 import { plainTriggers } from "#workflows/plain/triggers.ts";
-import { type FrozenTemplate, readSnapshot } from "#workflows/snapshot.ts";
+import { type FrozenTemplate, readSnapshot } from "#workflows/templates/snapshot.ts";
 
 /** Reads the snapshot of a run that is in the cluster. */
 export async function readRevision(

@@ -1,9 +1,9 @@
 /** Describes the next attempt of a run, for the result and the preview of a Retry or a Skip. */
 import { failsRun } from "#machines/work/derive.ts";
-import { listOf } from "#workflows/field-error.ts";
-import { instanceKey } from "#workflows/matrix.ts";
-import { instanceKeys } from "#workflows/retry-set.ts";
-import { hasRunAfter, mayUndoAnything, neededAgain } from "#workflows/undone-jobs.ts";
+import { listOf } from "#workflows/compile/field-error.ts";
+import { instanceKey } from "#workflows/matrix/matrix.ts";
+import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { hasRunAfter, mayUndoAnything, neededAgain } from "#workflows/retry/undone-jobs.ts";
 import type { AttemptPlan } from "./attempt.ts";
 
 /** Names the jobs that run again. By default, the list is short enough for a status. */

@@ -4,10 +4,10 @@ import { step } from "#machines/lib/settle.ts";
 import { restoreStepGate, type StepGateEvent, stepGateMachine, stepGateStatus } from "#machines/step-gate/machine.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
 import { parseTime } from "#util/time.ts";
-import { whyNotApprover } from "#workflows/approvers.ts";
-import { planOf } from "#workflows/matrix.ts";
-import type { Node } from "#workflows/node-field-selector.ts";
+import { whyNotApprover } from "#workflows/gates/approvers.ts";
+import { planOf } from "#workflows/matrix/matrix.ts";
 import { type GateWork, gateOf, stepsOf, type WorkflowPlan } from "#workflows/plan.ts";
+import type { Node } from "#workflows/runs/node-field-selector.ts";
 
 /** A gate that waits. */
 export interface ActiveGate {

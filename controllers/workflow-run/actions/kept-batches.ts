@@ -1,10 +1,10 @@
 /** Selects the jobs with `batch` that run only their failed items in a Retry. */
 import type { Reopening } from "#machines/job/status.ts";
-import { usesInputs } from "#workflows/input-use.ts";
-import { instanceKey } from "#workflows/matrix.ts";
-import { instanceKeys } from "#workflows/retry-set.ts";
-import { undoneBy } from "#workflows/undone-jobs.ts";
-import { memberOf } from "#workflows/values.ts";
+import { usesInputs } from "#workflows/inputs/input-use.ts";
+import { instanceKey } from "#workflows/matrix/matrix.ts";
+import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { undoneBy } from "#workflows/retry/undone-jobs.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import type { AttemptContext, AttemptPlan } from "./attempt.ts";
 
 /** Returns an entry for each job and instance in the retry set that has had a Batch. */

@@ -3,7 +3,7 @@ import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { labels } from "#api/labels.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
-import { passesRunAttempt, usesInputs } from "#workflows/input-use.ts";
+import { passesRunAttempt, usesInputs } from "#workflows/inputs/input-use.ts";
 import { callOf, type WorkflowPlan } from "#workflows/plan.ts";
 import { calledRunName } from "../run/family.ts";
 import type { AttemptContext } from "./attempt.ts";

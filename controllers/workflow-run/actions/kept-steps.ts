@@ -6,7 +6,7 @@ import type { KeptSteps } from "#machines/job/status.ts";
 import { newStep } from "#machines/step/machine.ts";
 import { isUnsuccessful } from "#machines/work/derive.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
-import { keptFiles, workspaceFacts } from "#workflows/child-workspace.ts";
+import { keptFiles, workspaceFacts } from "#workflows/children/workspace.ts";
 import { type JobPlan, type StepPlan, stepsOf } from "#workflows/plan.ts";
 import { survivesPod, workspaceNameOf } from "../job/workspace.ts";
 import type { AttemptContext } from "./attempt.ts";

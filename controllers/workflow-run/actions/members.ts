@@ -1,8 +1,8 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { newJob } from "#machines/job/machine.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys } from "#workflows/retry-set.ts";
-import { memberOf } from "#workflows/values.ts";
+import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { memberOf } from "#workflows/values/values.ts";
 
 /** A job without instances, or an instance of a matrix. */
 export interface Member {

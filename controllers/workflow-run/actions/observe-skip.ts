@@ -2,11 +2,11 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { failsRun } from "#machines/work/derive.ts";
 import type { AfterRepeat, GateFacts, SelectedJob, SuppliedOutputs } from "#machines/workflow-action/skip-rules.ts";
-import { conditionUsesOutputs } from "#workflows/input-use.ts";
+import { conditionUsesOutputs } from "#workflows/inputs/input-use.ts";
 import { jobKind } from "#workflows/jobs/kinds.ts";
-import { maxOutputs } from "#workflows/outputs.ts";
 import { callOf, fetchOf, gateOf, hasGate, type JobPlan, stepsOf } from "#workflows/plan.ts";
-import { wouldRun } from "#workflows/retry-conditions.ts";
+import { wouldRun } from "#workflows/retry/retry-conditions.ts";
+import { maxOutputs } from "#workflows/values/outputs.ts";
 import { bytesOf } from "../status/budget.ts";
 import { calledRunOf } from "./kept-calls.ts";
 import { type Member, membersOf } from "./members.ts";

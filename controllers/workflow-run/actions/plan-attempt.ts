@@ -1,12 +1,12 @@
 /** Plans the next attempt of a run, and of the child runs that it keeps. */
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { canKeepWork, type PartialJob } from "#machines/workflow-action/partial-jobs.ts";
-import { formatErrors } from "#workflows/field-error.ts";
-import type { NodeFieldSelector } from "#workflows/node-field-selector.ts";
+import { formatErrors } from "#workflows/compile/field-error.ts";
+import { overrideInputs } from "#workflows/inputs/run-inputs.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { approvalsWithoutCommit, outdatedApprovals, retrySet } from "#workflows/retry-set.ts";
-import { overrideInputs } from "#workflows/run-inputs.ts";
-import { runValues } from "#workflows/values.ts";
+import { approvalsWithoutCommit, outdatedApprovals, retrySet } from "#workflows/retry/retry-set.ts";
+import type { NodeFieldSelector } from "#workflows/runs/node-field-selector.ts";
+import { runValues } from "#workflows/values/values.ts";
 import { type AttemptContext, type AttemptPlan, type FamilyContext, nextNumber, type RetryOptions } from "./attempt.ts";
 import { keptBatchesOf } from "./kept-batches.ts";
 import { type StartedCall, startedCalls } from "./kept-calls.ts";

@@ -8,7 +8,7 @@ import { asRecreated } from "#controllers/workflow-restore/retry-archived.ts";
 import { readArchivedFamily } from "#kube/archive-client.ts";
 import { listAll } from "#kube/client.ts";
 import type { Client, ResourceClient } from "#kube/resource.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { calledRunName } from "../run/family.ts";
 import { readChangedTemplates, readRevision } from "./changed-templates.ts";
 import type { RetryTarget } from "./preview-retry.ts";

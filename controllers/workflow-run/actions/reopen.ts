@@ -5,10 +5,10 @@ import { formerInstances, type Reopening, type Skipping } from "#machines/job/st
 import { jobMatrixMachine, jobMatrixStatus, restoreJobMatrix } from "#machines/job-matrix/machine.ts";
 import { jobWorkflowMachine, jobWorkflowStatus, restoreJobWorkflow } from "#machines/job-workflow/machine.ts";
 import { step } from "#machines/lib/settle.ts";
-import { instanceKey } from "#workflows/matrix.ts";
+import { instanceKey } from "#workflows/matrix/matrix.ts";
 import { chainOf, type JobPlan, type WorkflowPlan } from "#workflows/plan.ts";
-import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "#workflows/retry-set.ts";
-import { memberOf } from "#workflows/values.ts";
+import { instanceKeys, type Rerun, type RerunInstance, type RetrySet } from "#workflows/retry/retry-set.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import { newInstance, remainingFormerInstances } from "../job/instances.ts";
 
 type Jobs = Readonly<Record<string, JobStatus>>;

@@ -1,6 +1,6 @@
 import { step } from "#machines/lib/settle.ts";
 import { type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
-import { gateOutputs } from "#workflows/gate-outputs.ts";
+import { gateOutputs } from "#workflows/gates/outputs.ts";
 import { sendToGates } from "./gates.ts";
 import type { ActionRequest, Applied } from "./request.ts";
 

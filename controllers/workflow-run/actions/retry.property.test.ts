@@ -10,9 +10,9 @@ import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { ActionFixture, namespace, step } from "#test/support/action-fixture.ts";
 import { timestamp } from "#util/time.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
-import { planOf } from "#workflows/matrix.ts";
-import { retrySet } from "#workflows/retry-set.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
+import { planOf } from "#workflows/matrix/matrix.ts";
+import { retrySet } from "#workflows/retry/retry-set.ts";
 
 type Jobs = Record<string, JobSpec>;
 const name = "ci";

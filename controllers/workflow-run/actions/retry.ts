@@ -1,7 +1,7 @@
 import { lifetimeOf, recordExpiry } from "#api/artifacts/expiry.ts";
 import { type Settled, step } from "#machines/lib/settle.ts";
 import { type WorkflowRunEvent, type WorkflowRunSnapshot, workflowRunMachine } from "#machines/workflow-run/machine.ts";
-import { withChangeNotice } from "#workflows/change-notice.ts";
+import { withChangeNotice } from "#workflows/retry/change-notice.ts";
 import { planIn, type RunContext } from "../run/context.ts";
 import { retryByCaller } from "../run/family.ts";
 import { atEveryDepth, describeAttempt } from "./describe-attempt.ts";

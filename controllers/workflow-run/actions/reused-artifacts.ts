@@ -5,10 +5,10 @@ import { type ArtifactLifetime, artifactState, jobArtifacts, lifetimeOf } from "
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { ReusedArtifact, ReusedArtifacts } from "#machines/workflow-action/expired-artifacts.ts";
-import { type ArtifactUse, artifactUses, useOf } from "#workflows/artifact-uses.ts";
-import { instanceKeys } from "#workflows/retry-set.ts";
-import { maxLevels } from "#workflows/uses.ts";
-import { memberOf } from "#workflows/values.ts";
+import { type ArtifactUse, artifactUses, useOf } from "#workflows/artifacts/artifact-uses.ts";
+import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import type { AttemptPlan } from "./attempt.ts";
 import { calledRunOf } from "./kept-calls.ts";
 import { planRetry } from "./plan-attempt.ts";

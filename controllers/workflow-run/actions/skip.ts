@@ -1,6 +1,6 @@
 import { clip } from "#machines/lib/text.ts";
-import { withChangeNotice } from "#workflows/change-notice.ts";
-import { listOf } from "#workflows/field-error.ts";
+import { listOf } from "#workflows/compile/field-error.ts";
+import { withChangeNotice } from "#workflows/retry/change-notice.ts";
 import { describeAttempt } from "./describe-attempt.ts";
 import type { SkipResult } from "./plan-skip.ts";
 import type { ActionRequest, Applied } from "./request.ts";

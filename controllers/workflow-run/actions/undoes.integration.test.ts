@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { JobSpec } from "#api/kinds/job.ts";
 import { ActionFixture, job } from "#test/support/action-fixture.ts";
-import { workflowErrors } from "#workflows/compile-workflow.ts";
+import { workflowErrors } from "#workflows/compile/workflow.ts";
 
 let fixture: ActionFixture;
 beforeEach(async () => {

@@ -3,13 +3,13 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { sourceJobId } from "#api/sources/git.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
-import { usesCommit } from "#workflows/input-use.ts";
-import { instanceKey } from "#workflows/matrix.ts";
+import { usesCommit } from "#workflows/inputs/input-use.ts";
+import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { JobPlan } from "#workflows/plan.ts";
-import { isNowExcluded } from "#workflows/retry-conditions.ts";
-import { instanceKeys } from "#workflows/retry-set.ts";
-import { hasRunAfter, mayUndoAnything, undoneBy } from "#workflows/undone-jobs.ts";
-import { memberOf } from "#workflows/values.ts";
+import { isNowExcluded } from "#workflows/retry/retry-conditions.ts";
+import { instanceKeys } from "#workflows/retry/retry-set.ts";
+import { hasRunAfter, mayUndoAnything, undoneBy } from "#workflows/retry/undone-jobs.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import type { AttemptContext } from "./attempt.ts";
 
 interface UnsuccessfulJob {

@@ -6,7 +6,7 @@ import { persistentWorkspaces, runs, runtimes, workflowRuns, workflows } from "#
 import type { FaultRequest } from "#apiserver/index.ts";
 import { failure, StatusError } from "#kube/transport.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { childWorkspaceName } from "#workflows/child-workspace.ts";
+import { childWorkspaceName } from "#workflows/children/workspace.ts";
 import { createWorkflowRunController } from "../index.ts";
 
 const namespace = "default";

@@ -18,8 +18,8 @@ import { isAlreadyExists, isConflict, isForbidden, isNotFound, isOverQuota, Stat
 import { workspaceDueTime } from "#machines/job/retry.ts";
 import { clip } from "#machines/lib/text.ts";
 import { runLanes } from "#util/lanes.ts";
-import { isChildOf } from "#workflows/child-meta.ts";
-import { childWorkspace } from "#workflows/child-workspace.ts";
+import { isChildOf } from "#workflows/children/meta.ts";
+import { childWorkspace } from "#workflows/children/workspace.ts";
 import { groupsAround } from "../concurrency/members.ts";
 import { childKinds } from "../job/child-kinds.ts";
 import { type JobContext, storedJobContext } from "../job/context.ts";

@@ -6,7 +6,7 @@ import { isTerminal } from "#api/runs/spec.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import type { EvictionThreshold } from "#api/workspaces/eviction.ts";
 import { isActive } from "#machines/work/derive.ts";
-import { keptFiles } from "#workflows/child-workspace.ts";
+import { keptFiles } from "#workflows/children/workspace.ts";
 import { archiveToMove, isSuperseded, workspaceNameOf } from "../job/workspace.ts";
 import { allOwned, type ObservedState } from "../run/context.ts";
 

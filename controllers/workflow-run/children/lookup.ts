@@ -4,7 +4,7 @@ import type { Informers } from "#controllers/informers.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Informer } from "#kube/informer.ts";
 import type { ResourceClient } from "#kube/resource.ts";
-import { isChildOf } from "#workflows/child-meta.ts";
+import { isChildOf } from "#workflows/children/meta.ts";
 import type { Found, ObservedState } from "../run/context.ts";
 
 /**

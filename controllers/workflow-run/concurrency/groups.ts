@@ -17,7 +17,7 @@ import {
 import { nextEvent } from "#machines/lib/observe.ts";
 import type { Clock } from "#system/ports.ts";
 import { jsonEqual } from "#util/json.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { familyOf, isNeededBy } from "../run/family.ts";
 import { findDeadlocks, type Waiter } from "./deadlocks.ts";
 import { legacyGroupName } from "./group-name.ts";

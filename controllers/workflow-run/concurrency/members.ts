@@ -3,7 +3,7 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { inheritedGroups } from "#api/workflows/concurrency-groups.ts";
 import { parseTime } from "#util/time.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import type { Family } from "../run/family.ts";
 
 /** A run or a job in a concurrency group. */

@@ -15,7 +15,7 @@ import {
 } from "#machines/concurrency/machine.ts";
 import { step } from "#machines/lib/settle.ts";
 import { timestamp } from "#util/time.ts";
-import { limitProblem, queueConflict } from "#workflows/compile-concurrency.ts";
+import { limitProblem, queueConflict } from "#workflows/compile/concurrency.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import type { ConcurrencyPlan } from "#workflows/plan.ts";
 import { evaluateFlag } from "../conditions.ts";

@@ -9,7 +9,7 @@ import { gracePeriodBounds, longestGracePeriod } from "#api/runs/grace-period.ts
 import type { Informers } from "#controllers/informers.ts";
 import { exitMs } from "#machines/concurrency/group.ts";
 import type { Clock } from "#system/ports.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { groupKeyOf, idOf, type Member, membersOf } from "./members.ts";
 
 /** Returns a function that reports the longest grace period of such a Run in the group of `next`. */

@@ -6,7 +6,7 @@ import type { WorkflowRunEvent } from "#machines/workflow-run/machine.ts";
 import { jsonEqual } from "#util/json.ts";
 import type { Work } from "#util/work.ts";
 import type { JobPlan, WorkflowPlan } from "#workflows/plan.ts";
-import { limitsOf, memberOf } from "#workflows/values.ts";
+import { limitsOf, memberOf } from "#workflows/values/values.ts";
 import { GroupMemberships, holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { type RunContext, valuesOf } from "../run/context.ts";
 import { observeGitSources } from "../run/git-sources.ts";

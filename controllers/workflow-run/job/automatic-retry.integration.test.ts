@@ -4,8 +4,8 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { RunStatus } from "#api/kinds/run.ts";
 import { persistentWorkspaces, runs, workflowRuns, workflows } from "#api/resources.ts";
 import { ActionFixture, job, namespace, step } from "#test/support/action-fixture.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
-import { formatErrors } from "#workflows/field-error.ts";
+import { formatErrors } from "#workflows/compile/field-error.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 
 let fixture: ActionFixture;
 beforeEach(async () => {

@@ -3,12 +3,12 @@ import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds
 import type { StopRequest } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";
 import type { Slots } from "#machines/job/start.ts";
-import { type EnvResult, evaluateEnv } from "#workflows/env.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
 import { fetchedFor } from "#workflows/git/fetched.ts";
-import { planOf } from "#workflows/matrix.ts";
+import { planOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "#workflows/plan.ts";
-import { headValues, type Instance, memberOf } from "#workflows/values.ts";
+import { type EnvResult, evaluateEnv } from "#workflows/values/env.ts";
+import { headValues, type Instance, memberOf } from "#workflows/values/values.ts";
 import { planIn, type RunContext, valuesOf } from "../run/context.ts";
 import { type Budget, growthOf, statusBudget } from "../status/budget.ts";
 import type { Backlog } from "./backlog.ts";

@@ -1,9 +1,9 @@
 import type { FormerInstance, JobStatus } from "#api/kinds/workflow-run.ts";
 import { newJob } from "#machines/job/machine.ts";
 import { jsonEqual } from "#util/json.ts";
-import { instanceKey } from "#workflows/matrix.ts";
+import { instanceKey } from "#workflows/matrix/matrix.ts";
 import type { MatrixInstance } from "#workflows/plan.ts";
-import { memberOf } from "#workflows/values.ts";
+import { memberOf } from "#workflows/values/values.ts";
 
 type Values = MatrixInstance["values"];
 

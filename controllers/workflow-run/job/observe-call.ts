@@ -3,7 +3,7 @@ import type { ChildName, jobWorkflowMachine } from "#machines/job-workflow/machi
 import type { Observers } from "#machines/lib/observe.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
 import { timestamp } from "#util/time.ts";
-import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
+import { childWorkflowRunNameOf } from "#workflows/children/workflow-run.ts";
 import {
   observeMissing,
   observeRejection,

@@ -10,7 +10,7 @@ import { pausesTimeout, type QueueFacts } from "#machines/job/queue.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { isActive } from "#machines/work/derive.ts";
 import { parseTime } from "#util/time.ts";
-import { keptFiles } from "#workflows/child-workspace.ts";
+import { keptFiles } from "#workflows/children/workspace.ts";
 import { recordChildAfterMs } from "../children/observe.ts";
 import { firstSeen, ifOwned } from "../run/context.ts";
 import type { StepContext } from "../step/context.ts";

@@ -6,7 +6,7 @@ import { notSucceeded } from "#machines/lib/text.ts";
 import { evaluateGit, fetchedFor } from "#workflows/git/fetched.ts";
 import { requiresCommit } from "#workflows/git/requires-commit.ts";
 import { fetchOf } from "#workflows/plan.ts";
-import { memberOf } from "#workflows/values.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import { decidedSources, fetchResult, providesSource, whyCommitIsRejected } from "../run/git-sources.ts";
 import type { JobContext } from "./context.ts";
 

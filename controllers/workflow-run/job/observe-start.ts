@@ -5,7 +5,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
-import { memberOf, progressOfNeeds } from "#workflows/values.ts";
+import { memberOf, progressOfNeeds } from "#workflows/values/values.ts";
 import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";

@@ -3,8 +3,8 @@
 import type { WorkspacePod } from "#api/kinds/persistent-workspace.ts";
 import { podPorts } from "#api/runtimes/pod-layout.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { evaluateRequests } from "#workflows/compile/resources.ts";
 import { chainOf } from "#workflows/plan.ts";
-import { evaluateRequests } from "#workflows/resources.ts";
 import { stepContext } from "../step/context.ts";
 import type { JobService } from "../step/runner.ts";
 import { stepRunners } from "../step/runners.ts";

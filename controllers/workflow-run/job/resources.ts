@@ -6,8 +6,8 @@ import type { Runtime } from "#api/kinds/runtime.ts";
 import { amountOf, type Quantities } from "#api/kubernetes/quantity.ts";
 import { isDedicated } from "#api/workspaces/pod.ts";
 import { noStepEnded } from "#machines/work/derive.ts";
+import { evaluateRequests } from "#workflows/compile/resources.ts";
 import { type BatchWork, chainOf } from "#workflows/plan.ts";
-import { evaluateRequests } from "#workflows/resources.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 import { isIsolatedOn, ownWorkspace, workspaceNameOf } from "./workspace.ts";
 

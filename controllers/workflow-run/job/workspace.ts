@@ -8,11 +8,11 @@ import { pendingSave, savedArchive } from "#api/workspaces/save.ts";
 import type { JobFields } from "#machines/job/status.ts";
 import { serviceCrash } from "#machines/persistent-workspace/status.ts";
 import { hasNamesLeft } from "#machines/step/status.ts";
-import { childWorkspaceName, keptFiles } from "#workflows/child-workspace.ts";
+import { childWorkspaceName, keptFiles } from "#workflows/children/workspace.ts";
+import { runtimeName } from "#workflows/compile/runtime-name.ts";
 import { type EvaluationResult, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
 import { chainOf, type JobContainer } from "#workflows/plan.ts";
-import { runtimeName } from "#workflows/runtime-name.ts";
-import { memberOf } from "#workflows/values.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import { type Found, ifOwned } from "../run/context.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
 

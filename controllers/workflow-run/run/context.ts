@@ -7,9 +7,9 @@ import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { Quantities } from "#api/kubernetes/quantity.ts";
 import type { KubeObject } from "#api/meta.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
-import type { InputValue } from "#workflows/inputs.ts";
+import type { InputValue } from "#workflows/inputs/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
-import { runValues } from "#workflows/values.ts";
+import { runValues } from "#workflows/values/values.ts";
 import type { GroupEvents } from "../concurrency/groups.ts";
 
 /**

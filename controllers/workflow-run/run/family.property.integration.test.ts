@@ -5,7 +5,7 @@ import { workflowRuns } from "#api/resources.ts";
 import { controllerReference } from "#kube/builtin.ts";
 import { job, namespace } from "#test/support/action-fixture.ts";
 import { forAllWithFixture } from "#test/support/fixture-property.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { type Family, familyOf } from "./family.ts";
 
 /** The index of each run's owner. An index beyond the list means no owner. */

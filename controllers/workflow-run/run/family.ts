@@ -6,8 +6,8 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import type { Informers } from "#controllers/informers.ts";
 import type { Reopening } from "#machines/job/status.ts";
 import { isActive } from "#machines/work/derive.ts";
-import { maxLevels } from "#workflows/uses.ts";
-import { memberOf } from "#workflows/values.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
+import { memberOf } from "#workflows/values/values.ts";
 
 /**
  * The ancestors and descendants of a run. A job that calls a Workflow is a separate WorkflowRun. The state of an

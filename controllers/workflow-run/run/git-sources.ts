@@ -10,7 +10,7 @@ import { gitSourceArtifact, maxGitSources, sourceJobId } from "#api/sources/git.
 import { jsonEqual } from "#util/json.ts";
 import { commitConflict, evaluateGit, findFetched, type GitStatus } from "#workflows/git/fetched.ts";
 import { callOf, type FetchWork, type WorkflowPlan } from "#workflows/plan.ts";
-import { memberOf } from "#workflows/values.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import { type RunContext, valuesOf } from "./context.ts";
 
 /** Returns the new `commit` and `gitSources` of a run, or undefined if they have not changed. */

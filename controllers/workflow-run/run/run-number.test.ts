@@ -5,7 +5,7 @@ import { runs, workflowRuns, workflows } from "#api/resources.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import { WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
-import { snapshotOf } from "#workflows/snapshot.ts";
+import { snapshotOf } from "#workflows/templates/snapshot.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 
 const namespace = "default";

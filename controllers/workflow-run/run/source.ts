@@ -13,6 +13,12 @@ import type { Informer } from "#kube/informer.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { isAlreadyExists } from "#kube/transport.ts";
 import { inSlices } from "#system/in-slices.ts";
+import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/compile/dialects.ts";
+import { compilingWorkflow } from "#workflows/compile/workflow.ts";
+import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
+import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
+import { withSizeLimits } from "#workflows/runs/run-size.ts";
+import { runtimeLanguage } from "#workflows/script/language.ts";
 import {
   type CollectedTemplates,
   type CollectResult,
@@ -20,17 +26,11 @@ import {
   templatesIn,
   templatesOf,
   usedBy,
-} from "#workflows/collect-templates.ts";
-import { compilingWorkflow } from "#workflows/compile-workflow.ts";
-import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/dialects.ts";
-import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
-import { inputsOfRun } from "#workflows/run-inputs.ts";
-import { withSizeLimits } from "#workflows/run-size.ts";
-import { runtimeLanguage } from "#workflows/script/language.ts";
-import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/snapshot.ts";
-import { submittedFinder } from "#workflows/submitted.ts";
-import { maxLevels } from "#workflows/uses.ts";
-import { runValues } from "#workflows/values.ts";
+} from "#workflows/templates/collect-templates.ts";
+import { readSnapshot, type Snapshot, snapshotOf } from "#workflows/templates/snapshot.ts";
+import { submittedFinder } from "#workflows/templates/submitted.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
+import { runValues } from "#workflows/values/values.ts";
 import { planIn, type Source } from "./context.ts";
 import { ownerOf } from "./family.ts";
 import { assignRunNumber } from "./run-number.ts";

@@ -6,7 +6,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { compiled, jobContextOf, owner } from "#test/model/situations/job-objects.ts";
 import { job, namespace } from "#test/support/action-fixture.ts";
 import { artifactOf, forAllWithFixture } from "#test/support/fixture-property.ts";
-import { maxRunSteps } from "#workflows/run-size.ts";
+import { maxRunSteps } from "#workflows/runs/run-size.ts";
 import { advanceMatrixJob } from "../job/advance.ts";
 import { bytesOf, freeBytes, outputsFit, statusBudget } from "./budget.ts";
 import { planPages } from "./pages.ts";

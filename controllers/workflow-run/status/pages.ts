@@ -5,9 +5,9 @@ import { changesBetween, type JobStatuses } from "#api/workflows/job-changes.ts"
 import { hasEnded } from "#api/workflows/phases.ts";
 import { type JobPage, jobsAfter } from "#kube/job-details.ts";
 import { stableJson } from "#util/json.ts";
-import { planOf } from "#workflows/matrix.ts";
+import { planOf } from "#workflows/matrix/matrix.ts";
 import type { WorkflowPlan } from "#workflows/plan.ts";
-import { stepCount } from "#workflows/run-size.ts";
+import { stepCount } from "#workflows/runs/run-size.ts";
 import { bytesOf, expectedBytes, jobBytes, maxStoredBytes, stepBytes } from "./budget.ts";
 
 /**

@@ -7,7 +7,7 @@ import { reconcileTime } from "#kube/reconcile-time.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { type LargeWorkflow, largeWorkflows, observedStateOf, runtime } from "#test/support/large-workflows.ts";
 import { timestamp } from "#util/time.ts";
-import { compilingWorkflow } from "#workflows/compile-workflow.ts";
+import { compilingWorkflow } from "#workflows/compile/workflow.ts";
 import { createWorkflowRunController } from "../index.ts";
 import { advancing } from "../run/advance.ts";
 import type { Found } from "../run/context.ts";

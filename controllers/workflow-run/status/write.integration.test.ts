@@ -6,7 +6,7 @@ import { controllerRevisions } from "#kube/builtin.ts";
 import { createSummaryClient } from "#kube/client.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { runtime } from "#test/support/large-workflows.ts";
-import { workflowErrors } from "#workflows/compile-workflow.ts";
+import { workflowErrors } from "#workflows/compile/workflow.ts";
 import { createWorkflowRunController } from "../index.ts";
 import { bytesOf, maxStoredBytes } from "./budget.ts";
 import { writeStatus } from "./write.ts";

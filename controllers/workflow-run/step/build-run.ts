@@ -1,12 +1,12 @@
-import { resolveArtifacts } from "#workflows/artifacts.ts";
-import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/child-run.ts";
+import { resolveArtifacts } from "#workflows/artifacts/artifacts.ts";
+import { type ChildRunResult, childRun, childRunNameOf, stepRun } from "#workflows/children/run.ts";
 import type { ContextValues } from "#workflows/expressions/evaluate.ts";
-import { installOf } from "#workflows/install.ts";
-import { literalValues } from "#workflows/literal-values.ts";
 import { chainOf, type StepPlan } from "#workflows/plan.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
-import { sourceInputs } from "#workflows/source.ts";
-import { untrustedText } from "#workflows/webhook-text.ts";
+import { installOf } from "#workflows/source/install.ts";
+import { sourceInputs } from "#workflows/source/source.ts";
+import { literalValues } from "#workflows/values/literal-values.ts";
+import { untrustedText } from "#workflows/webhooks/untrusted-text.ts";
 import { jobValuesOf } from "../job/context.ts";
 import { stepResources } from "../job/resources.ts";
 import { containerOf, runtimeNameOf, workspaceNameOf } from "../job/workspace.ts";

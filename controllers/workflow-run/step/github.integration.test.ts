@@ -6,7 +6,7 @@ import { runs, runtimes } from "#api/resources.ts";
 import { artifact, WorkflowFixture } from "#test/model/arrangements/workflow-fixture.ts";
 import type { ConvertOptions } from "#workflows/github/file/convert.ts";
 import { requestIn } from "#workflows/github/runner/launch.ts";
-import { resultOutput, type StepRequest, type StepResult } from "#workflows/runner-protocol.ts";
+import { resultOutput, type StepRequest, type StepResult } from "#workflows/step-runner/protocol.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 
 const namespace = "default";

@@ -7,7 +7,6 @@ import { workflowSecrets } from "#api/labels.ts";
 import { gitSourceArtifact } from "#api/sources/git.ts";
 import { errorMessage } from "#util/error-message.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
-import { scriptVariables } from "#workflows/env.ts";
 import { artifactsOf, stageArtifacts } from "#workflows/github/plan/artifacts.ts";
 import { builtInCall } from "#workflows/github/plan/built-in-request.ts";
 import { placementIn } from "#workflows/github/plan/dialect.ts";
@@ -18,6 +17,7 @@ import { type RunnerInputs, runnerSpec } from "#workflows/github/plan/runner-run
 import { githubToken, secretsIn, secretVariable } from "#workflows/github/plan/secrets.ts";
 import { serviceContainers, withServicesInPod } from "#workflows/github/plan/service-containers.ts";
 import type { BuiltInWork, GithubWork } from "#workflows/plan.ts";
+import { scriptVariables } from "#workflows/values/env.ts";
 import { type JobContext, jobValuesOf } from "../job/context.ts";
 import { isIsolatedOn, ownWorkspace, runtimeNameOf } from "../job/workspace.ts";
 import type { StepContext } from "./context.ts";

@@ -2,7 +2,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { stepActionMachine } from "#machines/step-action/machine.ts";
 import { hasStepToStart, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
-import { passesJobStatus } from "#workflows/input-use.ts";
+import { passesJobStatus } from "#workflows/inputs/input-use.ts";
 import type { ActionWork } from "#workflows/plan.ts";
 import { actionDeadline } from "../job/observe-queue.ts";
 import { whyFilesLost } from "../job/workspace.ts";

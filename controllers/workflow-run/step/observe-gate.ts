@@ -1,9 +1,9 @@
 import type { Observers } from "#machines/lib/observe.ts";
 import type { stepGateMachine } from "#machines/step-gate/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { authorsOf } from "#workflows/approvers.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
-import { gateOutputs } from "#workflows/gate-outputs.ts";
+import { authorsOf } from "#workflows/gates/approvers.ts";
+import { gateOutputs } from "#workflows/gates/outputs.ts";
 import type { GateWork } from "#workflows/plan.ts";
 import { stoppingAround } from "./cleanup.ts";
 import type { StepContext } from "./context.ts";

@@ -4,7 +4,7 @@
  */
 
 import { parseTime, timestamp } from "#util/time.ts";
-import { memberOf } from "#workflows/values.ts";
+import { memberOf } from "#workflows/values/values.ts";
 import type { StepContext } from "./context.ts";
 
 /** Returns the job's start time, plus a millisecond for each job and matrix instance that precedes it. */

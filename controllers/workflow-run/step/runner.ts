@@ -1,8 +1,8 @@
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { Run } from "#api/kinds/run.ts";
-import type { ChildRunResult, StepRunSpec } from "#workflows/child-run.ts";
+import type { ChildRunResult, StepRunSpec } from "#workflows/children/run.ts";
 import type { StepPlan } from "#workflows/plan.ts";
-import type { StepResult } from "#workflows/runner-protocol.ts";
+import type { StepResult } from "#workflows/step-runner/protocol.ts";
 import type { JobContext } from "../job/context.ts";
 import type { StepContext } from "./context.ts";
 

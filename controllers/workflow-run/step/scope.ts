@@ -3,12 +3,12 @@ import { isCancelReason } from "#machines/job/status.ts";
 import { isUnsuccessful } from "#machines/work/derive.ts";
 import { isObject } from "#util/json.ts";
 import { once } from "#util/once.ts";
-import { type Env, type EnvResult, evaluateEnv } from "#workflows/env.ts";
+import { formatErrors } from "#workflows/compile/field-error.ts";
 import { type ContextValues, evaluateTemplate } from "#workflows/expressions/evaluate.ts";
-import { formatErrors } from "#workflows/field-error.ts";
-import { inputValues } from "#workflows/inputs.ts";
+import { inputValues } from "#workflows/inputs/inputs.ts";
 import { type ActionWork, type StepPlan, stepsOf } from "#workflows/plan.ts";
-import { type Result, stepsValues } from "#workflows/values.ts";
+import { type Env, type EnvResult, evaluateEnv } from "#workflows/values/env.ts";
+import { type Result, stepsValues } from "#workflows/values/values.ts";
 import { envOf, type JobContext, jobValuesOf } from "../job/context.ts";
 
 export type Values =

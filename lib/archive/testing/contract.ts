@@ -1,6 +1,6 @@
 /** The tests that the archive must pass on each database. */
 import { expect, test } from "vitest";
-import { snapshotOf } from "#workflows/snapshot.ts";
+import { snapshotOf } from "#workflows/templates/snapshot.ts";
 import { type Archive, type ArchiveQuery, InvalidQueryError } from "../port.ts";
 import { archiveRecord, recordWithInputs, stepRun } from "./records.ts";
 

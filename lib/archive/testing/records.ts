@@ -3,7 +3,7 @@ import type { WorkflowRunSpec, WorkflowRunStatus } from "#api/kinds/workflow-run
 import { apiVersion } from "#api/labels.ts";
 import type { ObjectMeta } from "#api/meta.ts";
 import { timestamp } from "#util/time.ts";
-import { snapshotOf } from "#workflows/snapshot.ts";
+import { snapshotOf } from "#workflows/templates/snapshot.ts";
 import type { ArchiveRecord } from "../port.ts";
 
 export interface RecordOptions extends Partial<Omit<ArchiveRecord, "workflowRun">> {

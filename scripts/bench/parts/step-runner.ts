@@ -6,7 +6,7 @@ import { execFileSync } from "node:child_process";
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { launch } from "#workflows/github/runner/launch.ts";
-import type { GithubStep } from "#workflows/runner-protocol.ts";
+import type { GithubStep } from "#workflows/step-runner/protocol.ts";
 import { buildApp } from "../../build/app.ts";
 import { tempDirectory } from "../setup.ts";
 import type { Table } from "../table.ts";

@@ -1,6 +1,6 @@
 import { isObject } from "#util/json.ts";
 import { plainTriggers, type Schedule } from "#workflows/plain/triggers.ts";
-import { findPredecessors, fingerprintOf } from "#workflows/schedule-identity.ts";
+import { findPredecessors, fingerprintOf } from "#workflows/schedules/schedule-identity.ts";
 
 const withoutPause = ({ suspend: _, ...entry }: Schedule): Schedule => entry;
 

@@ -5,7 +5,7 @@ import { namespaces, persistentVolumeClaims, serviceAccounts } from "#kube/built
 import { createSummaryClient } from "#kube/client.ts";
 import type { Client } from "#kube/resource.ts";
 import { isAlreadyExists, isConflict, isForbidden, isNotFound } from "#kube/transport.ts";
-import { withPlaceholderSource } from "#workflows/source.ts";
+import { withPlaceholderSource } from "#workflows/source/source.ts";
 import { type Definition, isWorkflow } from "./definition.ts";
 import { firstVersion, isUnchanged, mergePatch, replacement } from "./replacement.ts";
 

@@ -2,7 +2,7 @@
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { actions, workflows } from "#api/resources.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { membersOf } from "#workflows/written-values.ts";
+import { membersOf } from "#workflows/compile/written-values.ts";
 import { type Definition, isTemplate, isWorkflow } from "./definition.ts";
 import { readStored } from "./store.ts";
 

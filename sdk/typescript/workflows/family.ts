@@ -8,7 +8,7 @@ import { listAll } from "#kube/client.ts";
 import type { ResourceType } from "#kube/resource.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { type Family, hasEarlierAttempts } from "./step-runs.ts";
 import { childrenOf, usesWorkflows } from "./used-runs-watch.ts";
 

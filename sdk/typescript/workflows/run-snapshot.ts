@@ -4,7 +4,7 @@ import { readArchivedFamily } from "#kube/archive-client.ts";
 import { controllerRevisions } from "#kube/builtin.ts";
 import type { Client } from "#kube/resource.ts";
 import { isForbidden, isNotFound } from "#kube/transport.ts";
-import { readSnapshot, type Snapshot } from "#workflows/snapshot.ts";
+import { readSnapshot, type Snapshot } from "#workflows/templates/snapshot.ts";
 import { topLevelRun } from "./submitted-workflow.ts";
 
 /**

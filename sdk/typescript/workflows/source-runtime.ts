@@ -7,7 +7,7 @@ import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
 import { failure, isForbidden, StatusError } from "#kube/transport.ts";
 import { isObject } from "#util/json.ts";
-import { writtenRuntime } from "#workflows/runtime-name.ts";
+import { writtenRuntime } from "#workflows/compile/runtime-name.ts";
 
 interface Scope {
   readonly client: Client;

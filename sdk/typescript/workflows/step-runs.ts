@@ -4,8 +4,8 @@ import { labels } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { hasEnded, isUnconfirmed } from "#api/workflows/phases.ts";
 import { displayStepName } from "#api/workflows/step-title.ts";
-import { isChildOf } from "#workflows/child-meta.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { isChildOf } from "#workflows/children/meta.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import { printable } from "../text.ts";
 
 /** The known descendants of a WorkflowRun, in any order. */

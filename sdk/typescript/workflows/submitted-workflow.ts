@@ -4,8 +4,8 @@ import type { OwnerReference } from "#api/meta.ts";
 import { workflowRuns } from "#api/resources.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import type { Client } from "#kube/resource.ts";
-import { submittedSpec } from "#workflows/submitted.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { submittedSpec } from "#workflows/templates/submitted.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 
 /** The top-level run has the submitted definitions of all workflows that it calls. */
 export async function submittedWorkflow(client: Client, run: WorkflowRun): Promise<WorkflowSpec | undefined> {

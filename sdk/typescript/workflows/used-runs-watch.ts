@@ -7,7 +7,7 @@ import { createInformer, type Informer } from "#kube/informer.ts";
 import { StatusError } from "#kube/transport.ts";
 import type { ClientContext } from "#sdk/context.ts";
 import { silentLogger } from "#system/silent-logger.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 import type { UsedRuns } from "./used-runs.ts";
 
 /** Reports whether any of the run's jobs currently has a child WorkflowRun. */

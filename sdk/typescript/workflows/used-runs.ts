@@ -1,5 +1,5 @@
 import type { JobStatus, WorkflowRun } from "#api/kinds/workflow-run.ts";
-import { maxLevels } from "#workflows/uses.ts";
+import { maxLevels } from "#workflows/templates/uses.ts";
 
 /** The child WorkflowRuns of jobs, by name. */
 export type UsedRuns = ReadonlyMap<string, WorkflowRun>;

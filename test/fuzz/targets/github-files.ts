@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import fc from "fast-check";
 import { parse } from "yaml";
-import { workflowErrors } from "#workflows/compile-workflow.ts";
+import { workflowErrors } from "#workflows/compile/workflow.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 import { mutatedText } from "../mutate.ts";
 import { jsonText, mutatedJson } from "../mutate-json.ts";

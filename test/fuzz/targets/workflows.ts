@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import { validateCreate } from "#api/validation/index.ts";
-import { compileAction, compileWorkflow, workflowErrors } from "#workflows/compile-workflow.ts";
+import { compileAction, compileWorkflow, workflowErrors } from "#workflows/compile/workflow.ts";
 import { exampleObjects } from "../examples.ts";
 import { mutatedJson } from "../mutate-json.ts";
 import { isValid } from "../schema.ts";

@@ -2,7 +2,7 @@ import type { AnyMachineSnapshot } from "xstate";
 import type { StepStatus, WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { runs } from "#api/resources.ts";
 import { newStep, restoreStep, type StepEvent } from "#machines/step/machine.ts";
-import { resultOutput } from "#workflows/runner-protocol.ts";
+import { resultOutput } from "#workflows/step-runner/protocol.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
 import { namespace } from "./pool.ts";
 import { arrangeTurn, lateCleanupScenario, stepScenarios } from "./shared-scenarios.ts";

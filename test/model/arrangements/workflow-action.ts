@@ -8,7 +8,7 @@ import { createWorkflowRunController } from "#controllers/workflow-run/index.ts"
 import { controllerRevisions, namespaces } from "#kube/builtin.ts";
 import { restoreWorkflowAction, type WorkflowActionEvent } from "#machines/workflow-action/machine.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
-import { snapshotOf } from "#workflows/snapshot.ts";
+import { snapshotOf } from "#workflows/templates/snapshot.ts";
 import { archived, holder, target } from "../samples/workflow-action.ts";
 import {
   ownerReferences,

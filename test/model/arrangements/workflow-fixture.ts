@@ -12,7 +12,7 @@ import { createWorkflowRunController } from "#controllers/workflow-run/index.ts"
 import type { ResourceType } from "#kube/resource.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { timestamp } from "#util/time.ts";
-import { childWorkspaceName } from "#workflows/child-workspace.ts";
+import { childWorkspaceName } from "#workflows/children/workspace.ts";
 import type { Fixture } from "./arranged.ts";
 import { namespace, Pool } from "./pool.ts";
 

@@ -10,7 +10,7 @@ import { namedRuns } from "#controllers/workflow-run/children/names.ts";
 import { advance } from "#controllers/workflow-run/run/advance.ts";
 import type { Source } from "#controllers/workflow-run/run/context.ts";
 import { waitsForResume } from "#controllers/workflow-run/run/family.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { type Canonical, createCanonicalizer, memoize } from "./canonical.ts";
 import { checkWrites } from "./checks.ts";
 import { reconcileWorkspace, successorsWithoutPod, successorsWithPod } from "./children.ts";

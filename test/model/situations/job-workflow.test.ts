@@ -4,7 +4,7 @@ import type { JobContext } from "#controllers/workflow-run/job/context.ts";
 import { jobWorkflowObservers } from "#controllers/workflow-run/job/observe-call.ts";
 import { type JobWorkflowEvent, jobWorkflowMachine } from "#machines/job-workflow/machine.ts";
 import { timestamp } from "#util/time.ts";
-import { childWorkflowRunNameOf } from "#workflows/child-workflow-run.ts";
+import { childWorkflowRunNameOf } from "#workflows/children/workflow-run.ts";
 import {
   cancel,
   groupCases,

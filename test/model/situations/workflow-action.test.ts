@@ -11,7 +11,7 @@ import { freeBytes, freeBytesForInputs } from "#controllers/workflow-run/status/
 import { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
 import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow } from "./action-requests.ts";
 import { observerSituations, testObservers } from "./situations.ts";

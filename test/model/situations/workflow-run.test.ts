@@ -15,7 +15,7 @@ import { type WorkflowRunEvent, workflowRunMachine } from "#machines/workflow-ru
 import type { WorkflowRunFields } from "#machines/workflow-run/status.ts";
 import { observedStateOf } from "#test/support/large-workflows.ts";
 import { parseTime, timestamp } from "#util/time.ts";
-import { compileWorkflow } from "#workflows/compile-workflow.ts";
+import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { at } from "../samples/samples.ts";
 import { observerSituations, type Situation, testObservers } from "./situations.ts";
 

@@ -7,7 +7,7 @@ import type { Change } from "#apiserver/index.ts";
 import { deletionTimeoutMs } from "#controllers/archive/controller.ts";
 import { jsonEqual } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
-import { isPlaceholder } from "#workflows/restored-run.ts";
+import { isPlaceholder } from "#workflows/runs/restored-run.ts";
 import { resourceOf } from "../cluster.ts";
 import type { SimArchive } from "../sim-archive.ts";
 import type { Report, Rule } from "./rule.ts";

@@ -1,4 +1,4 @@
-import { type BuiltInName, builtinInfo } from "../../built-in-actions.ts";
+import { type BuiltInName, builtinInfo } from "../../step-runner/built-in-actions.ts";
 import type { BuiltInAction } from "../runner/built-in.ts";
 
 /** Each action is loaded on demand, so that other steps start quickly. */

@@ -1,5 +1,5 @@
-import { builtinInfo } from "../../built-in-actions.ts";
-import type { GithubStep } from "../../runner-protocol.ts";
+import { builtinInfo } from "../../step-runner/built-in-actions.ts";
+import type { GithubStep } from "../../step-runner/protocol.ts";
 import { actionDefinitionOf } from "../runner/action-definition.ts";
 import { StepError } from "../runner/step-error.ts";
 import type { ActionDefinition } from "./model.ts";

@@ -1,6 +1,6 @@
 /** Checks a job that calls a workflow against the workflow that it calls, as GitHub does before a run starts. */
-import { listOf, under } from "../../field-error.ts";
-import { membersOf } from "../../written-values.ts";
+import { listOf, under } from "../../compile/field-error.ts";
+import { membersOf } from "../../compile/written-values.ts";
 import { error, type GithubJob, type GithubWorkflow, type Permissions, type Problem } from "./model.ts";
 
 /** The permissions that a job asks for. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { workflowErrors } from "#workflows/compile-workflow.ts";
+import { workflowErrors } from "#workflows/compile/workflow.ts";
 import { plainJobs } from "#workflows/plain/jobs.ts";
 import { importGithub } from "#workflows/testing/github.ts";
 

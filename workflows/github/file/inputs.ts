@@ -7,7 +7,7 @@ import { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { boundOf } from "#api/schema/kind.ts";
 import { clip } from "#util/text.ts";
 import { usageOf } from "../../expressions/usage.ts";
-import { convertInput } from "../../inputs.ts";
+import { convertInput } from "../../inputs/inputs.ts";
 import { conditionSource, expressionsIn, parseSource } from "../expression.ts";
 import { runnerMembers } from "../plan/early.ts";
 import { overrideValue } from "../plan/run-values.ts";

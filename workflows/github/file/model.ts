@@ -1,7 +1,7 @@
 /** A GitHub workflow file that has passed validation. Keys and expressions are as the author wrote them. */
 
 import type { JobForm, WorkflowForm } from "../../plain/github-forms.ts";
-import type { GithubStep, Mapping, RunDefaults, Scalar } from "../../runner-protocol.ts";
+import type { GithubStep, Mapping, RunDefaults, Scalar } from "../../step-runner/protocol.ts";
 
 /** Both numbers start at 1. */
 export interface Position {

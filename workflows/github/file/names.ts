@@ -5,10 +5,10 @@
 import { identifierPattern } from "#api/kinds/job.ts";
 import { namePart } from "#api/names.ts";
 import { hash8 } from "#util/hash.ts";
+import { wantedName } from "../../compile/step-names.ts";
+import { nameFrom } from "../../compile/written-values.ts";
 import { completeStep, hookName, setupStep } from "../../plain/github-steps.ts";
-import type { GithubStep } from "../../runner-protocol.ts";
-import { wantedName } from "../../step-names.ts";
-import { nameFrom } from "../../written-values.ts";
+import type { GithubStep } from "../../step-runner/protocol.ts";
 
 const identifier = new RegExp(identifierPattern);
 

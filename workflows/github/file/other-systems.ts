@@ -1,6 +1,6 @@
 /** A cluster usually has no Runtime for macOS or Windows, so such a job waits, and its run does not end. */
 import { isObject } from "#util/json.ts";
-import { toRuntimeName } from "../../runtime-name.ts";
+import { toRuntimeName } from "../../compile/runtime-name.ts";
 import { excludedByFilter, type Placement } from "../plan/placement.ts";
 import { type Problem, warning } from "./model.ts";
 

@@ -1,5 +1,5 @@
 import { isObject } from "#util/json.ts";
-import { listed, membersOf } from "../../written-values.ts";
+import { listed, membersOf } from "../../compile/written-values.ts";
 import { githubFindings } from "./github-parser.ts";
 import type { ActionDefinition, Finding, GithubWorkflow, Position, Problem } from "./model.ts";
 import { ruleErrors } from "./rules.ts";

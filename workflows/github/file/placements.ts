@@ -1,8 +1,8 @@
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { isObject } from "#util/json.ts";
+import { under } from "../../compile/field-error.ts";
 import { usageOf } from "../../expressions/usage.ts";
-import { under } from "../../field-error.ts";
-import { expandMatrix } from "../../matrix.ts";
+import { expandMatrix } from "../../matrix/matrix.ts";
 import { expressionsIn } from "../expression.ts";
 import { evaluateEarly } from "../plan/early.ts";
 import { excludedByFilter, noRunnerMessage, placementOf } from "../plan/placement.ts";

@@ -1,7 +1,7 @@
 /** The values of `uses`, and the files that krt must read for a workflow. */
 import { hash8 } from "#util/hash.ts";
-import { builtinInfo } from "../../built-in-actions.ts";
-import { workflowName } from "../../written-values.ts";
+import { workflowName } from "../../compile/written-values.ts";
+import { builtinInfo } from "../../step-runner/built-in-actions.ts";
 import type { ActionDefinition, GithubWorkflow, WrittenStep } from "./model.ts";
 
 /** Another repository, at a branch, tag or commit. */

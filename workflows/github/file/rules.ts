@@ -2,10 +2,10 @@
 
 import { errorMessage } from "#util/error-message.ts";
 import { isObject } from "#util/json.ts";
-import { queueConflict } from "../../compile-concurrency.ts";
-import { under } from "../../field-error.ts";
-import { expandMatrix } from "../../matrix.ts";
-import { membersOf } from "../../written-values.ts";
+import { queueConflict } from "../../compile/concurrency.ts";
+import { under } from "../../compile/field-error.ts";
+import { membersOf } from "../../compile/written-values.ts";
+import { expandMatrix } from "../../matrix/matrix.ts";
 import { conditionSource, expressionsIn, parseSource } from "../expression.ts";
 import { error, type GithubJob, type GithubWorkflow, type Problem } from "./model.ts";
 import { parseReference } from "./references.ts";

@@ -1,8 +1,8 @@
 /** Finds the expressions in a script whose position does not accept a value from outside the workflow file. */
 import { isObject } from "#util/json.ts";
-import { under } from "../../field-error.ts";
-import type { GithubStep } from "../../runner-protocol.ts";
-import { membersOf } from "../../written-values.ts";
+import { under } from "../../compile/field-error.ts";
+import { membersOf } from "../../compile/written-values.ts";
+import type { GithubStep } from "../../step-runner/protocol.ts";
 import { spansOf } from "../expression.ts";
 import { shellOf } from "../runner/shells.ts";
 import { StepError } from "../runner/step-error.ts";

@@ -1,6 +1,6 @@
-import { under } from "../../field-error.ts";
-import type { GithubStep } from "../../runner-protocol.ts";
-import { listed } from "../../written-values.ts";
+import { under } from "../../compile/field-error.ts";
+import { listed } from "../../compile/written-values.ts";
+import type { GithubStep } from "../../step-runner/protocol.ts";
 import { type GithubJob, type Problem, type WrittenStep, warning } from "./model.ts";
 
 export interface PlacedStep<Step = GithubStep> {

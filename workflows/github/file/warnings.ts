@@ -1,10 +1,10 @@
 /** Warnings about the parts of a workflow that kruntimes runs differently than GitHub does. */
 
 import { isObject } from "#util/json.ts";
-import { builtinInfo } from "../../built-in-actions.ts";
-import { under } from "../../field-error.ts";
-import type { GithubStep, Scalar } from "../../runner-protocol.ts";
-import { membersOf } from "../../written-values.ts";
+import { under } from "../../compile/field-error.ts";
+import { membersOf } from "../../compile/written-values.ts";
+import { builtinInfo } from "../../step-runner/built-in-actions.ts";
+import type { GithubStep, Scalar } from "../../step-runner/protocol.ts";
 import { expressionsIn, spansOf, wholeExpression } from "../expression.ts";
 import { readsUnnamedSecrets } from "../plan/secrets.ts";
 import type { StepFacts } from "./actions.ts";

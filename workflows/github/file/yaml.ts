@@ -13,7 +13,7 @@ import {
 } from "yaml";
 import { fieldPath, type PathSegment } from "#api/kubernetes/field-error.ts";
 import { checkYamlNesting, YamlNestingError } from "#util/yaml-nesting.ts";
-import type { Json, Scalar } from "../../runner-protocol.ts";
+import type { Json, Scalar } from "../../step-runner/protocol.ts";
 import { error, type Finding, type Position, warning } from "./model.ts";
 
 /** Real workflows stay far below these limits. The last two limits apply after aliases are expanded. */

@@ -2,10 +2,10 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
-import { type ArtifactQuery, mayMatch } from "../../artifact-uses.ts";
-import { type StoreOwner, whyUnreadable } from "../../artifacts.ts";
-import { maxDownloads } from "../../run-size.ts";
-import type { AvailableArtifact } from "../../runner-protocol.ts";
+import { type ArtifactQuery, mayMatch } from "../../artifacts/artifact-uses.ts";
+import { type StoreOwner, whyUnreadable } from "../../artifacts/artifacts.ts";
+import { maxDownloads } from "../../runs/run-size.ts";
+import type { AvailableArtifact } from "../../step-runner/protocol.ts";
 
 /** The limit for a step that might not use the artifacts at all. */
 const maxSpeculativeDownloads = 32;

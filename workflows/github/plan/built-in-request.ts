@@ -2,13 +2,13 @@
 
 import type { EnvVar } from "#api/kinds/run.ts";
 import { isObject } from "#util/json.ts";
-import { builtinInfo } from "../../built-in-actions.ts";
-import { placeholderOf } from "../../env.ts";
 import type { Expression, Template } from "../../expressions/compile.ts";
 import { type ContextValues, evaluateExpression } from "../../expressions/evaluate.ts";
 import { ExternalValue } from "../../expressions/external-value.ts";
 import type { BuiltInWork } from "../../plan.ts";
-import type { SecretSource, StepRequest, StepTask } from "../../runner-protocol.ts";
+import { builtinInfo } from "../../step-runner/built-in-actions.ts";
+import type { SecretSource, StepRequest, StepTask } from "../../step-runner/protocol.ts";
+import { placeholderOf } from "../../values/env.ts";
 import { downloadsOf, type RunnerCall } from "./request.ts";
 import { traceSecrets } from "./secrets.ts";
 

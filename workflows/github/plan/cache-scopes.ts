@@ -1,8 +1,8 @@
 /** Decides which caches in the artifact store a step can use. */
 import { isObject } from "#util/json.ts";
 import { clip } from "#util/text.ts";
-import { builtinInfo } from "../../built-in-actions.ts";
-import type { StepRequest } from "../../runner-protocol.ts";
+import { builtinInfo } from "../../step-runner/built-in-actions.ts";
+import type { StepRequest } from "../../step-runner/protocol.ts";
 import { repositoryUrl } from "../repository.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { GithubCaller } from "#api/kinds/github.ts";
 import type { ContextValues } from "../../expressions/evaluate.ts";
-import type { InputValue } from "../../inputs.ts";
+import type { InputValue } from "../../inputs/inputs.ts";
 import { callOf, type JobPlan } from "../../plan.ts";
 import { evaluateJson, evaluateString } from "../expression.ts";
 import { isWritten, writtenValues } from "./provenance.ts";

@@ -8,11 +8,11 @@ import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
 import { forbidden, invalid, required, tooLong } from "#api/validation/rule.ts";
 import type { Work } from "#util/work.ts";
+import { type FieldError, under } from "../../compile/field-error.ts";
+import { ancestorsOf, buildGraph } from "../../compile/graph.ts";
+import { checkIdentifiers } from "../../compile/identifiers.ts";
 import { limits } from "../../expressions/limits.ts";
-import { type FieldError, under } from "../../field-error.ts";
-import { ancestorsOf, buildGraph } from "../../graph.ts";
-import { checkIdentifiers } from "../../identifiers.ts";
-import { compileInputs } from "../../inputs.ts";
+import { compileInputs } from "../../inputs/inputs.ts";
 import { ConditionForm, JobForm, StepForm, WorkflowForm } from "../../plain/github-forms.ts";
 import { completeStep, type ListedStep, listSteps, maxWrittenSteps, setupStep } from "../../plain/github-steps.ts";
 import { plainJobs } from "../../plain/jobs.ts";
@@ -27,10 +27,10 @@ import {
   type StepPlan,
   type WorkflowPlan,
 } from "../../plan.ts";
-import { scheduleErrors } from "../../scheduled-run.ts";
-import { checkUsedName } from "../../used-name.ts";
-import { type Uses, useErrors } from "../../uses.ts";
-import { compileWebhook } from "../../webhook-trigger.ts";
+import { scheduleErrors } from "../../schedules/scheduled-run.ts";
+import { checkUsedName } from "../../templates/used-name.ts";
+import { type Uses, useErrors } from "../../templates/uses.ts";
+import { compileWebhook } from "../../webhooks/trigger.ts";
 import { expressionsIn, GithubExpressionError } from "../expression.ts";
 import { repositoryId } from "../repository.ts";
 import { withDialect } from "./dialect.ts";

@@ -5,7 +5,7 @@ import { truthy } from "@actions/expressions/result";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { isOr } from "../../expressions/resolve.ts";
 import { usageOf } from "../../expressions/usage.ts";
-import type { Json } from "../../runner-protocol.ts";
+import type { Json } from "../../step-runner/protocol.ts";
 import { type EvaluationScope, evaluateJson, evaluateTree, expressionsIn } from "../expression.ts";
 
 const controllerContexts = new Set(["inputs", "vars", "needs", "matrix", "strategy"]);

@@ -2,9 +2,9 @@
 
 import type { GithubSettings } from "#api/kinds/github.ts";
 import { isObject } from "#util/json.ts";
+import { toRuntimeName } from "../../compile/runtime-name.ts";
+import { listed } from "../../compile/written-values.ts";
 import type { JobForm } from "../../plain/github-forms.ts";
-import { toRuntimeName } from "../../runtime-name.ts";
-import { listed } from "../../written-values.ts";
 import { type EvaluationScope, evaluateJson } from "../expression.ts";
 
 export interface Placement {

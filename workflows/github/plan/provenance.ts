@@ -6,7 +6,7 @@ import { isObject } from "#util/json.ts";
 import { isOr } from "../../expressions/resolve.ts";
 import { constantPath } from "../../expressions/usage.ts";
 import type { JobPlan } from "../../plan.ts";
-import type { StepRequest } from "../../runner-protocol.ts";
+import type { StepRequest } from "../../step-runner/protocol.ts";
 import { expressionsIn } from "../expression.ts";
 
 type LiteralValues = StepRequest["literal"];

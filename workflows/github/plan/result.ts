@@ -3,7 +3,7 @@ import { Check } from "@sinclair/typebox/value";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { parseJson } from "#util/json.ts";
 import { clip } from "#util/text.ts";
-import { resultLimits, resultOutput, type StepResult } from "../../runner-protocol.ts";
+import { resultLimits, resultOutput, type StepResult } from "../../step-runner/protocol.ts";
 
 const Result = Type.Partial(
   Type.Object({

@@ -3,11 +3,11 @@
 import type { GithubCaller, GithubSettings } from "#api/kinds/github.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { isObject } from "#util/json.ts";
-import { convertInput, type InputValue } from "../../inputs.ts";
+import { convertInput, type InputValue } from "../../inputs/inputs.ts";
+import { givenInputs } from "../../inputs/run-inputs.ts";
 import type { GithubPlan, WorkflowPlan } from "../../plan.ts";
-import { originalUidOf } from "../../restored-run.ts";
-import { givenInputs } from "../../run-inputs.ts";
-import type { JsonObject } from "../../runner-protocol.ts";
+import { originalUidOf } from "../../runs/restored-run.ts";
+import type { JsonObject } from "../../step-runner/protocol.ts";
 import { evaluateEarly } from "./early.ts";
 
 export interface GithubValues {

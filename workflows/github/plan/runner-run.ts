@@ -1,7 +1,7 @@
 import type { EnvVar, RunArtifactInput } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
-import type { StepRunSpec } from "../../child-run.ts";
-import type { AvailableArtifact } from "../../runner-protocol.ts";
+import type { StepRunSpec } from "../../children/run.ts";
+import type { AvailableArtifact } from "../../step-runner/protocol.ts";
 import { launch } from "../runner/launch.ts";
 import { cacheScopes } from "./cache-scopes.ts";
 import type { RunnerCall } from "./request.ts";

@@ -6,7 +6,7 @@ import type { EnvVar } from "#api/kinds/run.ts";
 import { workflowSecrets } from "#api/labels.ts";
 import { secretNamedBy } from "../../expressions/secrets.ts";
 import { childrenOf, constantPath } from "../../expressions/usage.ts";
-import type { JsonObject, SecretSource, SecretSources } from "../../runner-protocol.ts";
+import type { JsonObject, SecretSource, SecretSources } from "../../step-runner/protocol.ts";
 import { type EvaluationScope, evaluateTree, expressionsIn } from "../expression.ts";
 import { isKnownEarly } from "./early.ts";
 

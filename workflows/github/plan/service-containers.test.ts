@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Json, StepRequest } from "../../runner-protocol.ts";
+import type { Json, StepRequest } from "../../step-runner/protocol.ts";
 import { serviceContainers } from "./service-containers.ts";
 
 const secretKeyRef = { name: "workflow-secrets", key: "DB" };

@@ -5,7 +5,7 @@
 import type { PodService } from "#api/kinds/persistent-workspace.ts";
 import type { EnvVar } from "#api/kinds/run.ts";
 import { requestedUser } from "#api/workspaces/service-users.ts";
-import type { StepRequest } from "../../runner-protocol.ts";
+import type { StepRequest } from "../../step-runner/protocol.ts";
 import { emptyJobState } from "../runner/job-state.ts";
 import { scopeOf } from "../runner/scope.ts";
 import { secretValues } from "../runner/secrets.ts";

@@ -8,7 +8,7 @@ import { isTruthy } from "../../expressions/evaluate.ts";
 import type { Span } from "../../expressions/template.ts";
 import { callsStatusFunction } from "../../expressions/usage.ts";
 import type { Flag } from "../../plan.ts";
-import type { Scalar } from "../../runner-protocol.ts";
+import type { Scalar } from "../../step-runner/protocol.ts";
 import { conditionSource, type EvaluationScope, evaluateTree, parseSource, spansOf } from "../expression.ts";
 
 const isTrue = (tree: Expr, scope: EvaluationScope): boolean => isTruthy(evaluateTree(tree, scope));

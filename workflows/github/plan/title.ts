@@ -6,7 +6,7 @@ import { tryOrUndefined } from "#util/fallback.ts";
 import { isObject } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import { usageOf } from "../../expressions/usage.ts";
-import type { GithubStep } from "../../runner-protocol.ts";
+import type { GithubStep } from "../../step-runner/protocol.ts";
 import { type EvaluationScope, evaluateString, expressionsIn, spansOf } from "../expression.ts";
 import { isEarlyPath } from "./early.ts";
 import { secretsIn } from "./secrets.ts";

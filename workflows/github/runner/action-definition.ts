@@ -1,6 +1,6 @@
 /** The content of an `action.yml`. */
 import { isObject } from "#util/json.ts";
-import type { GithubStep, Scalar } from "../../runner-protocol.ts";
+import type { GithubStep, Scalar } from "../../step-runner/protocol.ts";
 import { containerAction } from "./action-reference.ts";
 import { StepError } from "./step-error.ts";
 import { mapValues } from "./text.ts";

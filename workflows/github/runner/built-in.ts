@@ -1,5 +1,5 @@
 /** The interface between the step runner and the actions that kruntimes implements itself. */
-import type { AvailableArtifact } from "../../runner-protocol.ts";
+import type { AvailableArtifact } from "../../step-runner/protocol.ts";
 
 export interface ExecOptions {
   /** Defaults to the workspace. */

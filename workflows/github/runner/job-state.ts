@@ -1,5 +1,5 @@
 /** What the steps of a job leave for later steps. Each step is a separate process, so this is stored in a file. */
-import type { GithubStep, JsonObject, StepOutcome } from "../../runner-protocol.ts";
+import type { GithubStep, JsonObject, StepOutcome } from "../../step-runner/protocol.ts";
 import type { Text } from "./text.ts";
 
 export interface StepRecord {

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { programOf } from "#test/integration/support/entry.ts";
-import type { StepRequest } from "../../runner-protocol.ts";
+import type { StepRequest } from "../../step-runner/protocol.ts";
 import { launch } from "./launch.ts";
 import { testJob, writeFiles } from "./testing/job.ts";
 

@@ -2,7 +2,7 @@
  * How a child Run starts the step runner. The controller imports this file, so it must not import the runner itself.
  */
 import { podPaths } from "#api/runtimes/pod-layout.ts";
-import type { StepRequest } from "../../runner-protocol.ts";
+import type { StepRequest } from "../../step-runner/protocol.ts";
 
 /** The limit on `source.inline`. */
 const maxBytes = 256 * 1024;

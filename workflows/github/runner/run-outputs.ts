@@ -1,5 +1,5 @@
 /** The outputs of the child Run, which anyone who can read the Run can see. */
-import { resultLimits, resultOutput, type StepResult } from "../../runner-protocol.ts";
+import { resultLimits, resultOutput, type StepResult } from "../../step-runner/protocol.ts";
 
 /** The agent's limits, minus the space for the result. */
 const limits = { count: 63, nameBytes: 128, valueBytes: 8 * 1024, totalBytes: 55 * 1024 } as const;

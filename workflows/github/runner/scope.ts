@@ -1,5 +1,5 @@
 /** The contexts of a step's expressions, and the environment variables that GitHub derives from them. */
-import type { JsonObject, StepRequest } from "../../runner-protocol.ts";
+import type { JsonObject, StepRequest } from "../../step-runner/protocol.ts";
 import type { JobDirectories } from "./built-in.ts";
 import { type JobState, recordsIn } from "./job-state.ts";
 import { mapValues, memberOf, stringOf, type Text } from "./text.ts";

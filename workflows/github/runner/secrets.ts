@@ -1,4 +1,4 @@
-import type { SecretSources } from "../../runner-protocol.ts";
+import type { SecretSources } from "../../step-runner/protocol.ts";
 import { evaluateString } from "../expression.ts";
 import { mapValues } from "./text.ts";
 

@@ -1,6 +1,6 @@
 /** The `services` of a job. */
 import { isObject } from "#util/json.ts";
-import type { Json, Mapping, Scalar } from "../../runner-protocol.ts";
+import type { Json, Mapping, Scalar } from "../../step-runner/protocol.ts";
 import { evaluateJson, evaluateString } from "../expression.ts";
 import { StepError } from "./step-error.ts";
 import { mapValues, outsideText, stringOf, type Text } from "./text.ts";

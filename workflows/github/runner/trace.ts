@@ -5,7 +5,7 @@ import { TokenType } from "@actions/expressions/lexer";
 import { truthy } from "@actions/expressions/result";
 import { limits } from "../../expressions/limits.ts";
 import { childrenOf } from "../../expressions/usage.ts";
-import type { Mapping, Scalar } from "../../runner-protocol.ts";
+import type { Mapping, Scalar } from "../../step-runner/protocol.ts";
 import {
   type EvaluationScope,
   evaluateJson,

@@ -81,7 +81,7 @@ def _with_pauses(spec: Object, stored_spec: Object) -> Object:
 
 
 def _find_predecessors(stored: list[Object], entries: list[Object]) -> dict[int, int]:
-    """Returns the earlier index of each entry that is not new. The rules are in workflows/schedule-identity.ts."""
+    """Returns the earlier index of each entry that is not new. The rules are in workflows/schedules/schedule-identity.ts."""
     pairs = [
         (-_similarity(old, entry), abs(index - old_index), index, old_index)
         for index, entry in enumerate(entries)

@@ -119,7 +119,7 @@ def _reads_source(job: Object) -> bool:
 
 
 def _written_runtime(job: Object) -> str | None:
-    """Returns None if an expression selects the Runtime. The rules are in workflows/runtime-name.ts."""
+    """Returns None if an expression selects the Runtime. The rules are in workflows/compile/runtime-name.ts."""
     container = job.get("container")
     text = _mapping(container).get("image", container) or job.get("runs-on")
     if not isinstance(text, str) or "${{" in text:

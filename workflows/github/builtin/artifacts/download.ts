@@ -7,7 +7,7 @@ import { cpSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { minimatch } from "minimatch";
 import { retentionDirectory } from "#api/artifacts/retention.ts";
-import type { AvailableArtifact } from "../../../runner-protocol.ts";
+import type { AvailableArtifact } from "../../../step-runner/protocol.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { isDirectory, namesIn } from "../files.ts";

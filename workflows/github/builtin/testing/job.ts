@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import type { AvailableArtifact } from "../../../runner-protocol.ts";
+import type { AvailableArtifact } from "../../../step-runner/protocol.ts";
 import type { BuiltInContext, JobDirectories } from "../../runner/built-in.ts";
 import { loadBuiltIn } from "../registry.ts";
 

@@ -1,7 +1,7 @@
 /** The files and the environment of the job that a step belongs to. */
 import { appendFileSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import type { StepRequest } from "../../../runner-protocol.ts";
+import type { StepRequest } from "../../../step-runner/protocol.ts";
 import type { JobDirectories } from "../built-in.ts";
 import { formatCommand, plainLines } from "../commands.ts";
 import { emptyJobState, type JobState } from "../job-state.ts";

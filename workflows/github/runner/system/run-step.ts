@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import type { GithubStep, RunDefaults } from "../../../runner-protocol.ts";
+import type { GithubStep, RunDefaults } from "../../../step-runner/protocol.ts";
 import { evaluateString } from "../../expression.ts";
 import type { StepScope } from "../scope.ts";
 import { scriptFile, shellOf } from "../shells.ts";

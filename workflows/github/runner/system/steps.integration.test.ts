@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import type { GithubStep } from "../../../runner-protocol.ts";
+import type { GithubStep } from "../../../step-runner/protocol.ts";
 import { type TestJob, type TestRun, testJob, writeFiles } from "../testing/job.ts";
 
 const composite = (steps: readonly GithubStep[], rest: object = {}) =>

@@ -1,6 +1,6 @@
 /** Runs one stage of a step. A composite action is expanded as it runs: its steps pass through the same code. */
 import { errorMessage } from "#util/error-message.ts";
-import type { GithubStep, StepOutcome } from "../../../runner-protocol.ts";
+import type { GithubStep, StepOutcome } from "../../../step-runner/protocol.ts";
 import { evaluateIf, evaluateString, GithubExpressionError } from "../../expression.ts";
 import { inputsOf, inputWarnings } from "../action-inputs.ts";
 import { recordOf, type StepRecord } from "../job-state.ts";

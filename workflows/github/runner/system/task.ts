@@ -1,6 +1,6 @@
 /** Carries out one request of the controller. */
 import { writeFileSync } from "node:fs";
-import type { GithubStep, StepRequest, StepResult, StepTask } from "../../../runner-protocol.ts";
+import type { GithubStep, StepRequest, StepResult, StepTask } from "../../../step-runner/protocol.ts";
 import { evaluateString } from "../../expression.ts";
 import { recordOf } from "../job-state.ts";
 import { outputLimitsText, outputsFile, type SelectedOutputs, selectOutputs } from "../run-outputs.ts";

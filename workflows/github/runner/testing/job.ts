@@ -9,7 +9,7 @@ import {
   type StepRequest,
   type StepResult,
   type StepTask,
-} from "../../../runner-protocol.ts";
+} from "../../../step-runner/protocol.ts";
 import { parseEnvironmentFile } from "../environment-files.ts";
 import { runTask } from "../system/task.ts";
 

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import type { GithubStep } from "../../../runner-protocol.ts";
+import type { GithubStep } from "../../../step-runner/protocol.ts";
 import { type TestJobOptions, testJob } from "../testing/job.ts";
 
 const v = "${{ inputs.v }}";
