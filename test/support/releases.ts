@@ -8,13 +8,21 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 
+const commits = ["051c863", "e3f56b6", "14d9c59", "f7e2687", "78b2708"] as const;
+type Commit = (typeof commits)[number];
+
 /** The flags select the data that the tests store with each release. See the `upgrade-*.ts` files. */
-export const releases = [
-  { commit: "051c863", hasAddOns: false, hasSchedule: false, hasStoredRuns: false, hasDurableJobs: false },
-  { commit: "e3f56b6", hasAddOns: true, hasSchedule: false, hasStoredRuns: false, hasDurableJobs: false },
-  { commit: "14d9c59", hasAddOns: true, hasSchedule: true, hasStoredRuns: true, hasDurableJobs: false },
-  { commit: "f7e2687", hasAddOns: true, hasSchedule: true, hasStoredRuns: true, hasDurableJobs: true },
-] as const;
+export const releases = commits.map((commit) => {
+  const isSince = (first: Commit) => commits.indexOf(commit) >= commits.indexOf(first);
+  return {
+    commit,
+    hasAddOns: isSince("e3f56b6"),
+    hasSchedule: isSince("14d9c59"),
+    hasStoredRuns: isSince("14d9c59"),
+    hasDurableJobs: isSince("f7e2687"),
+    hasSources: isSince("78b2708"),
+  };
+});
 
 /** Returns a checkout of the release with its own packages. It is created once per machine, from the Git history. */
 export async function checkOutRelease(commit: string): Promise<string> {

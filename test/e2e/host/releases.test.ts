@@ -17,11 +17,12 @@ import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { expectSavedWorkspace, storeSavedWorkspace } from "#test/support/upgrade-saved-workspace.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
+import { expectSource, storeSource } from "#test/support/upgrade-source.ts";
 import { expectRuns, storeRuns } from "#test/support/upgrade-stored-runs.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
 describe.each(releases)("compatibility with $commit", (release) => {
-  const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs } = release;
+  const { commit, hasAddOns, hasSchedule, hasStoredRuns, hasDurableJobs, hasSources } = release;
   let checkout: string;
   beforeAll(async () => {
     checkout = await checkOutRelease(commit);
@@ -60,6 +61,7 @@ describe.each(releases)("compatibility with $commit", (release) => {
     if (hasAddOns) {
       await using cluster = await connect({ kubeconfig: server.kubeconfig });
       await storeAddOns(cluster);
+      if (hasSources) await storeSource(cluster);
     }
     const storedRuns = hasStoredRuns ? await storeRuns(server.client) : undefined;
     if (hasDurableJobs) await storeSavedWorkspace(server.client);
@@ -89,6 +91,7 @@ describe.each(releases)("compatibility with $commit", (release) => {
     if (hasAddOns) await expectAddOns(cluster);
     if (storedRuns) await expectRuns(server.client, cluster, storedRuns);
     if (hasDurableJobs) await expectSavedWorkspace(server.client);
+    if (hasSources) await expectSource(cluster);
     if (hasSchedule) await expectSchedule(server.client, namespace);
   });
 });

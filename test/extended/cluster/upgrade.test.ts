@@ -31,13 +31,14 @@ import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
 import { startQueuedJobs } from "#test/support/upgrade-queued-jobs.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
+import { expectSource, storeSource } from "#test/support/upgrade-source.ts";
 import { acrossUpgrade } from "#test/support/upgrade-workflow.ts";
 
 const waiting = ["-n", platformNamespace, "--wait"];
 
 afterAll(() => installPlatform());
 
-describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDurableJobs }) => {
+describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDurableJobs, hasSources }) => {
   beforeAll(async () => {
     const checkout = await checkOutRelease(commit);
     script("release-image.sh", checkout, commit);
@@ -79,6 +80,7 @@ describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDu
     if (hasSchedule) await startSchedule(client, namespace);
     await using cluster = await connect({ kubeconfig: inject("kubeconfig"), namespace });
     if (hasAddOns) await storeAddOns(cluster);
+    if (hasSources) await storeSource(cluster);
     using ledger = await startLedger(await nodeAddress());
     const finishQueuedJobs = hasDurableJobs ? await startQueuedJobs(client, namespace, ledger) : undefined;
 
@@ -103,5 +105,6 @@ describe.each(releases)("from $commit", ({ commit, hasAddOns, hasSchedule, hasDu
     const next = await client.of(runs).create(bashRun(namespace, "next", "grep kept file", { artifactInputs }));
     expect((await finished(client, next)).status).toMatchObject({ phase: "Succeeded" });
     if (hasAddOns) await expectAddOns(cluster);
+    if (hasSources) await expectSource(cluster);
   });
 });

@@ -7,6 +7,9 @@ import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import type { Client } from "#kube/resource.ts";
 import type { Transport } from "#kube/transport.ts";
 import { silentLogger, systemClock, systemRandom } from "#system/adapters.ts";
+import { programsVariable } from "./entry.ts";
+
+const thisCheckout = join(import.meta.dirname, "../../..");
 
 export interface Usage {
   /** Processor time of all its threads so far. */
@@ -33,11 +36,15 @@ export class ServerProcess {
   }
 
   /** Starts the cluster on an existing or empty state directory, with the programs of this or another checkout. */
-  static async start(directory: string, checkout = join(import.meta.dirname, "../../..")): Promise<ServerProcess> {
+  static async start(directory: string, checkout = thisCheckout): Promise<ServerProcess> {
+    // Another release must start its own agents, or the current ones would write the data that it is meant to store.
+    const programs = checkout === thisCheckout ? process.env[programsVariable] : undefined;
     const child = fork(join(checkout, "test/integration/support/local-server.ts"), [directory], {
       execArgv: [],
       cwd: checkout,
+      env: { ...process.env, [programsVariable]: programs },
     });
+
     const ended = once(child, "exit").then(() => {
       throw new Error("the local cluster ended before it was ready");
     });
