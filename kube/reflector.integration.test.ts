@@ -253,6 +253,40 @@ test.each([
   await meanwhile("it recovers without help", () => informer.stats().watching);
 });
 
+test("a version that was lost during an outage is listed again without another back-off", async () => {
+  const context = await setup();
+  const { server, clock, informer } = context;
+  await context.start();
+
+  for (const round of [1, 2]) {
+    const failuresBefore = informer.stats().failures;
+    const endOutage = server.always(isWatch, ({ response }) => sendStatus(response, 500, "InternalError"));
+    server.resetWatches();
+    for (const failures of [1, 2, 3]) {
+      if (failures > 1) clock.runNext();
+      await eventually("the watch has failed", () => informer.stats().failures === failuresBefore + failures);
+    }
+
+    endOutage();
+    server.next(isWatch, ({ response }) => sendStatus(response, 410, "Expired"));
+    clock.runNext();
+
+    // The clock stands still from here, so a second back-off would never end.
+    await eventually("it watches a new list", () => informer.stats().lists === round + 1 && informer.stats().watching);
+  }
+});
+
+test("a server that loses every version is not listed in a hot loop", async () => {
+  const context = await setup();
+  const { server, clock, informer, stop } = context;
+  server.always(isWatch, ({ response }) => sendStatus(response, 410, "Expired"));
+
+  informer.start(stop.signal);
+  await eventually("it waits", () => informer.stats().failures >= 2 && clock.pending === 1);
+
+  expect(informer.stats()).toMatchObject({ lists: 2, failures: 2 });
+});
+
 test("a 429 with Retry-After is honoured", async () => {
   const context = await setup();
   const { server, clock, informer, stop } = context;

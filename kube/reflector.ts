@@ -73,6 +73,8 @@ export class Reflector<T extends KubeObject> {
   readonly #what: string;
   #version: string | undefined;
   #failures = 0;
+  /** Whether the last failure was a lost version, and no watch has made progress since. */
+  #justLostVersion = false;
   #pageSize = PAGE_SIZE;
   #running = false;
   readonly #stats = { lists: 0, watches: 0, failures: 0, events: 0, bookmarks: 0, watching: false };
@@ -109,18 +111,24 @@ export class Reflector<T extends KubeObject> {
     this.#failures++;
     this.#stats.failures++;
     const { clock, random, logger } = this.#options;
+
     let delayMs = backoff(this.#failures, BASE_DELAY_MS, MAX_DELAY_MS, random);
     if (error instanceof VersionLost) {
       this.#version = undefined;
-      // The first relist is immediate. A server that keeps losing versions gets the back-off.
-      if (this.#failures === 1) delayMs = 0;
+      // The server is responding, even if earlier requests failed. Only one that keeps losing versions gets the
+      // back-off.
+      if (!this.#justLostVersion) delayMs = 0;
     }
+    this.#justLostVersion = error instanceof VersionLost;
+
     const retryAfterMs = error instanceof StatusError ? error.retryAfterMs : undefined;
     if (retryAfterMs !== undefined) delayMs = Math.max(delayMs, retryAfterMs * (1 + random.next() / 4));
+
     const fields = { resource: this.#what, failures: this.#failures, delayMs: Math.round(delayMs), error };
     if (error instanceof VersionLost) logger.info("listing again: the watch cannot be resumed", fields);
     else if (this.#failures === 1) logger.info("watch interrupted", fields);
     else logger.warn("cannot list or watch", fields);
+
     if (delayMs > 0) await sleep(clock, delayMs, signal);
   }
 
@@ -224,7 +232,10 @@ export class Reflector<T extends KubeObject> {
       cancelIdle();
       signal.removeEventListener("abort", stop);
       // Progress resets the back-off, even if the watch ended with an error.
-      if (this.#version !== from || clock.monotonic() - startedAt >= HEALTHY_MS) this.#failures = 0;
+      if (this.#version !== from || clock.monotonic() - startedAt >= HEALTHY_MS) {
+        this.#failures = 0;
+        this.#justLostVersion = false;
+      }
     }
   }
 
