@@ -143,7 +143,7 @@ const addOnOf = (file: string): string | undefined =>
   Object.entries(addOns).find(([, prefixes]) => prefixes.some((prefix) => file.startsWith(prefix)))?.[0];
 
 /** Returns the path of an imported file, or the name of a package. */
-function resolve(file: string, name: string): string {
+export function resolveImport(file: string, name: string): string {
   if (name.startsWith(".")) return posix.join(posix.dirname(file), name);
   const alias = Object.entries(manifest.imports).find(([pattern]) => name.startsWith(pattern.slice(0, -1)));
   return alias === undefined ? name : posix.join(alias[1].slice(0, -1), name.slice(alias[0].length - 1));
@@ -158,7 +158,7 @@ export function checkAddOns(file: string, text: string): Finding[] {
   if (isTest || layers[layerOf(file)] === undefined || addOnOf(file) !== undefined || assembly.includes(file))
     return [];
   return importsOf(withoutComments(text))
-    .map(({ name, line }) => ({ target: resolve(file, name), line }))
+    .map(({ name, line }) => ({ target: resolveImport(file, name), line }))
     .filter(({ target }) => addOnOf(target) !== undefined)
     .map(({ target, line }) => ({
       file,

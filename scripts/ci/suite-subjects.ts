@@ -1,0 +1,149 @@
+/** The suites of `.ci/full`, with the code that each one exists to test. */
+
+export interface Suite {
+  /** The files that the suite starts. The helpers and data that they use are found automatically. */
+  readonly tests: readonly string[];
+  readonly subject: readonly string[];
+}
+
+const compiledPrograms = "test/setup/programs.ts";
+
+/** Every suite on Kubernetes starts the test cluster, builds the images and installs the charts. */
+const onCluster = (tests: readonly string[], subject: readonly string[]): Suite => ({
+  tests: ["test/cluster/setup.ts", ...tests],
+  subject: [
+    "test/cluster/{*.sh,*.Dockerfile,manifests/*.yaml,programs/*}",
+    "{charts,images}/**",
+    "Dockerfile",
+    ...subject,
+  ],
+});
+
+/** A suite that runs the files in `test/extended/cluster/` that start with its name. */
+const clusterSuite = (name: string, ...subject: string[]): Record<string, Suite> => ({
+  [name]: onCluster([`test/extended/cluster/${name}*`], subject),
+});
+
+/** The code that keeps a component working when the API server or another component fails. */
+const recovery = ["{kube,system,lib/process}/**", "controllers/{informers,main,stale-cache}.ts"];
+
+/** The code that decides what happens to the work of a Pod that is deleted. */
+const draining = ["runtime/agent/{agent,drain,removal-check}.ts", "controllers/{runtime-pool,run-recovery}/**"];
+
+const savedWorkspaces = [
+  "{controllers,machines}/persistent-workspace/**",
+  "runtime/{snapshots,agent/storage}/**",
+  "{machines,controllers/workflow-run}/job/*move*",
+];
+
+/**
+ * After an upgrade, Pods keep their older agent, which must still understand the objects and requests of the other
+ * components.
+ */
+const agentProtocol = [
+  "{api,runtime,lib/agent-link,lib/serving,extension-api,workflows/github/runner,workflows/step-runner}/**",
+  "controllers/{scheduler,run-recovery,workflow-run}/**",
+];
+
+export const suites: Readonly<Record<string, Suite>> = {
+  slow: {
+    tests: [compiledPrograms, "test/extended/*.test.ts", "**/*.extended.test.ts"],
+    subject: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "charts/*/monitoring/*"],
+  },
+  fuzz: {
+    tests: ["scripts/fuzz.ts", "test/fuzz/**"],
+    subject: [
+      "{api,extension-api,gateway,kube,lib,local,runtime,system,util,webhook,workflows}/**",
+      "cli/manifests/**",
+    ],
+  },
+  model: { tests: ["test/model/**"], subject: ["{machines,controllers,runtime/agent,workflows/retry}/**"] },
+  mutation: { tests: ["test/model/**"], subject: ["machines/**", "scripts/{mutation,statecharts-diff}{.ts,/**}"] },
+  installations: {
+    tests: ["scripts/ci/installations.sh"],
+    subject: ["bin/**", "package.json", "scripts/{build.ts,build/**,release/npm-package.ts}"],
+  },
+  local: {
+    tests: [compiledPrograms, "test/extended/local/**", "test/clients/**"],
+    subject: [
+      "{api,cli,console,controllers,examples,extension-api,gateway,kube,lib,local,runtime,sdk,system,util}/**",
+      "{webhook,workflows}/**",
+      "docs/{concepts,getting-started,operations,reference,tasks}/**",
+      "README.md",
+    ],
+  },
+  disruption: onCluster(
+    ["test/{e2e/install,extended/disruption}/**", "test/extended/cluster/short-chaos*"],
+    [
+      ...recovery,
+      "{controllers,crds,extension-api,gateway,machines,webhook,workflows}/**",
+      "{cli/doctor,console/server,docs/tasks,lib/agent-link,lib/serving,lib/tls,test/e2b}/**",
+      "runtime/agent/{attempts,batches,ports,services,sessions}/**",
+    ],
+  ),
+  ...clusterSuite("nodes", ...draining),
+  ...clusterSuite("durable-jobs", ...draining, ...savedWorkspaces),
+  ...clusterSuite("large-workspaces", ...draining, ...savedWorkspaces),
+  ...clusterSuite(
+    "large-artifacts",
+    "{lib/stores,runtime/artifacts,runtime/agent/artifacts,sdk/typescript/artifacts}/**",
+    "docs/concepts/large-data.md",
+  ),
+  ...clusterSuite(
+    "placement",
+    "controllers/{scheduler,persistent-workspace,workflow-run/job}/**",
+    "runtime/{agent/storage,executor/usage}/**",
+  ),
+  ...clusterSuite("long-logs", "{runtime,runtime/agent,sdk/typescript}/logs/**", "extension-api/*logs/**"),
+  ...clusterSuite("power-failure", ...recovery, "controllers/{runtime-pool,run-recovery}/**", "lib/agent-link/**"),
+  ...clusterSuite("gvisor", "{runtime,lib/files,controllers/runtime-pool}/**"),
+  ...clusterSuite("clients", "{sdk,gateway,extension-api,lib/serving,test/clients}/**"),
+  ...clusterSuite("functions", "**/{function,functions}/**", "runtime/agent/{drain.ts,services/**}"),
+  ...clusterSuite(
+    "webhooks",
+    "{gateway/webhooks,runtime/agent/identity,workflows/webhooks}/**",
+    "docs/tasks/{alert-runbook,gitea-build}.md",
+  ),
+  ...clusterSuite(
+    "archive",
+    "{controllers,extension-api,lib}/archive/**",
+    "controllers/workflow-restore/**",
+    "{examples/revenue,examples/sensors,runtime/agent/packages,runtime/agent/dependencies}/**",
+    "docs/tasks/python-project.md",
+  ),
+  ...clusterSuite("upgrade", ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"),
+  ...clusterSuite(
+    "install",
+    "scripts/{install.sh,install/*.sh,push-*.sh,load-images.sh,bundle.ts,build/**}",
+    ".dockerignore",
+    "docs/{operations/installation,tasks/install,tasks/kind,development/run-from-checkout}.md",
+  ),
+  ...clusterSuite("ci-image", "workflows/github/{builtin,runner}/**", "test/cluster/services/*"),
+  ...clusterSuite(
+    "nightly",
+    "{cli/backfill,cli/doctor,lib/stores/s3,workflows/schedules}/**",
+    "controllers/{retention,ttl,workflow-result,workflow-schedule}/**",
+    "docs/tasks/nightly-job.md",
+  ),
+  ...clusterSuite(
+    "history",
+    "scripts/install.sh",
+    "{cli/doctor/history,controllers/retention,controllers/workflow-schedule}/**",
+    "{api/artifacts/expiry.ts,runtime/agent/artifacts/*sweep*}",
+  ),
+  ...clusterSuite("lifecycle", "lib/tls/**", "lib/process/certificate-*"),
+  ...clusterSuite(
+    "chaos",
+    ...recovery,
+    "controllers/{scheduler,run-recovery}/**",
+    "runtime/agent/{agent.ts,attempts/**}",
+    "runtime/executor/memory/**",
+  ),
+  ...clusterSuite(
+    "month",
+    "scripts/install.sh",
+    "controllers/{retention,workflow-schedule}/**",
+    "test/support/month/**",
+  ),
+  ...clusterSuite("soak", "{kube,lib/agent-link,system,controllers/scheduler}/**"),
+};
