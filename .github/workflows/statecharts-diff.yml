@@ -15,15 +15,15 @@ concurrency:
 
 jobs:
   diff:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
       # This checks out a merge commit. Its first parent is the base branch.
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 2
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 24
       - run: npm ci --ignore-scripts
@@ -32,7 +32,7 @@ jobs:
           node scripts/statecharts-diff.ts "$(git rev-parse HEAD^1)" > statecharts.md
           # A job summary is limited to 1 MiB.
           head -c 1000000 statecharts.md >> "$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: statecharts
           path: statecharts.md
