@@ -82,9 +82,9 @@ describe("environment", () => {
   });
 
   test("all steps share one temporary directory and an npm prefix inside the job", async () => {
-    const job = testJob();
+    const job = testJob({ files: { tool: '#!/bin/sh\ncat "$1"' } });
     await job.step({
-      run: 'mkdir -p "$NPM_CONFIG_PREFIX/bin"; cp /bin/cat "$NPM_CONFIG_PREFIX/bin/global"; echo kept > "$TMPDIR/file"',
+      run: 'mkdir -p "$NPM_CONFIG_PREFIX/bin"; cp tool "$NPM_CONFIG_PREFIX/bin/global"; echo kept > "$TMPDIR/file"',
     });
     const { log } = await job.step({ run: 'global "$TMPDIR/file"; echo "$NPM_CONFIG_PREFIX"' });
     expect(log).toBe(`kept\n${job.home}/.github/npm\n`);
