@@ -62,3 +62,18 @@ test("a listing has long paths, but no path that a file system would reject", as
   const { files } = await listFiles("out", archive(...named(4096), ...named(500_000)));
   expect(files.map(({ path }) => path.length)).toEqual([4096, "short".length]);
 });
+
+test.each([
+  ["inside a file", 1024],
+  ["between two files", 1536],
+])("an archive that was cut off %s is rejected", async (_, length) => {
+  const cut = Buffer.concat([entry("a", "x".repeat(1024)), entry("b", "b")]).subarray(0, length);
+  await expect(listFiles("out", Readable.from([gzipSync(cut)]))).rejects.toThrow("artifact out is damaged: it ends");
+});
+
+test("a file has the name under which the agent unpacks it", async () => {
+  const names = ["007", "line\nbreak", `${"é".repeat(60)}.txt`];
+  const entries = names.flatMap((path) => [new Pax({ path }).encode(), entry("long-name")]);
+  const { files } = await listFiles("out", archive(...entries));
+  expect(files.map(({ path }) => path)).toEqual(names);
+});

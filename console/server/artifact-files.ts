@@ -1,8 +1,8 @@
 /** Reads the files in a directory artifact, which is an untrusted tar.gz archive, without storing them. */
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { Parser } from "tar";
 import { failure, StatusError } from "#kube/transport.ts";
+import { DamagedArchiveError, tarEntries } from "#stores/read-tar.ts";
 import { maxListedFiles, maxUnpackedBytes } from "../previews.ts";
 import type { DirectoryListing } from "../protocol.ts";
 import { notFound } from "./artifact-stream.ts";
@@ -16,9 +16,8 @@ export interface ArtifactFile extends FileHeader {
 /** The header of a file is followed by the chunks of its contents. */
 type Part = FileHeader | Uint8Array;
 
-/** Enough for any path on Linux. The parser ignores a larger extended header, so a listing stays small. */
+/** Enough for any path on Linux. A larger extended header is ignored, so a listing stays small. */
 const maxExtendedHeaderBytes = 8192;
-const firstGzipByte = 0x1f;
 
 export function tooLarge(name: string, limit: number): StatusError {
   const message = `${name} is larger than ${limit / 2 ** 20} MiB, which is the limit for previews; download it instead`;
@@ -54,39 +53,25 @@ async function* contentsIn(parts: AsyncIterable<Part>): AsyncGenerator<Uint8Arra
 }
 
 async function* partsOf(name: string, archive: Readable): AsyncGenerator<Part, void> {
-  const parts: Part[] = [];
-  const damaged = (reason: string) =>
-    new StatusError(failure(422, "Invalid", `artifact ${name} is damaged: ${reason}`));
-  let damage: Error | undefined;
-  let hasEnded = false;
-  const parser = new Parser({
-    strict: true,
-    zstd: false,
-    maxMetaEntrySize: maxExtendedHeaderBytes,
-    filter: (_, entry) => "type" in entry && entry.type === "File",
-    onReadEntry(entry) {
-      parts.push({ path: entry.path, sizeBytes: entry.size });
-      entry.on("data", (chunk) => parts.push(chunk));
-    },
-  });
-  parser.on("error", (error: Error) => {
-    damage = error;
-  });
-  parser.on("eof", () => {
-    hasEnded = true;
-  });
+  const options = { skipMetaAboveBytes: maxExtendedHeaderBytes, ignoreTrailingData: true };
+  try {
+    for await (const { entry, content } of tarEntries(unpacked(name, archive), options)) {
+      if (entry.type !== "File") continue;
+      yield { path: entry.path, sizeBytes: entry.sizeBytes };
+      yield* content;
+    }
+  } catch (error) {
+    if (!(error instanceof DamagedArchiveError)) throw error;
+    throw new StatusError(failure(422, "Invalid", `artifact ${name} is damaged: ${error.problem}`));
+  }
+}
+
+async function* unpacked(name: string, archive: Readable): AsyncGenerator<Uint8Array> {
   let unpackedBytes = 0;
   // The loop receives the errors of both streams.
   for await (const chunk of pipeline(archive, createGunzip({ chunkSize: 256 * 1024 }), () => {})) {
-    // The parser would unpack a second layer in memory, past the size limit. It has an option against zstd, but not
-    // against gzip.
-    if (unpackedBytes === 0 && chunk[0] === firstGzipByte) throw damaged("it is compressed twice");
     unpackedBytes += chunk.length;
     if (unpackedBytes > maxUnpackedBytes) throw tooLarge(`the unpacked directory ${name}`, maxUnpackedBytes);
-    parser.write(chunk);
-    if (damage) throw damaged(damage.message);
-    yield* parts.splice(0);
-    // The parser would keep all further data in one buffer, and copy that buffer for each chunk.
-    if (hasEnded) return;
+    yield chunk;
   }
 }

@@ -3,11 +3,11 @@ import { checkRelativePath, withoutDotPrefix } from "#api/validation/paths.ts";
 import type { Files } from "#files/port.ts";
 import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
-import { readTarGz, type TarEntry, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { smallFiles } from "#runtime/artifacts/walk.ts";
 import { WriteQueue, writeFile } from "#runtime/artifacts/write-queue.ts";
 import { mapArtifactErrors } from "#stores/errors.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { readTarGz, type TarEntry, type Visit } from "#stores/read-tar.ts";
 
 /** Files are readable by the Run's user and group only; executables may be executed by both. */
 export const stagedFileMode = 0o640;

@@ -1,6 +1,6 @@
 import { allocatedBytes, type ClaimSpace, diskBlockBytes } from "#files/space.ts";
 import type { FileContent, TreeEntry, TreeWriter } from "#files/trees.ts";
-import { BlockReader } from "#runtime/artifacts/block-reader.ts";
+import { BlockReader } from "#stores/block-reader.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
 import { maxRewrittenBytes, type RewritePaths } from "#util/rewrite-paths.ts";
 import { LimitCounter, savedDirectories, snapshotLimits } from "./format.ts";

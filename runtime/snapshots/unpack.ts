@@ -2,9 +2,9 @@ import { readAll } from "#files/bytes.ts";
 import { allocatedBytes, type ClaimSpace } from "#files/space.ts";
 import { nanosecondsOf, type TreeEntry, type TreeWriter } from "#files/trees.ts";
 import { linkIntoUserWorkspace } from "#files/user-workspace.ts";
-import { readTar, type Visit } from "#runtime/artifacts/read-tar.ts";
 import { outputReadBytes } from "#runtime/outputs/parse.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { readTar, type Visit } from "#stores/read-tar.ts";
 import { only } from "#stores/streams.ts";
 import { maxRewrittenBytes, type RewritePaths } from "#util/rewrite-paths.ts";
 import {

@@ -58,6 +58,7 @@ const hosts: Readonly<Record<string, readonly string[]>> = {
   "cli/lint/server.ts": ["apiserver", "local"],
   "cli/commands/console.ts": ["console"],
   "cli/cluster/retry-dry-run.ts": ["controllers"],
+  "console/server/artifact-files.ts": ["stores"],
   "console/server/preview-routes.ts": ["controllers"],
 };
 

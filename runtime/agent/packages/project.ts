@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
-import { readTarGz } from "#runtime/artifacts/read-tar.ts";
+import { readTarGz } from "#stores/read-tar.ts";
 import { sha256 } from "#util/hash.ts";
 import { dependencyFiles, InstallFailedError, maxFileBytes } from "../dependencies/files.ts";
 

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import type { Files } from "#files/port.ts";
-import { BlockReader } from "#runtime/artifacts/block-reader.ts";
 import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
-import { readTar, readTarGz, type TarEntry } from "#runtime/artifacts/read-tar.ts";
+import { BlockReader } from "#stores/block-reader.ts";
+import { readTar, readTarGz, type TarEntry } from "#stores/read-tar.ts";
 import { abortable } from "#stores/streams.ts";
 import { checkSessionPath, InvalidOperationError, isWithin, quote, type SessionPaths } from "./paths.ts";
 import { contentOf, existingFile, replaceFile, replaceWithLink } from "./write-file.ts";

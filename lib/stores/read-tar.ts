@@ -1,6 +1,7 @@
 import { createGunzip } from "node:zlib";
 import { Header, Pax } from "tar";
-import { BlockReader } from "#runtime/artifacts/block-reader.ts";
+import { blockBytes } from "#files/tar-header.ts";
+import { BlockReader } from "#stores/block-reader.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { through } from "#stores/streams.ts";
 import { errorMessage } from "#util/error-message.ts";
@@ -19,7 +20,15 @@ export interface TarEntry {
   readonly modifiedAt?: number;
 }
 
-const blockBytes = 512;
+export class DamagedArchiveError extends ArtifactInvalidError {
+  readonly problem: string;
+
+  constructor(problem: string, options?: ErrorOptions) {
+    super(`the archive is damaged: ${problem}`, options);
+    this.problem = problem;
+  }
+}
+
 /** An extended header holds a path and a few numbers. */
 const maxMetaBytes = 64 * 1024;
 /** Archivers pad their last record with zeros (10 KiB by default). Much more padding is an archive bomb. */
@@ -37,7 +46,17 @@ export type Visit = (entry: TarEntry, content: AsyncIterable<Uint8Array>) => Pro
 interface ReadOptions {
   /** The total size of the extended headers. The default allows 100,000 long names, but stops a flood of headers. */
   readonly maxAllMetaBytes?: number;
+  /** Skips extended headers above this size instead of rejecting them. The entry then has its plain name. */
+  readonly skipMetaAboveBytes?: number;
+  /** Stops at the end marker, without checking what follows it. */
+  readonly ignoreTrailingData?: boolean;
   onComment?(comment: string): void;
+}
+
+interface OpenEntry {
+  readonly entry: TarEntry;
+  /** Valid only until the next entry is requested. */
+  readonly content: AsyncIterable<Uint8Array>;
 }
 
 /** Like {@link readTar}, for an archive that is compressed with gzip. */
@@ -52,39 +71,54 @@ export function readTarGz(bytes: AsyncIterable<Uint8Array>, visit: Visit): Promi
  * It does not use the parser of the `tar` package, which skips data that it does not understand and decodes long names
  * chunk by chunk. Here, every anomaly is an error.
  *
- * @throws ArtifactInvalidError for damage, truncation, or data after the end.
+ * @throws DamagedArchiveError for damage, truncation, or data after the end.
  */
 export async function readTar(
   bytes: AsyncIterable<Uint8Array>,
   visit: Visit,
   options: ReadOptions = {},
 ): Promise<void> {
+  try {
+    for await (const { entry, content } of tarEntries(bytes, options)) await visit(entry, content);
+  } catch (error) {
+    throw isZlibError(error) ? damaged(error.message, { cause: error }) : error;
+  }
+}
+
+/** Like {@link readTar}, for a caller that stops early. Errors of the source are passed on unchanged. */
+export async function* tarEntries(bytes: AsyncIterable<Uint8Array>, options: ReadOptions): AsyncGenerator<OpenEntry> {
   const reader = new BlockReader(bytes);
   try {
-    await readEntries(reader, visit, options);
-    await readPadding(reader);
-  } catch (error) {
-    throw isZlibError(error)
-      ? new ArtifactInvalidError(`the archive is damaged: ${error.message}`, { cause: error })
-      : error;
+    yield* readEntries(reader, options);
+    if (!options.ignoreTrailingData) await readPadding(reader);
   } finally {
     await reader.close().catch(() => {}); // the original error is already being reported
   }
 }
 
-async function readEntries(reader: BlockReader, visit: Visit, options: ReadOptions): Promise<void> {
-  const { onComment, maxAllMetaBytes = 128 * 1024 * 1024 } = options;
+async function* readEntries(reader: BlockReader, options: ReadOptions): AsyncGenerator<OpenEntry> {
+  const { onComment, maxAllMetaBytes = 128 * 1024 * 1024, skipMetaAboveBytes = Infinity } = options;
   let extended: Pax | undefined;
   let metaBytes = 0;
+
   for (;;) {
     const header = await readHeader(reader, extended);
     if (header === undefined) return;
     const sizeBytes = header.size ?? 0;
+
     if (meta.has(header.type)) {
-      if (sizeBytes > maxMetaBytes) throw damaged(`an extended header has more than ${maxMetaBytes} bytes`);
+      const isSkipped = sizeBytes > skipMetaAboveBytes;
+      if (sizeBytes > maxMetaBytes && !isSkipped)
+        throw damaged(`an extended header has more than ${maxMetaBytes} bytes`);
       metaBytes += blockBytes + sizeBytes;
       if (metaBytes > maxAllMetaBytes) throw damaged(`its extended headers have more than ${maxAllMetaBytes} bytes`);
+      if (isSkipped) {
+        await new Body(reader, sizeBytes, header.path ?? "").skip();
+        await skipPadding(reader, sizeBytes);
+        continue;
+      }
     }
+
     switch (header.type) {
       case "ExtendedHeader":
         extended = await readExtended(reader, sizeBytes, extended);
@@ -102,10 +136,11 @@ async function readEntries(reader: BlockReader, visit: Visit, options: ReadOptio
         extended = new Pax({ ...extended, linkpath: await readLongName(reader, sizeBytes) });
         continue;
     }
+
     const entry = entryOf(header, sizeBytes, extended);
     extended = undefined;
     const body = new Body(reader, sizeBytes, entry.path);
-    await visit(entry, body);
+    yield { entry, content: body };
     await body.skip();
     await skipPadding(reader, sizeBytes);
   }
@@ -163,8 +198,7 @@ function readable<T>(decode: () => T): T {
   try {
     return decode();
   } catch (cause) {
-    const why = errorMessage(cause);
-    throw new ArtifactInvalidError(`the archive is damaged: a header cannot be read: ${why}`, { cause });
+    throw damaged(`a header cannot be read: ${errorMessage(cause)}`, { cause });
   }
 }
 
@@ -218,8 +252,8 @@ class Body implements AsyncIterable<Uint8Array> {
   }
 }
 
-function damaged(problem: string): ArtifactInvalidError {
-  return new ArtifactInvalidError(`the archive is damaged: ${problem}`);
+function damaged(problem: string, options?: ErrorOptions): DamagedArchiveError {
+  return new DamagedArchiveError(problem, options);
 }
 
 function isZlibError(error: unknown): error is Error {
