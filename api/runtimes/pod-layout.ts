@@ -1,4 +1,5 @@
 /** The names and paths that kruntimes adds to every Runtime Pod. Templates must not use them for anything else. */
+import { mayOverlap } from "#util/paths.ts";
 
 /** Containers of a Runtime Pod. */
 export const podContainers = {
@@ -87,9 +88,5 @@ export function isReservedVolume(name: string): boolean {
  * Returns the reserved mount path that equals, contains or is inside the given path, or `undefined` if there is none.
  */
 export function reservedMount(path: string): string | undefined {
-  const clean = `/${path.split("/").filter(Boolean).join("/")}`;
-  return Object.values(podPaths).find(
-    (reserved) =>
-      clean === "/" || clean === reserved || clean.startsWith(`${reserved}/`) || reserved.startsWith(`${clean}/`),
-  );
+  return Object.values(podPaths).find((reserved) => mayOverlap(path, reserved));
 }

@@ -1,3 +1,4 @@
+import { mayOverlap } from "#util/paths.ts";
 import type { Runtime } from "../kinds/runtime.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { listOf, objectOf } from "./pod-template.ts";
@@ -55,13 +56,10 @@ function projected(path: string, volume: Volume): FieldError[] {
 function onNode(path: string, volume: Volume): FieldError[] {
   const { path: directory } = objectOf(volume.hostPath);
   if (typeof directory !== "string") return [];
-  const clean = `/${directory
-    .split("/")
-    .filter((segment) => segment !== "" && segment !== ".")
-    .join("/")}`;
-  const within = (one: string, other: string) => `${one}/`.startsWith(other === "/" ? other : `${other}/`);
-  const held = nodeIdentities.find((sensitive) => within(sensitive, clean) || within(clean, sensitive));
+
+  const held = nodeIdentities.find((sensitive) => mayOverlap(directory, sensitive));
   if (held === undefined) return [];
+
   const message = `this volume would expose the node's directory ${held}, which gives access to the tokens of this Pod and other Pods`;
   return [
     forbidden(

@@ -153,6 +153,16 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
     ),
     rejected: [0, 1, 2, 3, 4].map((index) => `${spec}.containers[0].volumeMounts[${index}].mountPath`),
   },
+  "mounts that reach the reserved directories through dot segments": {
+    object: runtime(
+      first({
+        volumeMounts: ["/./workspace", "/data/../kruntimes", "/workspace/../data", "/.", "/data/../cache"].map(
+          (mountPath) => ({ name: "mine", mountPath }),
+        ),
+      }),
+    ),
+    rejected: [0, 1, 2, 3].map((index) => `${spec}.containers[0].volumeMounts[${index}].mountPath`),
+  },
   "the agent's identity in a projected volume": {
     object: runtime(
       pod({
@@ -186,6 +196,10 @@ const cases: Record<string, { object: Runtime; rejected: string[] }> = {
       }),
     ),
     rejected: [0, 1, 2, 3, 4].map((index) => `${spec}.volumes[${index}].hostPath.path`),
+  },
+  "a workspace that reaches a node's tokens through a parent directory": {
+    object: runtime({ workspace: { hostPath: { path: "/data/../var/lib/kubelet" } } }),
+    rejected: ["spec.workspace.hostPath.path"],
   },
   "a workspace where a node keeps tokens": {
     object: runtime({ workspace: { hostPath: { path: "/var" } } }),

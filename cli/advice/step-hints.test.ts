@@ -39,6 +39,7 @@ test.each<[string, Scenario, string]>([
   ["ModuleNotFoundError: No module named 'helpers'", { commit: "abc" }, "PYTHONPATH"],
   [missing("data/*.csv"), { workingDir: "app", artifact: "./data/a.csv" }, "Use ../data/a.csv in the script, or"],
   [missing("app/x"), { workingDir: "./app/", artifact: "app/x" }, "Use x in the script."],
+  [missing("app/..x"), { workingDir: "app", artifact: "app/..x" }, "Use ..x in the script."],
   [
     "python3: can't open file '/w/job/app/x.py': [Errno 2] No such file",
     { workingDir: "app", artifact: "x.py" },

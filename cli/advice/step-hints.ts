@@ -4,6 +4,7 @@ import type { Run } from "#api/kinds/run.ts";
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import { printable } from "#sdk/text.ts";
 import type { Failure } from "#sdk/workflows/failures.ts";
+import { isInside } from "#util/paths.ts";
 import type { InputFiles } from "../environment.ts";
 import { findBeside, missingPaths } from "./missing-paths.ts";
 
@@ -75,7 +76,9 @@ function artifactPathHint(missing: readonly string[], { spec }: Run): string | u
   });
   if (path === undefined) return undefined;
   const fromScript = posix.relative(`/${directory}`, `/${path}`) || ".";
-  const alternative = fromScript.startsWith("..") ? `, or start the artifact's path with ${directory}/` : "";
+  const alternative = isInside({ path: fromScript, directory: "." })
+    ? ""
+    : `, or start the artifact's path with ${directory}/`;
   return `The step downloaded an artifact to ${path} in the job's directory, but its working-directory is ${directory}. Use ${fromScript} in the script${alternative}.`;
 }
 

@@ -223,3 +223,10 @@ test("lint reports an unsupported encoding, and still checks the other files", a
   expect(out.text).toContain("b.yml:1:1: warning: on: the workflow has no triggers");
   expect(err.text).toBe("2 files: 1 error, 1 warning\n");
 });
+
+test("a folder whose name starts with two dots is inside the repository", async () => {
+  const text = "on: push\njobs: {a: {runs-on: ubuntu-latest, steps: [{run: make}]}}\n";
+  const { env, out } = fakeEnvironment(fakeFiles({ "/src/..ci/build.yml": text }));
+  expect(await runCommand(["workflow", "import", "/src/..ci/build.yml"], env)).toBe(0);
+  expect(out.text).not.toContain(".github/workflows/build.yml");
+});

@@ -5,6 +5,7 @@ import type { GithubSettings } from "#api/kinds/github.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { workflows } from "#api/resources.ts";
 import type { ResourceType } from "#kube/resource.ts";
+import { isInside } from "#util/paths.ts";
 import { type ConvertedWorkflow, convertWorkflow } from "#workflows/github/file/convert.ts";
 import type { Finding, GithubWorkflow } from "#workflows/github/file/model.ts";
 import { type ParsedWorkflow, parseWorkflow } from "#workflows/github/file/parse.ts";
@@ -124,10 +125,15 @@ class Reader {
   async add(parsed: Omit<WorkflowFile, "path">, onlyJobs: readonly string[] | undefined): Promise<void> {
     const { file, workflow, locate } = parsed;
     const { repository, sources } = await this.#repositoryOf(file);
-    const inRepository = relative(repository.directory, file).replaceAll(sep, "/");
-    // On Windows, the path to another drive is absolute.
-    const isOutside = inRepository.startsWith("..") || isAbsolute(inRepository);
-    const path = isOutside ? `.github/workflows/${basename(file)}` : inRepository;
+    const isInRepository = isInside({
+      path: resolve(file),
+      directory: resolve(repository.directory),
+      separator: sep,
+      ignoreCase: sep === "\\",
+    });
+    const path = isInRepository
+      ? relative(repository.directory, file).replaceAll(sep, "/")
+      : `.github/workflows/${basename(file)}`;
     const fileName = (other: string) => {
       const absolute = resolve(repository.directory, other);
       return isAbsolute(file) ? absolute : relative(".", absolute);

@@ -2,6 +2,7 @@
 import { posix } from "node:path";
 import type { SessionFile } from "#api/sessions/api.ts";
 import type { Clock, Random } from "#system/ports.ts";
+import { isInside } from "#util/paths.ts";
 import type { SandboxSession } from "./connections.ts";
 import type { Exchange } from "./exchange.ts";
 import { homeDirectory } from "./sandbox.ts";
@@ -37,4 +38,4 @@ export const entryBytes = 1024;
 export const absolutePath = (path = ""): string => posix.resolve(homeDirectory, path.replace(/^~(?=\/|$)/, "."));
 
 /** Whether the session itself accepts an absolute path. */
-export const isInHome = (path: string): boolean => `${path}/`.startsWith(`${homeDirectory}/`);
+export const isInHome = (path: string): boolean => isInside({ path, directory: homeDirectory });

@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, openSync, renameSync, rmSync, writeSync } from "node:fs";
+import { isInside } from "#util/paths.ts";
 import { defaultLogLimits, endOf, type LogLimits, logSegments, rotatedPath } from "./log-segments.ts";
 import type { LineFiles } from "./pod-logs.ts";
 
@@ -35,7 +36,7 @@ export class FileLines implements LineFiles {
 
   releaseBelow(directory: string): void {
     for (const [path, { descriptor }] of this.#open) {
-      if (!path.startsWith(`${directory}/`)) continue;
+      if (!isInside({ path, directory })) continue;
       closeSync(descriptor);
       this.#open.delete(path);
     }

@@ -1,6 +1,7 @@
 import { isReservedVolume } from "#api/runtimes/pod-layout.ts";
 import type { Reason } from "#api/status/reasons.ts";
 import type { Container, EnvVar, Pod, Volume } from "#kube/builtin.ts";
+import { rebase } from "#util/paths.ts";
 import type { NodeLayout } from "./layout.ts";
 import type { MountedReference } from "./pod-references.ts";
 
@@ -123,8 +124,10 @@ function planContainer(
     .filter((mount) => mount !== undefined && mount !== "")
     .sort((a, b) => b.mountPath.length - a.mountPath.length);
   const mapped = (value: string) => {
-    const mount = mounts.find(({ mountPath }) => value === mountPath || value.startsWith(`${mountPath}/`));
-    if (mount !== undefined) return `${mount.directory}${value.slice(mount.mountPath.length)}`;
+    for (const { mountPath, directory } of mounts) {
+      const local = rebase(value, { from: mountPath, to: directory });
+      if (local !== undefined) return local;
+    }
     return directoryAbove(mounts, value) ?? value;
   };
 

@@ -46,10 +46,6 @@ export const outputsName = "outputs";
  */
 export const linkPrefix = "/.kruntimes-snapshot/";
 
-/** Replaces the directory `from` at the start of a path. Returns undefined if the path is not in that directory. */
-export const rebase = (path: string, from: string, to: string): string | undefined =>
-  path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : undefined;
-
 /**
  * Anyone can supply a snapshot, so its programs get no setuid or setgid bit. The setgid and sticky bits of a directory
  * grant no privileges, and a volume's `fsGroup` depends on the setgid bit.

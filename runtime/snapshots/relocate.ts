@@ -4,13 +4,14 @@
  */
 import { maxPathBytes } from "#api/validation/paths.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { rebase } from "#util/paths.ts";
 import { isSpecificPath, pathRewriter, type RewritePaths } from "#util/rewrite-paths.ts";
-import { linkPrefix, rebase, type SavedLayout, type SessionFiles, savedDirectories } from "./format.ts";
+import { linkPrefix, type SavedLayout, type SessionFiles, savedDirectories } from "./format.ts";
 
 /** Each saved directory, with and without the links in its path. The order is part of the stored format. */
 function pathsOf({ files, layout }: SessionFiles): string[] {
   const paths = [...savedDirectories(layout).values()];
-  return paths.flatMap((path) => [path, rebase(path, files.root, files.realRoot) ?? path]);
+  return paths.flatMap((path) => [path, rebase(path, { from: files.root, to: files.realRoot }) ?? path]);
 }
 
 /** Describes where a session's files are, for the comment of its archive. */
@@ -39,13 +40,17 @@ export function relocator(origin: string, session: SessionFiles): RewritePaths |
 
 /** Returns the target of a symbolic link as an archive stores it. */
 export function portableTarget(target: string, { files, layout }: SessionFiles): string {
-  const path = rebase(target, files.realRoot, files.root) ?? target;
-  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(path, directory, linkPrefix + name));
+  const path = rebase(target, { from: files.realRoot, to: files.root }) ?? target;
+  const inside = [...savedDirectories(layout)].map(([name, directory]) =>
+    rebase(path, { from: directory, to: linkPrefix + name }),
+  );
   return inside.find((each) => each !== undefined) ?? target;
 }
 
 /** Reverses {@link portableTarget}. */
 export function localTarget(target: string, layout: SavedLayout): string {
-  const inside = [...savedDirectories(layout)].map(([name, directory]) => rebase(target, linkPrefix + name, directory));
+  const inside = [...savedDirectories(layout)].map(([name, directory]) =>
+    rebase(target, { from: linkPrefix + name, to: directory }),
+  );
   return inside.find((each) => each !== undefined) ?? target;
 }

@@ -3,6 +3,7 @@ import type { Files } from "#files/port.ts";
 import type { TreeLimits } from "#runtime/artifacts/limits.ts";
 import { walkTree } from "#runtime/artifacts/walk.ts";
 import { listOf } from "#util/list-of.ts";
+import { isInside } from "#util/paths.ts";
 
 const lfsPointer = { prefix: "version https://git-lfs.github.com/spec/", minBytes: 120, maxBytes: 200 };
 
@@ -34,7 +35,7 @@ export async function checkoutWarnings(files: Files, directory: string, limits: 
 }
 
 const leavesTree = (path: string, target: string): boolean =>
-  posix.isAbsolute(target) || posix.join(posix.dirname(path), target).split("/")[0] === "..";
+  posix.isAbsolute(target) || !isInside({ path: posix.join(posix.dirname(path), target), directory: "." });
 
 async function isLfsPointer(files: Files, path: string, sizeBytes: number): Promise<boolean> {
   const { prefix, minBytes, maxBytes } = lfsPointer;

@@ -12,6 +12,7 @@ import {
   type OpenedDirectory,
   type OpenedFile,
 } from "#files/port.ts";
+import { isInside } from "#util/paths.ts";
 
 export interface MemoryFilesOptions {
   readonly root: string;
@@ -223,7 +224,7 @@ export class MemoryFiles implements Files {
     const into = this.#directory(target.parent);
     const old = into.children.get(key(target.leaf));
     if (old === node) return;
-    if (node.kind === "Directory" && `${to}/`.startsWith(`${from}/`)) {
+    if (node.kind === "Directory" && isInside({ path: to, directory: from })) {
       throw fail("Failed", to, "a directory cannot be moved into itself");
     }
     const outOf = this.#directory(source.parent);

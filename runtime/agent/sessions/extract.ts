@@ -4,7 +4,8 @@ import { showBytes, type TreeLimits } from "#runtime/artifacts/limits.ts";
 import { BlockReader } from "#stores/block-reader.ts";
 import { readTar, readTarGz, type TarEntry } from "#stores/read-tar.ts";
 import { abortable } from "#stores/streams.ts";
-import { checkSessionPath, InvalidOperationError, isWithin, quote, type SessionPaths } from "./paths.ts";
+import { isInside } from "#util/paths.ts";
+import { checkSessionPath, InvalidOperationError, quote, type SessionPaths } from "./paths.ts";
 import { contentOf, existingFile, replaceFile, replaceWithLink } from "./write-file.ts";
 
 type Bytes = AsyncIterable<Uint8Array>;
@@ -131,7 +132,7 @@ export class Extraction {
 
   async #resolve(name: string): Promise<string> {
     const path = await this.#paths.resolve(`${this.#directory}/${name}`);
-    if (isWithin(this.#directory, path)) return path;
+    if (isInside({ path, directory: this.#directory })) return path;
     throw invalidEntry(name, "would be written outside the destination directory through a symbolic link");
   }
 

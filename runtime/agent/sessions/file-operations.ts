@@ -11,10 +11,11 @@ import { ArtifactInvalidError } from "#stores/port.ts";
 import { abortable } from "#stores/streams.ts";
 import type { Clock } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { isInside } from "#util/paths.ts";
 import { Extraction } from "./extract.ts";
 import { describeFile, Listings, maxDirectoryEntries } from "./listings.ts";
 import type { Operation } from "./operation.ts";
-import { InvalidOperationError, isWithin, quote, SessionPaths } from "./paths.ts";
+import { InvalidOperationError, quote, SessionPaths } from "./paths.ts";
 import { Upload } from "./upload.ts";
 import { Watches } from "./watches.ts";
 import { Appender, contentOf, existingFile, replaceFile, replaceWithLink } from "./write-file.ts";
@@ -185,7 +186,8 @@ export class FileOperations {
   /** Copies like `cp -R`: links inside a directory stay links, and a file that is overwritten keeps its mode. */
   async #copy(from: string, to: string, source: string, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    if (isWithin(source, to)) throw new InvalidOperationError("a file or directory cannot be copied into itself");
+    if (isInside({ path: to, directory: source }))
+      throw new InvalidOperationError("a file or directory cannot be copied into itself");
     const files = this.#files;
     const info = await files.stat(from);
     if (info === undefined) throw new FilesError("Missing", from, `${from}: no such file or directory`);

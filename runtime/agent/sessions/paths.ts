@@ -3,6 +3,7 @@ import { isReservedName, maxNameBytes, maxPathBytes, reservedDirectory } from "#
 import type { Files } from "#files/port.ts";
 import { withLongTmp } from "#runtime/executor/short-tmp.ts";
 import { type ExecuteRequest, InvalidExecuteRequestError } from "#runtime/executor-client.ts";
+import { isInside, rebase } from "#util/paths.ts";
 
 /** The same limit as in Linux. */
 const maxLinks = 40;
@@ -16,10 +17,6 @@ export class InvalidOperationError extends Error {
 export function quote(path: string): string {
   return JSON.stringify(path.length <= 200 ? path : `${path.slice(0, 197)}...`);
 }
-
-/** Whether a normalized path is `directory` or is below it. */
-export const isWithin = (directory: string, path: string): boolean =>
-  path === directory || path.startsWith(`${directory}/`);
 
 const startsAtHome = (path: string): boolean => path === "~" || path.startsWith("~/");
 const segmentsOf = (path: string): string[] => path.split("/").filter((name) => name !== "" && name !== ".");
@@ -35,7 +32,7 @@ export function checkSessionPath(path: string): string | undefined {
     return `a file name in ${quote(path)} is longer than ${maxNameBytes} bytes`;
   }
   if (path.startsWith("/")) return undefined;
-  if (segmentsOf(posix.normalize(startsAtHome(path) ? `.${path.slice(1)}` : path))[0] === "..") {
+  if (!isInside({ path: posix.normalize(startsAtHome(path) ? `.${path.slice(1)}` : path), directory: "." })) {
     return `${quote(path)} is outside the session; use a relative path that stays inside its working directory, or start with "~/"`;
   }
   return undefined;
@@ -99,7 +96,7 @@ export class SessionPaths {
   /** Whether an absolute path is inside the session, judged by its text alone. */
   contains(path: string): boolean {
     const normalized = posix.resolve(this.#belowRoot(path));
-    return this.#roots.some((root) => isWithin(root, normalized));
+    return this.#roots.some((root) => isInside({ path: normalized, directory: root }));
   }
 
   /** Whether a resolved path is one of the directories of the session, which must not be removed or replaced. */
@@ -121,7 +118,7 @@ export class SessionPaths {
     for (let name = pending.shift(); name !== undefined; name = pending.shift()) {
       const parent = current;
       current = posix.join(parent, name);
-      if (name === ".." || this.#roots.some((root) => isWithin(current, root))) continue;
+      if (name === ".." || this.#roots.some((root) => isInside({ path: root, directory: current }))) continue;
       // The agent never looks at anything outside the session, so errors reveal nothing about it.
       if (!this.contains(parent)) break;
       if (isReservedName(name)) {
@@ -143,8 +140,8 @@ export class SessionPaths {
 
   /** Returns a resolved path as the session's programs know it. */
   withAlias(path: string): string {
-    if (this.#alias === undefined || !isWithin(this.#workingDirectory, path)) return path;
-    return `${this.#alias}${path.slice(this.#workingDirectory.length)}`;
+    if (this.#alias === undefined) return path;
+    return rebase(path, { from: this.#workingDirectory, to: this.#alias }) ?? path;
   }
 
   /** Rewrites the absolute paths in a message the way a client would write them. */
@@ -168,10 +165,11 @@ export class SessionPaths {
    * path.
    */
   #belowRoot(path: string): string {
-    const alias = this.#alias;
-    if (alias !== undefined && isWithin(alias, path)) return `${this.#workingDirectory}${path.slice(alias.length)}`;
     const { root, realRoot } = this.#files;
-    if (isWithin(realRoot, path)) return `${root}${path.slice(realRoot.length)}`;
-    return this.#tmp === undefined ? path : withLongTmp(path, this.#tmp);
+    return (
+      (this.#alias === undefined ? undefined : rebase(path, { from: this.#alias, to: this.#workingDirectory })) ??
+      rebase(path, { from: realRoot, to: root }) ??
+      (this.#tmp === undefined ? path : withLongTmp(path, this.#tmp))
+    );
   }
 }

@@ -6,6 +6,7 @@ import type { StorageBudget } from "#api/runs/limits.ts";
 import { runParents, workspaceParents } from "#files/layout.ts";
 import type { Breach, StorageUsage } from "#runtime/executor-client.ts";
 import type { Clock } from "#system/ports.ts";
+import { isInside } from "#util/paths.ts";
 import type { Account } from "./account.ts";
 import { diskBreach } from "./breaches.ts";
 import { DirectoryMeter } from "./directory-meter.ts";
@@ -196,7 +197,9 @@ export class DiskGuard {
     if (!storage.budget.paths.includes(root)) return false;
     const parents = workspaceParents(root);
     const otherWorkspaces = [...this.#meters.values()].filter(
-      ({ path }) => !filler.directories.includes(path) && parents.some((parent) => path.startsWith(`${parent}/`)),
+      ({ path }) =>
+        !filler.directories.includes(path) &&
+        parents.some((parent) => path !== parent && isInside({ path, directory: parent })),
     );
     // The rest of the volume includes the installations of dependencies.
     const rest = [...this.#meters.values()].filter(({ path }) => path === root);

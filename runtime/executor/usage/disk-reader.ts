@@ -6,6 +6,7 @@ import type { Stats } from "node:fs";
 import { readdir, readlink, realpath, stat, statfs } from "node:fs/promises";
 import { diskOf } from "#files/direct-disk.ts";
 import type { Disk } from "#files/disk.ts";
+import { isInside } from "#util/paths.ts";
 
 export interface DirectorySize {
   readonly bytes: number;
@@ -49,13 +50,13 @@ async function* entriesOf(disk: Disk, directory: string): AsyncGenerator<string>
 /** Returns the size of the deleted files below a directory that the processes keep open. */
 async function deletedBytes(path: string, pids: readonly number[]): Promise<number> {
   if (pids.length === 0) return 0;
-  const directory = `${await realpath(path).catch(() => path)}/`;
+  const directory = await realpath(path).catch(() => path);
   const blocksByInode = new Map<number, number>();
   for (const pid of pids) {
     for (const fd of (await readdir(`/proc/${pid}/fd`).catch(ignore)) ?? []) {
       const link = `/proc/${pid}/fd/${fd}`;
       const target = await readlink(link).catch(ignore);
-      if (!target?.startsWith(directory) || !target.endsWith(" (deleted)")) continue;
+      if (!target?.endsWith(" (deleted)") || !isInside({ path: target, directory })) continue;
       const info = await stat(link).catch(ignore);
       if (info?.nlink === 0) blocksByInode.set(info.ino, info.blocks);
     }

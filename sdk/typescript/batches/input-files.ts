@@ -1,12 +1,13 @@
 /** Adapter: finds the local files that are the items of a Batch, and uploads them. */
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
-import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { maxItems } from "#api/batches/limits.ts";
 import { annotations } from "#api/labels.ts";
 import { checkRelativePath } from "#api/validation/paths.ts";
 import { type SendUpload, upload } from "#sdk/source/upload.ts";
 import { InputPacker, maxInputBytes } from "#stores/batch-inputs.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { isInside } from "#util/paths.ts";
 import { BatchFilesError } from "./batches.ts";
 import { overwriteError } from "./inferred-base.ts";
 import { type ItemFields, itemFields } from "./items.ts";
@@ -23,10 +24,8 @@ export interface FoundFiles {
   readonly hidden: number;
 }
 
-const isInside = (directory: string, path: string): boolean => {
-  const rest = relative(directory, path);
-  return rest.split(sep, 1)[0] !== ".." && !isAbsolute(rest);
-};
+/** Users of Windows can write the same directory in upper or lower case. */
+const localPaths = { separator: sep, ignoreCase: sep === "\\" };
 
 const wildcard = (segment: string): RegExp =>
   new RegExp(
@@ -67,7 +66,11 @@ export function findFiles(patterns: readonly string[], outputDir?: string, baseD
       if (entry.name.startsWith(".") && !segment.startsWith(".")) hidden += Number(rest.length === 0);
       else if (entry.isDirectory()) walk(root, path, segment === "**" ? [segment, ...rest] : rest);
       else if (rest.length > 0) continue;
-      else if (!entry.isSymbolicLink() || isInside(realpathSync(root), realpathSync(path))) add(path);
+      else if (
+        !entry.isSymbolicLink() ||
+        isInside({ path: realpathSync(path), directory: realpathSync(root), ...localPaths })
+      )
+        add(path);
       else throw new Error(`${path} is a symbolic link that leaves ${root}; specify the link itself to include it`);
     }
   }
@@ -94,7 +97,7 @@ export function findFiles(patterns: readonly string[], outputDir?: string, baseD
   for (const pattern of patterns) {
     try {
       const root = expand(pattern);
-      for (base ??= root; !isInside(base, root); base = dirname(base)) {
+      for (base ??= root; !isInside({ path: root, directory: base, ...localPaths }); base = dirname(base)) {
         if (baseDir !== undefined) throw new Error(`it is outside the base directory ${base}`);
         if (base === dirname(base)) throw new Error("it is on another drive than the preceding files");
       }
@@ -125,7 +128,9 @@ export function findFiles(patterns: readonly string[], outputDir?: string, baseD
 
 /** In a list of files that are edited in place, one file from elsewhere moves the base above the output directory. */
 function checkEditInPlace({ base, paths }: FoundFiles, outputDir: string): void {
-  if (isInside(outputDir, base) || !paths.some((path) => isInside(outputDir, join(base, path)))) return;
+  const isInOutput = (path: string) => isInside({ path, directory: outputDir, ...localPaths });
+  if (isInOutput(base) || !paths.some((path) => isInOutput(join(base, path)))) return;
+
   const existingPath = paths.find((path) => existsSync(join(outputDir, path)));
   if (existingPath !== undefined) throw overwriteError(join(outputDir, existingPath), base);
 }

@@ -5,6 +5,7 @@
 
 import { join, sep } from "node:path";
 import type { CopyFiles } from "#sdk/local-files.ts";
+import { isInside } from "#util/paths.ts";
 import { foldedName, isLocalName, isRepositoryMetadata } from "../artifacts/local-names.ts";
 import { OperationFailedError } from "./errors.ts";
 import type { Sandbox } from "./sandbox.ts";
@@ -61,7 +62,7 @@ export class FolderCopy {
   async #uploadDirectory(from: string, to: string, ancestors: readonly string[]): Promise<Outcome> {
     const { files, session, boundary } = this.#deps;
     const realPath = await files.realPath(from);
-    if (ancestors.some((ancestor) => isInside(realPath, ancestor))) {
+    if (ancestors.some((ancestor) => isInside({ path: ancestor, directory: realPath, separator: sep }))) {
       return skipped(from, "it is a symbolic link to one of its parent directories, which would cause an endless loop");
     }
     const entries = await files.list(from);
@@ -74,7 +75,10 @@ export class FolderCopy {
         const kind = await files.kind(local);
         if (kind === undefined)
           return skipped(local, "it is a broken symbolic link, or it was deleted during the copy");
-        if (boundary !== undefined && !isInside(boundary, await files.realPath(local))) {
+        if (
+          boundary !== undefined &&
+          !isInside({ path: await files.realPath(local), directory: boundary, separator: sep })
+        ) {
           return skipped(local, "it is a link that leaves the folder");
         }
         if (kind === "Other") return skipped(local, specialFile);
@@ -177,8 +181,6 @@ function problemOf(path: string, error: unknown): CopyProblem {
 /** Whether a file system call on this machine failed. */
 export const isLocalError = (error: unknown): error is NodeJS.ErrnoException =>
   error instanceof Error && "syscall" in error;
-
-const isInside = (directory: string, path: string): boolean => join(path, sep).startsWith(join(directory, sep));
 
 /** Whether `second` refers to the entry `first`, which happens where the file system ignores case. */
 async function isSameEntry(files: CopyFiles, directory: string, first: string, second: string): Promise<boolean> {

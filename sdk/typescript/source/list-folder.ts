@@ -5,6 +5,7 @@ import { basename, dirname, join, relative, sep } from "node:path";
 import ignore, { type Ignore } from "ignore";
 import { sourceLimits } from "#api/sources/folder.ts";
 import { checkRelativePath, reservedDirectory } from "#api/validation/paths.ts";
+import { isInside } from "#util/paths.ts";
 
 /** A folder cannot be used as a source. The message names the file or the limit, and explains what to do. */
 export class SourceFolderError extends Error {
@@ -128,7 +129,7 @@ const invalid = (path: string, problem: string) =>
 async function follow(root: string, link: string, path: string): Promise<string> {
   const real = await realpath(link).catch(() => undefined);
   if (real === undefined) throw invalid(path, "is a symbolic link whose target does not exist");
-  if (real !== root && !real.startsWith(join(root, sep))) {
+  if (!isInside({ path: real, directory: root, separator: sep })) {
     throw invalid(path, `is a symbolic link to ${real}, which is outside the folder`);
   }
   for (let at = real; at !== root; at = dirname(at)) {

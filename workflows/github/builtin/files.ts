@@ -6,8 +6,6 @@ import type { JobDirectories } from "../runner/built-in.ts";
 
 const inaccessible = ["ENOENT", "ENOTDIR", "EISDIR", "EACCES", "ELOOP", "ENAMETOOLONG"];
 
-export const isInside = (path: string, directory: string): boolean => join(path, "/").startsWith(join(directory, "/"));
-
 export const isDirectory = (path: string): boolean =>
   unlessErrno(inaccessible, () => statSync(path).isDirectory()) ?? false;
 

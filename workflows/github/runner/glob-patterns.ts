@@ -1,5 +1,6 @@
 /** The file patterns of `hashFiles()`, caches and artifacts. */
-import { posix } from "node:path";
+
+import { isInside } from "#util/paths.ts";
 import { StepError } from "./step-error.ts";
 
 export interface GlobBase {
@@ -105,6 +106,7 @@ export function searchRoots(patterns: readonly Pattern[]): string[] {
     const wildcard = segments.findIndex((segment) => typeof segment !== "string");
     return `/${segments.slice(0, wildcard < 0 ? undefined : wildcard).join("/")}`;
   });
-  const isInside = (path: string, other: string) => path !== other && path.startsWith(posix.join(other, "/"));
-  return [...new Set(roots)].filter((root) => !roots.some((other) => isInside(root, other)));
+
+  const isNested = (path: string) => roots.some((directory) => directory !== path && isInside({ path, directory }));
+  return [...new Set(roots)].filter((root) => !isNested(root));
 }

@@ -1,14 +1,15 @@
 /** `actions/upload-artifact`. The agent stores each directory in `KRUNTIME_ARTIFACTS_DIR` when the step ends. */
 
 import { copyFileSync, existsSync, mkdirSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join, normalize, relative } from "node:path";
 import { maxRetentionDays } from "#api/artifacts/retention.ts";
 import { checkArtifactName } from "#api/validation/paths.ts";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { parsePatterns, searchRoots } from "../../runner/glob-patterns.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { glob } from "../../runner/system/glob.ts";
-import { isFile, isInside } from "../files.ts";
+import { isFile } from "../files.ts";
 import { booleanInput, choiceInput, isAtLeast, requiredInput } from "../inputs.ts";
 import { artifactId } from "./artifact-id.ts";
 
@@ -110,7 +111,8 @@ function setRetention(context: BuiltInContext, name: string): void {
  * wildcard.
  */
 function rootOf(searchPaths: readonly string[]): string {
-  let root = searchPaths[0] ?? "/";
-  while (isFile(root) || !searchPaths.every((path) => isInside(path, root))) root = dirname(root);
+  let root = normalize(searchPaths[0] ?? "/");
+  while (isFile(root) || !searchPaths.every((path) => isInside({ path: normalize(path), directory: root })))
+    root = dirname(root);
   return root;
 }

@@ -14,14 +14,14 @@ import {
   readlinkSync,
   readSync,
 } from "node:fs";
-import { relative, resolve } from "node:path";
+import { normalize, relative, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createZstdCompress, createZstdDecompress } from "node:zlib";
 import { Header, type Parser, Pax, ReadEntry, UnpackSync } from "tar";
 import { collecting } from "#util/garbage-collection.ts";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { glob } from "../../runner/system/glob.ts";
-import { isInside } from "../files.ts";
 import { resolvePath } from "../inputs.ts";
 import { originOf, Relocation } from "./relocation.ts";
 
@@ -176,7 +176,7 @@ function toPortable({ directories: { workspace, home, root = workspace } }: Buil
   // One of the directories can be inside another, and the inner one must win.
   const owner = [workspace, home, root]
     .sort((a, b) => b.length - a.length)
-    .find((directory) => isInside(path, directory));
+    .find((directory) => isInside({ path: normalize(path), directory: normalize(directory) }));
   if (owner === undefined) return path;
   return (owner === home ? `~/${relative(home, path)}` : `./${relative(workspace, path)}`).replace(/\/$/, "");
 }

@@ -1,8 +1,8 @@
 /** The `cache` input of the toolchain actions, which keeps a package manager's downloads between jobs. */
-import { dirname } from "node:path";
+import { dirname, normalize } from "node:path";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { glob, hashFiles } from "../../runner/system/glob.ts";
-import { isInside } from "../files.ts";
 import { restoreCache, saveLater } from "./cache.ts";
 
 export interface DependencyCache {
@@ -45,7 +45,9 @@ export async function cacheDependencies(
   const prefix = `setup-${name}-${process.platform}-${process.arch}-`;
   const key = prefix + (hash || "no-files");
   // Other directories outlive the job anyway, and other jobs might be using them.
-  const jobPaths = cache.directories.filter((path) => [home, workspace, temp].some((root) => isInside(path, root)));
+  const jobPaths = cache.directories.filter((path) =>
+    [home, workspace, temp].some((root) => isInside({ path: normalize(path), directory: normalize(root) })),
+  );
   const patterns = [...new Set(jobPaths)].join("\n");
   const keys = cache.isExact ? [key] : [key, prefix];
   const matched = restore && jobPaths.length > 0 ? await restoreCache(context, patterns, keys) : undefined;

@@ -13,12 +13,13 @@ import {
   utimesSync,
   writeFileSync,
 } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join, normalize, relative } from "node:path";
 import type { ReadEntry } from "tar";
+import { isInside } from "#util/paths.ts";
 import { isSpecificPath, maxRewrittenBytes, type PathMove, pathRewriter } from "#util/rewrite-paths.ts";
 import type { JobDirectories } from "../../runner/built-in.ts";
 import { glob } from "../../runner/system/glob.ts";
-import { isInside, jobPythons, namesIn, readText } from "../files.ts";
+import { jobPythons, namesIn, readText } from "../files.ts";
 
 /** These tools verify their cached files, and do not depend on the paths in them. */
 const verifiedByTool = /\/(\.gradle|go-build|_cacache|pnpm\/store)\//;
@@ -56,7 +57,7 @@ export class Relocation {
     if (entry.type === "File" && entry.size <= maxRewrittenBytes) this.#files.push(entry.path);
     const { linkpath: target } = entry;
     if (entry.type !== "SymbolicLink" || target === undefined) return;
-    const move = this.#moves.find(({ from }) => isInside(target, from));
+    const move = this.#moves.find(({ from }) => isInside({ path: normalize(target), directory: normalize(from) }));
     entry.linkpath = this.#renamed(move ? join(move.to, relative(move.from, target)) : target);
   }
 
@@ -91,7 +92,7 @@ export class Relocation {
   #isBroken(environment: string): boolean {
     const jobPaths = pathsOf(this.#directories);
     const isRemovable =
-      jobPaths.some((directory) => isInside(environment, directory)) && !jobPaths.includes(environment);
+      jobPaths.some((directory) => isInside({ path: environment, directory })) && !jobPaths.includes(environment);
     const python = join(environment, "bin/python");
     if (!isRemovable || inUvCache.test(environment) || !lstatSync(python, { throwIfNoEntry: false })) return false;
     if (this.#origin.length === 0) return true;
@@ -99,9 +100,9 @@ export class Relocation {
     // A job can restore its cache before the step that installs Python.
     const base = /^home = (.*)/m.exec(readText(join(environment, "pyvenv.cfg")) ?? "")?.[1] ?? "";
     const pythons = jobPythons(this.#directories);
-    return isInside(base, pythons)
+    return isInside({ path: normalize(base), directory: pythons })
       ? namesIn(pythons).length > 0
-      : !jobPaths.some((directory) => isInside(base, directory));
+      : !jobPaths.some((directory) => isInside({ path: normalize(base), directory }));
   }
 
   #renamed(path: string): string {

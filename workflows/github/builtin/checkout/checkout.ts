@@ -3,10 +3,11 @@
  * tree.
  */
 import { appendFileSync, existsSync, mkdirSync, realpathSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, normalize } from "node:path";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInAction, BuiltInContext, ExecOptions } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { isDirectory, isInside, namesIn, readText } from "../files.ts";
+import { isDirectory, namesIn, readText } from "../files.ts";
 import { outputOf, run } from "../programs.ts";
 import { writeCredentials } from "./credentials.ts";
 import { type CheckoutOptions, readOptions } from "./options.ts";
@@ -93,7 +94,7 @@ async function checkOut(checkout: Checkout): Promise<void> {
  */
 async function prepareRepository({ context, options, tree, git }: Checkout): Promise<void> {
   const { directory, clean } = options;
-  if (tree !== undefined && isInside(realpathSync(tree.directory), directory)) {
+  if (tree !== undefined && isInside({ path: realpathSync(tree.directory), directory })) {
     throw new StepError(`cannot check out ${tree.directory} into itself. Set the input "path" to another directory.`);
   }
   const origin = withoutCredentials(tree?.origin ?? options.source);
@@ -103,7 +104,9 @@ async function prepareRepository({ context, options, tree, git }: Checkout): Pro
   if (clean) {
     for (const name of namesIn(directory)) {
       const path = join(directory, name);
-      const isInUse = Object.values(context.directories).some((other) => isInside(other, path));
+      const isInUse = Object.values(context.directories).some((other) =>
+        isInside({ path: normalize(other), directory: path }),
+      );
       if (isInUse || (isReused && name === ".git")) continue;
       rmSync(path, { recursive: true, force: true });
     }

@@ -1,8 +1,9 @@
 import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { isDirectory, isInside } from "../files.ts";
+import { isDirectory } from "../files.ts";
 import { isInputTrue, listInput } from "../inputs.ts";
 
 export interface CheckoutOptions {
@@ -77,6 +78,6 @@ function targetDirectory(context: BuiltInContext): string {
     existsSync(path) ? realpathSync(path) : join(real(dirname(path)), basename(path));
   const { workspace } = context.directories;
   const directory = real(resolve(workspace, context.input("path")));
-  if (isInside(directory, real(workspace))) return directory;
+  if (isInside({ path: directory, directory: real(workspace) })) return directory;
   throw new StepError(`the path "${context.input("path")}" is outside the workspace. Use a path inside the workspace.`);
 }

@@ -1,8 +1,9 @@
 /** Reads the user's working tree in a local run. Nothing here changes the user's repository. */
 import { cpSync, lstatSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { mayOverlap } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
-import { isInside, namesIn } from "../files.ts";
+import { namesIn } from "../files.ts";
 import { outputOf, run } from "../programs.ts";
 
 export interface WorkingTree {
@@ -82,7 +83,7 @@ const remove = (path: string) => rmSync(path, { recursive: true, force: true });
 
 function copy({ directories }: BuiltInContext, from: string, to: string): void {
   // The state of a local cluster can be inside the working tree, and must not be copied into itself.
-  if (isInside(directories.workspace, from) || isInside(from, directories.workspace)) return;
+  if (mayOverlap(resolve(from), directories.workspace)) return;
   remove(to);
   mkdirSync(dirname(to), { recursive: true });
   const isCopyable = (path: string) => {

@@ -6,9 +6,10 @@
  * copy of the executable beside links to the standard library. Python then takes that directory for its installation.
  */
 import { constants, copyFileSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { basename, join, normalize, relative } from "node:path";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
-import { isInside, jobPythons, namesIn } from "../files.ts";
+import { jobPythons, namesIn } from "../files.ts";
 import { run } from "../programs.ts";
 import { newJobDirectory } from "../tools/machine.ts";
 import { listWheels } from "../tools/pypi.ts";
@@ -48,7 +49,7 @@ export async function createJobPython(context: BuiltInContext, base: Python): Pr
 
 /** Returns undefined if this build of Python does not find its installation relative to its executable. */
 async function copyInstallation(context: BuiltInContext, base: Python, prefix: string): Promise<JobPython | undefined> {
-  if (!isInside(base.stdlib, base.prefix)) return undefined;
+  if (!isInside({ path: normalize(base.stdlib), directory: normalize(base.prefix) })) return undefined;
   const link = (directory: string, wanted: (name: string) => boolean, to = relative(base.prefix, directory)) => {
     const target = join(prefix, to);
     mkdirSync(target, { recursive: true });
@@ -78,7 +79,7 @@ async function copyInstallation(context: BuiltInContext, base: Python, prefix: s
   // GitHub's builds also have this link, and some actions run `$pythonLocation/python`.
   symlinkSync("bin/python", join(prefix, "python"));
   const copy = await inspectPython(context, path);
-  return copy?.prefix === prefix && isInside(copy.scripts, prefix)
+  return copy?.prefix === prefix && isInside({ path: copy.scripts, directory: prefix })
     ? { prefix, path, scripts: copy.scripts }
     : undefined;
 }

@@ -1,11 +1,12 @@
 /** `dtolnay/rust-toolchain` and `actions-rs/toolchain`. */
 import { mkdirSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, normalize } from "node:path";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { machineRustupHome } from "../../runner/system/homes.ts";
 import { createRustupHome } from "../../runner/system/rustup-home.ts";
-import { isDirectory, isInside, readText } from "../files.ts";
+import { isDirectory, readText } from "../files.ts";
 import { booleanInput, choiceInput, exportDefaults, listInput } from "../inputs.ts";
 import { outputOf, run } from "../programs.ts";
 import { findFiles, findInstalled, probe, which } from "../tools/machine.ts";
@@ -135,7 +136,9 @@ function installArguments({ toolchain, components, targets, profile }: RustReque
 /** A job of a GitHub workflow usually has this directory already, but a job of a native workflow does not. */
 function useJobRustupHome(context: BuiltInContext): string {
   const current = machineRustupHome(context.env());
-  const isOwn = [context.directories.home, context.directories.workspace].some((root) => isInside(current, root));
+  const isOwn = [context.directories.home, context.directories.workspace].some((root) =>
+    isInside({ path: normalize(current), directory: normalize(root) }),
+  );
   const home = isOwn ? current : join(context.directories.home, ".rustup");
   createRustupHome(current, home);
   mkdirSync(home, { recursive: true });

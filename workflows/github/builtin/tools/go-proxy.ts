@@ -1,12 +1,12 @@
 /** Downloads Go from a module proxy, where each release is a version of the module `golang.org/toolchain`. */
 import { hash } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, normalize } from "node:path";
 import { type UnzipFileInfo, unzipSync } from "fflate";
 import semver from "semver";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
-import { isInside } from "../files.ts";
 import { downloadFrom, registryUrl } from "./download.ts";
 import { goChecksum } from "./go-checksums.ts";
 import { checkExecutable } from "./machine.ts";
@@ -89,7 +89,8 @@ async function unpack(context: BuiltInContext, proxy: URL, version: string, dire
       // A module cannot contain other modules, so their go.mod files have another name in the archive.
       const relative = name.slice(prefix.length).replace(/\/_go\.mod$/, "/go.mod");
       const path = join(directory, relative);
-      if (!name.startsWith(prefix) || !isInside(path, directory)) throw reject("it has a file outside the module");
+      if (!name.startsWith(prefix) || !isInside({ path, directory: normalize(directory) }))
+        throw reject("it has a file outside the module");
       hashes.set(name, hash("sha256", content));
       if (name.endsWith("/")) continue;
       mkdirSync(dirname(path), { recursive: true });

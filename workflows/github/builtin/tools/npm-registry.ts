@@ -1,13 +1,14 @@
 /** Installs packages from the npm registry without npm, and without running their scripts. */
 import { chmodSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, normalize } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import semver from "semver";
 import { extract } from "tar";
 import { z } from "zod";
+import { isInside } from "#util/paths.ts";
 import type { BuiltInContext } from "../../runner/built-in.ts";
-import { isFile, isInside } from "../files.ts";
+import { isFile } from "../files.ts";
 import { type Checksum, download, verify } from "./download.ts";
 import { checkExecutable, type Installation } from "./machine.ts";
 import { npmSettings, type RegistrySettings } from "./registry-settings.ts";
@@ -111,7 +112,9 @@ export function programsOf(packageJson: string): Record<string, string> {
   const directory = dirname(packageJson);
   const programs = Object.entries(bin).map(([name, path]) => [name, join(directory, path)] as const);
   return Object.fromEntries(
-    programs.filter(([name, path]) => /^\w[\w-]*$/.test(name) && isInside(path, directory) && isFile(path)),
+    programs.filter(
+      ([name, path]) => /^\w[\w-]*$/.test(name) && isInside({ path, directory: normalize(directory) }) && isFile(path),
+    ),
   );
 }
 

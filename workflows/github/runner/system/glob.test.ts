@@ -28,4 +28,5 @@ test("hashFiles hashes the hashes of the matching files in the workspace", () =>
   const sha = (data: string | Buffer) => createHash("sha256").update(data).digest();
   expect(hashFiles(["a.js", "src/*.js"], job)).toBe(sha(Buffer.concat([sha("1"), sha("3")])).toString("hex"));
   expect(hashFiles(["../outside"], job)).toBe("");
+  expect(hashFiles([String.raw`\.\./outside`], job)).toBe("");
 });

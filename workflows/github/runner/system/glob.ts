@@ -4,6 +4,7 @@
 import { closeSync, lstatSync, openSync, readdirSync, readSync, realpathSync, statSync } from "node:fs";
 import { posix } from "node:path";
 import { unlessErrno } from "#util/fallback.ts";
+import { isInside } from "#util/paths.ts";
 import { type GlobBase, matches, mayContainMatch, parsePatterns, searchRoots } from "../glob-patterns.ts";
 
 /** Missing files and broken links do not match. */
@@ -54,7 +55,8 @@ export function glob(text: string, options: GlobOptions): GlobMatch[] {
 export function hashFiles(args: readonly string[], base: GlobBase): string {
   const followLinks = args[0]?.toLowerCase() === "--follow-symbolic-links";
   const files = glob(args.slice(followLinks ? 1 : 0).join("\n"), { ...base, followLinks }).filter(
-    ({ path }) => path.startsWith(`${base.workspace}/`) && unlessErrno(unresolvable, () => statSync(path))?.isFile(),
+    ({ path }) =>
+      isInside({ path, directory: base.workspace }) && unlessErrno(unresolvable, () => statSync(path))?.isFile(),
   );
   if (files.length === 0) return "";
   const total = sha256();
