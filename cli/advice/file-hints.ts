@@ -1,9 +1,9 @@
 /** Hints for a failed command that was given a local file in the wrong way. */
 import { type Command, CommanderError } from "commander";
 import { StatusError } from "#kube/transport.ts";
+import { shellArgument } from "#util/shell-quote.ts";
 import type { Environment } from "../environment.ts";
 import { exitCodes } from "../exit-codes.ts";
-import { shellWord } from "../output/shell-word.ts";
 import type { Failure } from "./failure.ts";
 import { isManifest, scriptLanguage } from "./script-language.ts";
 
@@ -30,10 +30,10 @@ const fileFlag = ({ options }: Command): string | undefined =>
 
 /** Returns the command that runs a local file, if there is one. */
 function commandFor(file: string, { invokedAs }: Deps, verb = "run"): string | undefined {
-  if (isManifest(file)) return `${invokedAs} workflow run -f ${shellWord(file)}`;
+  if (isManifest(file)) return `${invokedAs} workflow run -f ${shellArgument(file)}`;
   const language = scriptLanguage(file);
   const runtime = language?.runtime === undefined ? "" : ` -r ${language.runtime}`;
-  return language && `${invokedAs} ${verb}${runtime} --file ${shellWord(file)}`;
+  return language && `${invokedAs} ${verb}${runtime} --file ${shellArgument(file)}`;
 }
 
 /** For `krt run -f job.sh` and `krt workflow lint -f ci.yaml`. */
@@ -65,7 +65,7 @@ export async function missingFlagHint({ command, exitCode, error }: Failure, dep
   // A Workflow that was found, and then failed or rejected its inputs, can have the same name as a directory.
   const wasFound = exitCode === exitCodes.failed || isInvalid(error);
   if (file === undefined || (wasFound && !/[./\\]/.test(file))) return undefined;
-  return `${file} is on this machine. To use its contents, pass it as \`${flag} ${shellWord(file)}\`.`;
+  return `${file} is on this machine. To use its contents, pass it as \`${flag} ${shellArgument(file)}\`.`;
 }
 
 const remoteCommands: readonly string[] = ["run", "map", "session exec"];
@@ -95,7 +95,7 @@ export async function localPathHint({ command, path, stderr }: Failure, deps: De
   const file = await firstLocal([...typed, ...others], deps);
   if (file === undefined) return undefined;
   const problem = `${file} is on this machine, but the command runs in a Pod, which does not have your files.`;
-  const copy = (session: string) => `\`${deps.invokedAs} session cp ${shellWord(file)} ${session}:\``;
+  const copy = (session: string) => `\`${deps.invokedAs} session cp ${shellArgument(file)} ${session}:\``;
   if (path === "session exec") return `${problem} Copy it first with ${copy(command.args[0] ?? "")}.`;
   // A YAML file that is an argument of another program is data.
   const line = isManifest(file) && file !== command.args[0] ? undefined : commandFor(file, deps, path);

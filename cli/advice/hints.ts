@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { StatusError, TransportError } from "#kube/transport.ts";
 import type { Environment } from "../environment.ts";
-import { exportLine } from "../output/shell-word.ts";
+import { exportLine } from "../output/export-line.ts";
 import type { Failure } from "./failure.ts";
 import { localPathHint, missingFlagHint, wrongFlagHint } from "./file-hints.ts";
 

@@ -1,6 +1,6 @@
+import { shellArgument } from "#util/shell-quote.ts";
 import type { ClusterContext } from "../cluster/context.ts";
 import { clusterWords } from "../cluster/options.ts";
-import { shellWord } from "../output/shell-word.ts";
 import type { BackfillFlags } from "./prepare.ts";
 
 /**
@@ -17,5 +17,5 @@ export function continuationCommand(name: string, flags: BackfillFlags, { env, n
   };
   const words = Object.entries(options).flatMap(([flag, value]) => (value === undefined ? [] : [flag, `${value}`]));
   words.push(...clusterWords(flags, namespace));
-  return [env.invokedAs, "workflow", "backfill", name, ...words.map(shellWord)].join(" ");
+  return [env.invokedAs, "workflow", "backfill", name, ...words.map(shellArgument)].join(" ");
 }

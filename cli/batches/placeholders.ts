@@ -2,6 +2,7 @@
 import { itemPlaceholder } from "#api/batches/children.ts";
 import { batchWork } from "#api/kinds/batch.ts";
 import { boundOf } from "#api/schema/kind.ts";
+import { shellQuote } from "#util/shell-quote.ts";
 import { CliError } from "../errors.ts";
 
 export interface PlaceholderFlags {
@@ -99,7 +100,7 @@ export function placeholderWarnings(args: readonly string[], flags: PlaceholderF
 }
 
 /** Quotes a string for the shell, and separates the braces of `{}` so that the agent does not replace them. */
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''").replaceAll(itemPlaceholder, "{''}")}'`;
+const quoted = (text: string): string => shellQuote(text).replaceAll(itemPlaceholder, "{''}");
 
 /**
  * Returns the `args` of the Batch. If `{}` cannot express the command, a shell computes the arguments and then executes

@@ -4,11 +4,11 @@ import { workflowRuns, workflows } from "#api/resources.ts";
 import { isTrial } from "#api/workflows/trials.ts";
 import { ignoreNotFound } from "#kube/ignore-not-found.ts";
 import { printable } from "#sdk/text.ts";
+import { shellArgument } from "#util/shell-quote.ts";
 import { changeNoticeIn } from "#workflows/retry/change-notice.ts";
 import { timesBetween } from "#workflows/schedules/backfill.ts";
 import { belongsTo, isBackfillOf, recordedEntries } from "#workflows/schedules/scheduled-run.ts";
 import { continuationCommand } from "../backfill/continuation.ts";
-import { shellWord } from "../output/shell-word.ts";
 import type { ClusterContext } from "./context.ts";
 import { type ClusterFlags, clusterWords } from "./options.ts";
 
@@ -64,7 +64,7 @@ async function backfillCommand(
 function runCommand(name: string, run: WorkflowRun, flags: ClusterFlags, { env, namespace }: ClusterContext): string {
   const inputs = Object.entries({ ...run.spec.inputs, ...run.status?.inputs }).flatMap(inputWords);
   const words = [name, ...inputs, ...clusterWords(flags, namespace)];
-  return [env.invokedAs, "workflow", "run", ...words.map(shellWord)].join(" ");
+  return [env.invokedAs, "workflow", "run", ...words.map(shellArgument)].join(" ");
 }
 
 function inputWords([name, value]: [string, unknown]): string[] {

@@ -1,4 +1,5 @@
 import type { Run } from "#api/kinds/run.ts";
+import { shellQuote } from "#util/shell-quote.ts";
 
 /** Characters that indicate shell syntax. */
 const forShell = /[\s|&;<>$*`]/;
@@ -9,6 +10,6 @@ export function shellAdvice({ spec, status }: Run): string | undefined {
   const [program = "", ...others] = mode?.task?.args ?? [];
   const isLine = source === undefined && others.length === 0 && forShell.test(program);
   if (!isLine || status?.reason !== "StartFailed") return undefined;
-  const quoted = program.replaceAll("'", String.raw`'\''`);
-  return `The command is not run by a shell. To use shell syntax, put bash -c '${quoted}' after the --.`;
+
+  return `The command is not run by a shell. To use shell syntax, put bash -c ${shellQuote(program)} after the --.`;
 }

@@ -9,6 +9,7 @@ import { gateSelector } from "#sdk/workflows/gate-selector.ts";
 import type { Gate } from "#sdk/workflows/gates.ts";
 import { type UsedRuns, usedBy } from "#sdk/workflows/used-runs.ts";
 import type { RunTree } from "#sdk/workflows/watch-run.ts";
+import { shellArgument } from "#util/shell-quote.ts";
 import type { ClusterContext } from "./context.ts";
 
 interface WaitingGate extends Gate {
@@ -67,8 +68,6 @@ function approversText({ run, job, step }: Gate, approvers: Approvers | undefine
   return `${names.join(", ") || anyone}${exception}`;
 }
 
-const shellWord = (text: string) => (/^[\w./=,:-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
-
 /** @param flags additional flags for the commands that approve and reject the gate */
 export async function describeGate(
   gate: Omit<WaitingGate, "key">,
@@ -83,7 +82,7 @@ export async function describeGate(
   const promptedOutputs = outputs.filter(([, output]) => output.default === undefined || output.options !== undefined);
   // A gate in a called Workflow belongs to the child run, so resuming the parent would not open it.
   const target = [run.metadata.name, "-n", run.metadata.namespace ?? "", ...flags, "--node-field-selector", selector];
-  const command = (...words: string[]) => `    ${context.env.invokedAs} workflow ${words.map(shellWord).join(" ")}`;
+  const command = (...words: string[]) => `    ${context.env.invokedAs} workflow ${words.map(shellArgument).join(" ")}`;
   return [
     `${label} is waiting for approval${message && message !== defaultGateMessage ? `: ${message}` : ""}`,
     `  Approvers: ${approversText(gate, spec?.approvers)}`,

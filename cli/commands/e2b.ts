@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { Readable } from "node:stream";
 import { encodeE2bKey, maxE2bNamespaceLength, noE2bDomain } from "#api/gateway/e2b.ts";
 import { sha256 } from "#util/hash.ts";
+import { shellQuote } from "#util/shell-quote.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { type ClusterFlags, withClusterOptions } from "../cluster/options.ts";
 import { expiryOf } from "../cluster/token-expiry.ts";
@@ -50,7 +51,7 @@ export const addE2b: AddCommand = (parent, env, end) => {
 };
 
 const shellCommandOf = ([name, value]: [string, string | undefined]): string =>
-  value === undefined ? `unset ${name}\n` : `export ${name}='${value.replaceAll("'", String.raw`'\''`)}'\n`;
+  value === undefined ? `unset ${name}\n` : `export ${name}=${shellQuote(value)}\n`;
 
 /** An undefined variable must be removed, because an earlier value would take precedence. */
 async function variablesOf(flags: Flags, cluster: ClusterContext): Promise<Record<string, string | undefined>> {

@@ -1,6 +1,7 @@
 import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
 import type { KubeObject } from "#api/meta.ts";
 import { runtimes, workflowRuns, workflows } from "#api/resources.ts";
+import { shellArgument } from "#util/shell-quote.ts";
 import { type ClusterContext, inCluster } from "../cluster/context.ts";
 import { followWorkflowRun } from "../cluster/follow-workflow.ts";
 import { jobsWithSource, neededRuntimes, requireRuntimes } from "../cluster/needed-runtimes.ts";
@@ -12,7 +13,6 @@ import { type Manifest, nameOf } from "../manifests/manifest.ts";
 import { entries, member } from "../manifests/members.ts";
 import type { Plan } from "../manifests/plan.ts";
 import { ManifestError } from "../manifests/problem.ts";
-import { shellWord } from "../output/shell-word.ts";
 import { type AddCommand, collectValues, type LabelFlags, labelOption, pairs, withExamples } from "./command.ts";
 
 interface Flags extends ClusterFlags, GithubFlags, LabelFlags {
@@ -181,7 +181,7 @@ function deployCommand(paths: readonly string[], { kubeconfig, context, namespac
   const target = Object.entries({ kubeconfig, context, namespace }).flatMap(([flag, value]) =>
     value === undefined ? [] : [`--${flag}`, value],
   );
-  return `${krt} workflow deploy ${[...files, ...target].map(shellWord).join(" ")}`;
+  return `${krt} workflow deploy ${[...files, ...target].map(shellArgument).join(" ")}`;
 }
 
 function withName(plan: Plan, { name }: Flags): Plan {

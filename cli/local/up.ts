@@ -6,7 +6,7 @@ import { type AddCommand, duration, withExamples } from "../commands/command.ts"
 import type { Environment } from "../environment.ts";
 import { CliError } from "../errors.ts";
 import { type ExitCode, exitCodes } from "../exit-codes.ts";
-import { exportLine } from "../output/shell-word.ts";
+import { exportLine } from "../output/export-line.ts";
 import { clusterOn } from "./directory-error.ts";
 import { parseRuntimes, provideRuntimes } from "./runtimes.ts";
 import { startLocal } from "./start.ts";

@@ -4,6 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { type SimulatedProgram, stepsOf } from "#runtime/testing/simulated-program.ts";
+import { shellQuote } from "#util/shell-quote.ts";
 
 /**
  * Writes the script and its data under `directory` and returns the script's path. Scripts cannot simulate start
@@ -53,5 +54,5 @@ function trapFor({ onSigterm = "dies" }: SimulatedProgram): string {
 /** Quotes a path so that the shell expands only a leading variable. */
 function quotedTarget(path: string): string {
   const [, variable = "", rest = ""] = /^(\$\w+)?(.*)$/.exec(path) ?? [];
-  return `"${variable}"'${rest.replaceAll("'", "'\\''")}'`;
+  return `"${variable}"${shellQuote(rest)}`;
 }

@@ -6,6 +6,7 @@
 import { itemPlaceholder } from "#api/batches/children.ts";
 import { maxItemOutputBytes } from "#api/batches/limits.ts";
 import { jsonProblem, parseJson } from "#util/json.ts";
+import { shellQuote } from "#util/shell-quote.ts";
 import type { Handler } from "../functions/handler.ts";
 import { programs } from "../handlers/gen/programs.gen.ts";
 import { programFiles } from "../handlers/program-files.ts";
@@ -27,9 +28,6 @@ export interface WorkerNames {
   /** The parent of the items' working directories. It is empty if the items share the worker's directory. */
   readonly itemsRoot: string;
 }
-
-/** Inside single quotes, no character has a special meaning to the shell. */
-const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** A JSON string is passed without its quotes, and any other JSON value as it is written. */
 const argumentOf = ({ line, isJson }: Item): string => (isJson && /^\s*"/.test(line) ? JSON.parse(line) : line);
@@ -72,11 +70,11 @@ export function commandProgram(fixed: readonly string[], args: readonly string[]
   const words = args.some((arg) => arg.includes(itemPlaceholder)) ? args : [...args, itemPlaceholder];
   const templates = [...fixed.map((word) => [word]), ...words.map((word) => word.split(itemPlaceholder))];
   // The constant parts are written once, so that the size of the script does not depend on the length of the command.
-  const command = templates.map((parts) => parts.map(quoted).join('"$2"')).join(" ");
+  const command = templates.map((parts) => parts.map(shellQuote).join('"$2"')).join(" ");
   return {
     reject: (item) => syntaxProblem(item) ?? argumentProblem(argumentOf(item)),
     launch(items, { mark, prefix, itemsRoot }) {
-      const calls = Array.from(items, (item) => `__krt_run ${item.index} ${quoted(argumentOf(item))}\n`);
+      const calls = Array.from(items, (item) => `__krt_run ${item.index} ${shellQuote(argumentOf(item))}\n`);
       const script = `${programs["items.sh"]}__krt_run() { __krt_item "$1" ${command}; }\n${calls.join("")}`;
       return {
         files: { [`${prefix}.sh`]: Buffer.from(script) },

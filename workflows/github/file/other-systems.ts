@@ -1,5 +1,6 @@
 /** A cluster usually has no Runtime for macOS or Windows, so such a job waits, and its run does not end. */
 import { isObject } from "#util/json.ts";
+import { shellArgument } from "#util/shell-quote.ts";
 import { toRuntimeName } from "../../compile/runtime-name.ts";
 import { excludedByFilter, type Placement } from "../plan/placement.ts";
 import { type Problem, warning } from "./model.ts";
@@ -35,8 +36,8 @@ function matrixFlags(instances: readonly PlacedInstance[]): string | undefined {
       ),
     )
     .sort((a, b) => a.values.length - b.values.length);
-  const quoted = (word: string) => (/^[\w.:-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
-  return best?.values.map((value) => `--matrix ${quoted(`${best.key}:${value}`)}`).join(" ");
+
+  return best?.values.map((value) => `--matrix ${shellArgument(`${best.key}:${value}`)}`).join(" ");
 }
 
 /** Returns the keys and values as `--matrix` spells them. */

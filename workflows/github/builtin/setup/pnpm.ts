@@ -3,6 +3,7 @@ import { mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parse as parseYaml } from "yaml";
 import { z } from "zod";
+import { shellQuote } from "#util/shell-quote.ts";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
 import { booleanInput, resolvePath } from "../inputs.ts";
@@ -116,8 +117,7 @@ async function unpack(
  * scripts of packages then run on the runner's Node.js, which comes last on their path.
  */
 function writeLaunchers(context: BuiltInContext, { path }: Installation, bin: string): void {
-  const quote = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
-  const ownNode = quote(context.env().RUNNER_NODE ?? process.execPath);
+  const ownNode = shellQuote(context.env().RUNNER_NODE ?? process.execPath);
   const node = booleanInput(context, "standalone") ? ownNode : "node";
   const fallback = join(context.directories.job, "fallback-node");
   mkdirSync(fallback, { recursive: true });
@@ -128,8 +128,8 @@ function writeLaunchers(context: BuiltInContext, { path }: Installation, bin: st
     const launcher = join(bin, name);
     if (launcher === program) continue; // An earlier step has set up the same version.
     rmSync(launcher, { force: true });
-    const command = /\.[cm]?js$/.test(program) ? `${node} ${quote(program)}` : quote(program);
-    writeFileSync(launcher, `#!/bin/sh\nexport PATH="$PATH":${quote(fallback)}\nexec ${command} "$@"\n`, {
+    const command = /\.[cm]?js$/.test(program) ? `${node} ${shellQuote(program)}` : shellQuote(program);
+    writeFileSync(launcher, `#!/bin/sh\nexport PATH="$PATH":${shellQuote(fallback)}\nexec ${command} "$@"\n`, {
       mode: 0o755,
     });
   }

@@ -13,7 +13,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { quote } from "./toolchains.ts";
+import { shellQuote } from "#util/shell-quote.ts";
 
 /**
  * rustup edits the lists in `lib/rustlib` in place. `cargo-clippy` starts the compiler that is next to its own resolved
@@ -45,17 +45,17 @@ export function createRustupHome(original: string, home: string): void {
  */
 function linkToolchain(source: string, target: string): void {
   linkFiles(source, target);
-  const option = `case " $* " in *" --sysroot"[=\\ ]*) ;; *) set -- --sysroot ${quote(target)} "$@" ;; esac`;
+  const option = `case " $* " in *" --sysroot"[=\\ ]*) ;; *) set -- --sysroot ${shellQuote(target)} "$@" ;; esac`;
   const setups = {
     rustc: option,
     rustdoc: option,
-    "clippy-driver": `[ -n "$SYSROOT" ] || export SYSROOT=${quote(target)}`,
+    "clippy-driver": `[ -n "$SYSROOT" ] || export SYSROOT=${shellQuote(target)}`,
   };
   for (const [name, setup] of Object.entries(setups)) {
     const path = `${target}/bin/${name}`;
     if (!existsSync(path)) continue;
     rmSync(path);
-    writeFileSync(path, `#!/bin/sh\n${setup}\nexec ${quote(`${source}/bin/${name}`)} "$@"\n`, { mode: 0o755 });
+    writeFileSync(path, `#!/bin/sh\n${setup}\nexec ${shellQuote(`${source}/bin/${name}`)} "$@"\n`, { mode: 0o755 });
   }
 }
 

@@ -12,17 +12,16 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
+import { shellQuote } from "#util/shell-quote.ts";
 import type { JobDirectories } from "../built-in.ts";
 import type { Environment } from "../secrets.ts";
 import { findProgram } from "./process.ts";
 import { shortDirectory } from "./short-directory.ts";
 
-export const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
-
 function writeScript(path: string, command: readonly string[]): void {
   // Debian's sh drops variables such as INPUT_NODE-VERSION. With -p, bash does not run the file in BASH_ENV.
   const shell = existsSync("/bin/bash") ? "/bin/bash -p" : "/bin/sh";
-  writeFileSync(path, `#!${shell}\nexec ${command.map(quote).join(" ")} "$@"\n`, { mode: 0o755 });
+  writeFileSync(path, `#!${shell}\nexec ${command.map(shellQuote).join(" ")} "$@"\n`, { mode: 0o755 });
 }
 
 /**
