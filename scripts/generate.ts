@@ -13,7 +13,7 @@ import { renderPythonModels } from "./generate-python-models.ts";
 import { renderReference } from "./generate-reference.ts";
 import { renderSchema } from "./generate-schema.ts";
 import { renderVersions } from "./generate-versions.ts";
-import { renderWorkerPrograms } from "./generate-worker-programs.ts";
+import { programOwners, renderWorkerPrograms } from "./generate-worker-programs.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
 
 /** File contents by path, relative to the repository root. */
@@ -37,7 +37,7 @@ const generators: readonly Generator[] = [
   { render: renderPythonModels, folders: [] },
   { render: renderSchema, folders: [] },
   { render: renderVersions, folders: [] },
-  { render: renderWorkerPrograms, folders: ["runtime/agent/handlers/gen"] },
+  { render: renderWorkerPrograms, folders: programOwners.map((owner) => `${owner}/gen`) },
 ];
 
 /** Renders every generated file. */

@@ -4,9 +4,10 @@ import { checkAssertions } from "./assertions.ts";
 import { repositoryFiles } from "./files.ts";
 import { checkLinks } from "./links.ts";
 import { checkPhases } from "./phases.ts";
+import { checkPythonStrings } from "./python-strings.ts";
 
 const files = repositoryFiles(".");
-const rules = [check, checkAddOns, checkPhases, checkAssertions];
+const rules = [check, checkAddOns, checkPhases, checkAssertions, checkPythonStrings];
 const findings = [
   ...[...files].flatMap(([file, text]) => (/\.tsx?$/.test(file) ? rules.flatMap((rule) => rule(file, text)) : [])),
   ...checkLinks(files),

@@ -14,6 +14,7 @@ import {
 } from "../dependencies/files.ts";
 import { type InstallerDeps, runInstaller } from "../dependencies/installer.ts";
 import { planInstall } from "../dependencies/plan.ts";
+import { programs } from "./gen/programs.gen.ts";
 import type { Handler } from "./handler.ts";
 
 export interface InstallSettings {
@@ -30,22 +31,6 @@ export interface InstallDeps extends InstallSettings, Omit<InstallerDeps, "timeo
 const languages: Partial<Record<Handler["program"], Language>> = { "worker.py": "python", "worker.mjs": "node" };
 
 /**
- * Runs a worker with the packages in the directory that is its first argument. They come after the standard library and
- * before the image's packages. Unlike PYTHONPATH alone, this also processes their .pth files.
- */
-const withPythonPackages = `
-import sys
-sys.path[:] = [entry for entry in sys.path if entry]
-import os, runpy, site
-packages, sys.argv = sys.argv[1], sys.argv[2:]
-installed = [at for at, entry in enumerate(sys.path) if entry.endswith(("site-packages", "dist-packages"))]
-sys.path.insert(min(installed, default=len(sys.path)), packages)
-site.addsitedir(packages)
-os.environ["PYTHONPATH"] = os.pathsep.join(filter(None, [packages, os.environ.get("PYTHONPATH")]))
-runpy.run_path(sys.argv[0], run_name="__main__")
-`;
-
-/**
  * Installs the dependencies for the handler's language, unless this Pod already has them.
  *
  * @returns the handler, changed so that it finds them
@@ -59,7 +44,7 @@ export async function installDependencies(handler: Handler, deps: InstallDeps): 
     if (installation === undefined) return handler;
     const packages = packagesIn(language, installation);
     if (language === "python") {
-      const interpreter = [...handler.interpreter, "-c", withPythonPackages, packages];
+      const interpreter = [...handler.interpreter, "-c", programs["with_packages.py"], packages];
       return { ...handler, installation, interpreter, pathPrefix: `${packages}/bin` };
     }
     // ES modules are found only through a directory named node_modules.

@@ -12,11 +12,6 @@ export interface Launch {
   readonly program: Buffer;
 }
 
-const python = `import sys
-sys.path[:] = filter(None, sys.path)
-requests = open(3, "rb")
-exec(compile(requests.read(int(sys.argv[1])), "<kruntimes>", "exec"), {"requests": requests, "marker": sys.argv[2]})`;
-
 const javascript = `{
 const program = Buffer.alloc(Number(process.argv[1]));
 for (let size = 0; size < program.length; ) size += fs.readSync(3, program, size, program.length - size) || process.exit(1);
@@ -27,20 +22,21 @@ start(require, process.argv[2], (specifier, options) => import(specifier, option
 const launchers = {
   python: {
     script: 'command -v python3 > /dev/null && exec python3 -c "$@"; exec python -c "$@"',
-    loader: python,
+    loader: () => readProgram("pythonLoader"),
     program: () => readProgram("python"),
   },
   javascript: {
     // Abandoning an endless loop leaves the stack of async hooks unbalanced, which Node.js would treat as fatal.
     script: 'exec node --no-force-async-hooks-checks -e "$@"',
-    loader: javascript,
+    loader: () => javascript,
     program: () =>
       `const acorn = {};\n((exports, module) => {${readProgram("acorn")}})(acorn, {});\n${readProgram("javascript")}`,
   },
 };
 
 export function launchOf(language: CodeLanguage, marker: string): Launch {
-  const { script, loader } = launchers[language];
+  const { script } = launchers[language];
+  const loader = launchers[language].loader();
   const program = Buffer.from(launchers[language].program());
   return { args: ["sh", "-c", `exec 3<&0 < /dev/null; ${script}`, "sh", loader, `${program.length}`, marker], program };
 }

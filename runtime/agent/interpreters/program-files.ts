@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 
 export const programPaths = {
   python: fileURLToPath(new URL("programs/interpreter.py", import.meta.url)),
+  pythonLoader: fileURLToPath(new URL("programs/loader.py", import.meta.url)),
   javascript: fileURLToPath(new URL("programs/interpreter.cjs", import.meta.url)),
   acorn: createRequire(import.meta.url).resolve("acorn"),
 };

@@ -10,6 +10,7 @@ import { findFiles, searchPath, which } from "../tools/machine.ts";
 import type { Release } from "../tools/select.ts";
 import { UnavailableError } from "../tools/unavailable-error.ts";
 import { versionIn } from "../tools/versions.ts";
+import { programs } from "./gen/programs.gen.ts";
 import { isRequestedPython, type PythonOptions } from "./python-request.ts";
 
 const locations = [
@@ -20,22 +21,6 @@ const locations = [
   "~/.local/share/mise/installs/python/*/bin/python",
   "~/.asdf/installs/python/*/bin/python",
 ];
-
-/** This also runs on Python 2.7. */
-const describeSelf = `
-import json, os, platform, sys, sysconfig
-release = sys.implementation.version if hasattr(sys, "implementation") else sys.version_info
-print(json.dumps({
-  "path": os.path.realpath(sys.executable),
-  "implementation": platform.python_implementation(),
-  "version": platform.python_version(),
-  "release": "%d.%d.%d" % tuple(release[:3]),
-  "isFreeThreaded": bool(sysconfig.get_config_var("Py_GIL_DISABLED")),
-  "prefix": getattr(sys, "base_prefix", sys.prefix),
-  "stdlib": os.path.dirname(os.__file__),
-  "scripts": sysconfig.get_path("scripts"),
-  "wheels": sysconfig.get_config_var("WHEEL_PKG_DIR") or "",
-}))`;
 
 const Python = z.object({
   path: z.string(),
@@ -59,7 +44,9 @@ export async function inspectPython(context: BuiltInContext, path: string): Prom
     .LD_LIBRARY_PATH?.split(":")
     .filter((directory) => basename(directory) !== "libpython");
   const env = { LD_LIBRARY_PATH: libraries?.join(":") };
-  const output = await outputOf(context, path, ["-E", "-s", "-c", describeSelf], { cwd: "/", env });
+
+  const args = ["-E", "-s", "-c", programs["describe_python.py"]];
+  const output = await outputOf(context, path, args, { cwd: "/", env });
   return output?.startsWith("{") ? Python.safeParse(JSON.parse(output)).data : undefined;
 }
 
