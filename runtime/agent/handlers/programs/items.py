@@ -1,7 +1,7 @@
 """Loads one handler and calls it for each item; see item-stream.ts for the other side.
 
-Usage: items.py MARK PREFIX ROOT LIMIT MODULE.FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a JSON value.
-Unless ROOT is empty, each item runs in ROOT/INDEX.
+Usage: items.py MARK PREFIX ROOT LIMIT MODULE.FUNCTION DIRECTORY. Each line of the file PREFIX.items has an index and a
+JSON value. Unless ROOT is empty, each item runs in ROOT/INDEX.
 """
 
 import os
@@ -11,6 +11,7 @@ import sys
 sys.path.append(os.path.dirname(__file__))
 import kruntimes_import  # must be first, because the handler's file can have the name of a standard module
 
+# isort: split
 import io
 from collections.abc import AsyncIterable, Iterator
 from types import SimpleNamespace
@@ -54,7 +55,7 @@ def collect(values, limit):
         data += b"," + encode_json(value)
         if len(data) > limit:
             break
-    return b"[%b]" % data[1:]
+    return b"[" + data[1:] + b"]"
 
 
 def call(handler, index, item, root, limit, err):
@@ -90,7 +91,7 @@ def main(loop):
     err.note(b"ready")
     handler.warn()
     stop = f"{prefix}.stop"
-    limit = int(limit)
+    max_bytes = int(limit)
     index = None
     with open(f"{prefix}.items", "rb") as lines:
         for line in lines:
@@ -99,7 +100,7 @@ def main(loop):
             if index is not None:
                 err.note(index)
             index, _, item = line.partition(b" ")
-            out.note(b"%b %b" % (index, call(handler, index, item, root, limit, err)))
+            out.note(b"%b %b" % (index, call(handler, index, item, root, max_bytes, err)))
     out.note(b"end")
 
 

@@ -36,7 +36,8 @@ def end_leftovers(pools_finished):
     processes = [one for one in multiprocessing.active_children() if not one.daemon] if multiprocessing else []
     threads = [one for one in threading.enumerate() if not one.daemon and one is not threading.main_thread()]
     for one in threads + processes:
-        os.write(2, f"kruntimes: the worker ended while {one.name} was running; join it in the handler, or set daemon=True\n".encode())
+        advice = "join it in the handler, or set daemon=True"
+        os.write(2, f"kruntimes: the worker ended while {one.name} was running; {advice}\n".encode())
     for process in processes:
         process.kill()
     if threads:
@@ -46,8 +47,11 @@ def end_leftovers(pools_finished):
 
 
 def flush_files(close=False):
-    """Python does not flush a file that a running thread can still reach. A compressed file is complete only when it is closed."""
-    file_type = io.IOBase.__base__  # much faster to check than the abstract class
+    """Python does not flush a file that a running thread can still reach.
+
+    A compressed file is complete only when it is closed.
+    """
+    file_type = io.IOBase.__bases__[0]  # much faster to check than the abstract class
     files = [one for one in gc.get_objects() if issubclass(type(one), file_type)]
     for file in sorted(files, key=depth_of):
         try:

@@ -100,7 +100,7 @@ def is_context(parameter):
 
 
 def plan_arguments(function, name):
-    """Returns how many of (event, context) to pass by position, a keyword for the context, and a warning if this is a guess."""
+    """Returns how many of (event, context) are positional, a keyword for the context, and a warning for a guess."""
     try:
         parameters = list(inspect.signature(function).parameters.values())
     except (TypeError, ValueError):
@@ -124,7 +124,7 @@ def plan_arguments(function, name):
     return count, None, None
 
 
-def describe(error):
+def describe(error: BaseException) -> str:
     try:
         text = str(error)
     except Exception:
@@ -132,7 +132,7 @@ def describe(error):
     return f"{type(error).__name__}: {text}" if text else type(error).__name__
 
 
-def trace_of(error):
+def trace_of(error: BaseException) -> str:
     """The traceback from the first frame of the user's code, with chained exceptions and the members of groups."""
     ours = (*WORKER_FILES, os.path.dirname(asyncio.__file__) + os.sep, importlib.__file__, "<frozen importlib")
     frame = error.__traceback__

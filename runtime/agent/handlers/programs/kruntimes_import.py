@@ -49,7 +49,9 @@ def register(name, dotted_file, directory):
     while dotted_file:
         folder = f"{directory}/{dotted_file}"
         file = next(filter(os.path.isfile, [*files, f"{folder}/__init__.py"]), None)
-        sys.meta_path.insert(0, FixedSpec(importlib.util.spec_from_file_location(name, file) if file else package_spec(name, folder)))
+        sys.meta_path.insert(
+            0, FixedSpec(importlib.util.spec_from_file_location(name, file) if file else package_spec(name, folder))
+        )
         name, dotted_file, files = name.rpartition(".")[0], os.path.dirname(dotted_file), []
 
 
@@ -61,9 +63,11 @@ def import_source(module, directory):
     top = parts[0]
     own = (os.path.realpath(directory), os.path.dirname(os.path.realpath(__file__)))
     sys.path[:] = [directory, *(entry for entry in sys.path if os.path.realpath(entry) not in own)]
-    # A package shadows an installed one, as it does everywhere in Python, because its modules import each other by that name.
+    # A package shadows an installed one, as usual in Python, because its modules import each other by that name.
     is_package = os.path.isfile(f"{directory}/{top}/__init__.py")
-    is_taken = top in sys.modules or top in sys.builtin_module_names or (not is_package and find_installed(top, directory))
+    is_taken = (
+        top in sys.modules or top in sys.builtin_module_names or (not is_package and find_installed(top, directory))
+    )
     name = ".".join([PRIVATE_PACKAGE, *parts] if is_taken else parts)
     location = (name, module if is_dotted_file else "", directory)
     os.environ[VARIABLE] = "\n".join(location)

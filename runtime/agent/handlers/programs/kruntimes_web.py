@@ -8,11 +8,15 @@ from types import ModuleType
 
 
 def interface_of(function: object) -> str:
-    """Returns "asgi", "wsgi", or "" for a handler. A handler never gets three arguments, and cannot call its context."""
+    """Returns "asgi", "wsgi", or "" for a handler. A handler never gets three arguments or calls its context."""
+    if not callable(function):
+        return ""
+
     try:
         parameters = inspect.signature(function).parameters.values()
     except (TypeError, ValueError):
         return ""
+
     positional = (inspect.Parameter.POSITIONAL_ONLY, inspect.Parameter.POSITIONAL_OR_KEYWORD)
     names = [one.name.strip("_") for one in parameters if one.kind in positional and one.default is one.empty]
     is_async = any(map(inspect.iscoroutinefunction, (function, type(function).__call__)))

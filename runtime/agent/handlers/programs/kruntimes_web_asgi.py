@@ -109,6 +109,6 @@ class Adapter(Server):
                 asyncio.get_running_loop().call_later(1, self.collect)
 
     def collect(self) -> None:
-        """Starlette does not close the generator of an abandoned stream, so its `finally` would wait for a rare full collection."""
+        """Starlette leaves an abandoned generator open, so its `finally` would wait for a rare full collection."""
         self.is_collecting = False
         gc.collect()

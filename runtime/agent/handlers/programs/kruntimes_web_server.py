@@ -75,7 +75,7 @@ class Exchange:
             self.send_last("answer", data, **self.head)
         else:
             if data or not self.is_streaming:
-                await self.stream(data)
+                await self.stream(data, self.head)
             if has_length:
                 self.send_last("end")
             elif is_last:
@@ -84,14 +84,14 @@ class Exchange:
         if is_last:
             self.closed.set()
 
-    async def stream(self, data: bytes) -> None:
+    async def stream(self, data: bytes, head: dict[str, Any]) -> None:
         for start in range(0, max(1, len(data)), self.worker.limit):
             while not self.may_send.is_set():
                 await self.may_send.wait()
             if self.is_disconnected:
                 return
             self.may_send.clear()
-            self.send("chunk", data[start : start + self.worker.limit], **({} if self.is_streaming else self.head))
+            self.send("chunk", data[start : start + self.worker.limit], **({} if self.is_streaming else head))
             self.is_streaming = True
 
     def send_last(self, kind: str, data: bytes = b"", **head: Any) -> None:
@@ -148,11 +148,14 @@ class Server:
         trace = await self.start_up()
         if trace is not None:
             reason = trace.strip().rpartition("\n")[2] or "it gave no reason"
-            return self.worker.fail("HandlerFailed", f"the application failed to start: {reason}", trace.rstrip())
+            self.worker.fail("HandlerFailed", f"the application failed to start: {reason}", trace.rstrip())
+            return
+
         closed = asyncio.Event()
         threading.Thread(target=self.read, args=(asyncio.get_running_loop(), closed), daemon=True).start()
         self.worker.connection.send({"type": "ready", "isApp": True})
         await closed.wait()
+
         tasks = [task for _, task in self.running.values()]
         for exchange, _ in self.running.values():
             exchange.disconnect()
@@ -163,7 +166,8 @@ class Server:
     def read(self, loop: asyncio.AbstractEventLoop, closed: asyncio.Event) -> None:
         with contextlib.suppress(SystemExit, OSError, ValueError):  # the agent has left
             while True:
-                loop.call_soon_threadsafe(self.dispatch, *self.worker.connection.receive())
+                head, body = self.worker.connection.receive()
+                loop.call_soon_threadsafe(self.dispatch, head, body)
         loop.call_soon_threadsafe(closed.set)
 
     def dispatch(self, head: dict[str, Any], body: bytes) -> None:

@@ -33,7 +33,9 @@ class Adapter(Server):
             if data or is_last:
                 asyncio.run_coroutine_threadsafe(exchange.write(data, is_last), loop).result()
 
-        def start_response(status: str, headers: list[tuple[str, str]], exc_info: Any = None) -> Callable[[bytes], None]:
+        def start_response(
+            status: str, headers: list[tuple[str, str]], exc_info: Any = None
+        ) -> Callable[[bytes], None]:
             if exc_info and exchange.written:
                 raise exc_info[1].with_traceback(exc_info[2])
             if not exc_info and exchange.head is not None:

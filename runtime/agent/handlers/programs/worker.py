@@ -10,6 +10,7 @@ import sys
 sys.path.append(os.path.dirname(__file__))
 import kruntimes_import  # must be first, because the handler's file can have the name of a standard module
 
+# isort: split
 import inspect
 import io
 import json
@@ -52,7 +53,7 @@ class Connection:
 class Response:
     """A response with a custom HTTP status and headers."""
 
-    __slots__ = ("body", "status", "headers", "content_type")
+    __slots__ = ("body", "content_type", "headers", "status")
 
     def __init__(self, body=None, status=200, headers=None, content_type=None):
         self.body = body
@@ -65,7 +66,7 @@ def group_headers(headers):
     """Takes a mapping or pairs. A name that is repeated, such as Set-Cookie, gets a list of values."""
     # The items() of httpx's headers joins repeated values.
     pairs = getattr(headers, "multi_items", None) or getattr(headers, "items", None) or (lambda: headers)
-    grouped = {}
+    grouped: dict = {}
     for name, value in pairs():
         name = header_text(name).lower()
         grouped[name] = as_list(grouped[name]) + as_list(value) if name in grouped else value
@@ -113,7 +114,7 @@ class Context:
 
 
 def encode(value, given_type):
-    """Returns the content type, the bytes, and whether they are raw instead of JSON. A string is raw if a type is given."""
+    """Returns the content type, the bytes, and whether they are raw instead of JSON. A string with a type is raw."""
     if isinstance(value, (bytes, bytearray, memoryview)):
         return given_type or BYTES, bytes(value), True
     if isinstance(value, str) and given_type:
@@ -141,7 +142,9 @@ class Worker:
         try:
             self.handler = Handler(name, directory, self.loop, find_handler)
         except (*FAILURES, SystemExit) as error:
-            return self.fail("HandlerFailed", f"the handler {name} cannot be loaded: {describe(error)}", trace_of(error))
+            return self.fail(
+                "HandlerFailed", f"the handler {name} cannot be loaded: {describe(error)}", trace_of(error)
+            )
         interface = interface_of(self.handler.function)
         if interface:
             return self.loop.run(load_adapter(interface).Adapter(self, self.handler.function).serve())
@@ -154,7 +157,7 @@ class Worker:
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
 
     def fail(self, reason, message, trace="", **fields):
-        """Reports a failure. The text is sent whole or not at all, because the agent cannot mask a Secret that is cut in two."""
+        """Sends the text whole or not at all, because the agent cannot mask a Secret that is cut in two."""
         if trace:
             print(trace, file=sys.stderr, flush=True)
         summary, rest = (text.encode(errors="backslashreplace") for text in (message, trace))
@@ -187,9 +190,11 @@ class Worker:
             self.fail("HandlerFailed", describe(error), trace_of(error))
 
     def stream(self, response):
-        """The first item decides whether the stream is a sequence of JSON values, or one body in pieces of bytes and text."""
+        """The first item decides whether the stream has JSON values, or one body in pieces of bytes and text."""
         source = response.body
-        given_type = response.content_type or ("text/plain; charset=utf-8" if isinstance(source, io.TextIOBase) else None)
+        given_type = response.content_type or (
+            "text/plain; charset=utf-8" if isinstance(source, io.TextIOBase) else None
+        )
         raw = None
         try:
             for item in self.items_of(source):

@@ -1,7 +1,7 @@
 """Runs Python code for one context of a session. ../protocol.ts describes the messages.
 
-The command in ../launch.ts defines `requests` and `marker`, and removes the working directory from `sys.path`, so that a
-file such as `json.py` cannot replace a module that this program needs.
+loader.py defines `requests` and `marker`, and removes the working directory from `sys.path`, so that a file such as
+`json.py` cannot replace a module that this program needs.
 """
 
 import ast
@@ -31,10 +31,13 @@ import traceback
 import types
 import warnings
 
+requests: io.BufferedReader = globals()["requests"]
+marker: str = globals()["marker"]
+
 FRAME_BYTES = 4000
 PART_CHARACTERS = 16 * 1024
 MAX_ERROR_CHARACTERS = 8 * 1024
-# Programs that were written for E2B expect two more kinds of results: JSON for a dictionary or list, and each saved image.
+# Programs for E2B expect two more kinds of results: JSON for a dictionary or list, and each saved image.
 IS_E2B = os.environ.get("E2B_SANDBOX") == "true"
 MAX_TABLE_ROWS = 1000
 MAX_TABLE_BYTES = 256 * 1024
@@ -83,7 +86,7 @@ def send(message, descriptor=stdout):
     text = json.dumps(message, separators=(",", ":"))
     for start in range(0, len(text), FRAME_BYTES):
         flag = "+" if start + FRAME_BYTES < len(text) else "."
-        frame = f"\x1e{marker}{flag}{text[start:start + FRAME_BYTES]}\n".encode()
+        frame = f"\x1e{marker}{flag}{text[start : start + FRAME_BYTES]}\n".encode()
         while True:
             try:
                 os.write(descriptor, frame)
@@ -101,7 +104,7 @@ def flush():
 def flush_files():
     """Skips pipes and sockets, which could block."""
     # Unlike isinstance with the abstract class, this check is fast and runs no code of a proxy object.
-    base = io.IOBase.__base__
+    base = io.IOBase.__bases__[0]
     for file in [each for each in gc.get_objects() if issubclass(type(each), base)]:
         with contextlib.suppress(Exception):
             if file.writable() and stat.S_ISREG(os.fstat(file.fileno()).st_mode):
@@ -182,7 +185,9 @@ def list_or_text(value):
 def encode_json(value, **options):
     def check_keys(pairs):
         if len(dict(pairs)) < len(pairs):
-            raise ValueError("a dictionary has keys that are equal in JSON, such as 1 and '1'; use only strings as keys")
+            raise ValueError(
+                "a dictionary has keys that are equal in JSON, such as 1 and '1'; use only strings as keys"
+            )
 
     text = json.dumps(value, **options)
     json.loads(text, object_pairs_hook=check_keys)
@@ -192,7 +197,7 @@ def encode_json(value, **options):
 def table_of(value):
     """Returns `{TABLE: first rows}` for a pandas DataFrame or Series, and `{}` for any other value."""
     pandas = sys.modules.get("pandas")
-    if not isinstance(value, (getattr(pandas, "DataFrame", ()), getattr(pandas, "Series", ()))):
+    if pandas is None or not isinstance(value, (getattr(pandas, "DataFrame", ()), getattr(pandas, "Series", ()))):
         return {}
     frame = value.to_frame() if value.ndim == 1 else value
     columns = [str(name) for name in frame.columns]
@@ -304,6 +309,9 @@ class EventLoop:
 def loop_with_tasks():
     """Returns the loop on which code without a top-level `await` has created tasks, if any."""
     asyncio = sys.modules.get("asyncio")
+    if asyncio is None:
+        return None
+
     with contextlib.suppress(AttributeError, RuntimeError), warnings.catch_warnings():
         warnings.simplefilter("ignore")
         loop = asyncio.get_event_loop()
@@ -316,7 +324,7 @@ event_loop = EventLoop()
 
 
 class AfterImport:
-    """Calls a function with a module when the code imports it. Importing the module in advance would slow down every start."""
+    """Calls a function with a module when the code imports it. Importing it in advance would slow down every start."""
 
     def __init__(self, name, adjust):
         self.name = name
@@ -339,7 +347,7 @@ class AfterImport:
                 if module.__name__ == name:
                     self.adjust(module)
 
-            spec.loader.exec_module = execute_and_adjust
+            setattr(spec.loader, "exec_module", execute_and_adjust)
         return spec
 
 
@@ -500,7 +508,7 @@ class PlainBackend(types.ModuleType):
 def plain_runner():
     """Returns a function that runs code without IPython."""
     main = sys.modules["__main__"] = types.ModuleType("__main__")
-    builtins.display = display
+    setattr(builtins, "display", display)
     backend = sys.modules["kruntimes_backend"] = PlainBackend("kruntimes_backend")
     show_images(f"module://{backend.__name__}")
 
@@ -522,12 +530,15 @@ def plain_runner():
         name = f"<cell-{count}>"
         linecache.cache[name] = (len(source), None, source.splitlines(True), name)
         tree = ast.parse(source, name)
-        has_value = tree.body and isinstance(tree.body[-1], ast.Expr) and not source.rstrip().endswith(";")
-        last = ast.Expression(tree.body.pop().value) if has_value else None
+        last = None
+        if tree.body and isinstance(tree.body[-1], ast.Expr) and not source.rstrip().endswith(";"):
+            last = ast.Expression(tree.body[-1].value)
+            tree.body.pop()
+
         try:
             value = evaluate(name, {"exec": tree, "eval": last})
             if value is not None:
-                main._ = value
+                setattr(main, "_", value)
                 send_result(formats_of(value), is_last_value=True)
         finally:
             show_figures()
@@ -558,10 +569,11 @@ def find_new_modules():
     """The code may import a module that was written or installed since the last call."""
     importlib.invalidate_caches()
     # Python skips this directory if it does not exist at startup, and the first `pip install` creates it.
-    if site.ENABLE_USER_SITE and site.USER_SITE not in sys.path and os.path.isdir(site.USER_SITE):
+    user_site = site.ENABLE_USER_SITE and site.USER_SITE
+    if user_site and user_site not in sys.path and os.path.isdir(user_site):
         system = [sys.path.index(path) for path in site.getsitepackages() if path in sys.path]
-        sys.path.insert(min(system, default=len(sys.path)), site.USER_SITE)
-        site.addsitedir(site.USER_SITE)
+        sys.path.insert(min(system, default=len(sys.path)), user_site)
+        site.addsitedir(user_site)
 
 
 def read_requests():
