@@ -1,5 +1,6 @@
 import type { Requester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
+import { propertiesOf } from "#util/json.ts";
 
 const apiVersion = "authorization.k8s.io/v1";
 
@@ -61,8 +62,7 @@ export async function reviewAccess(
 
 /** An authorizer's failure is ignored if another authorizer allows the request. A denial always wins. */
 function readAccess(response: unknown): Access {
-  const status = Object(Object(response).status) as { [field: string]: unknown };
-  const { allowed, denied, reason, evaluationError } = status;
+  const { allowed, denied, reason, evaluationError } = propertiesOf(propertiesOf(response).status);
   if (typeof allowed !== "boolean" || (denied !== undefined && typeof denied !== "boolean")) {
     throw new MalformedAccessReviewError("the SubjectAccessReview response does not specify whether access is allowed");
   }

@@ -1,4 +1,4 @@
-import { isObject } from "#util/json.ts";
+import { isObject, propertiesOf } from "#util/json.ts";
 
 /** The sender of a request, as authenticated by the API server (authentication.k8s.io/v1 UserInfo). */
 export interface Requester {
@@ -13,7 +13,7 @@ export interface Requester {
  * checked.
  */
 export function readRequester(userInfo: unknown): Requester | undefined {
-  const { username, uid, groups, extra } = Object(userInfo) as { [field: string]: unknown };
+  const { username, uid, groups, extra } = propertiesOf(userInfo);
   if (typeof username !== "string" || username === "") return undefined;
   if (uid !== undefined && typeof uid !== "string") return undefined;
   if (groups !== undefined && !isStringArray(groups)) return undefined;

@@ -72,7 +72,8 @@ function fieldsOf(value: object, key: string): [string, unknown][] {
   if (tag === "Map") {
     const fields = new Map<string, unknown>();
     for (const [name, field] of value as Map<unknown, unknown>) {
-      const isUsable = Object(name) !== name && typeof name !== "symbol" && !fields.has(String(name));
+      const isScalar = name === null || !["object", "function", "symbol"].includes(typeof name);
+      const isUsable = isScalar && !fields.has(String(name));
       if (!isUsable) throw unsupported("Map", key, "use distinct strings as its keys");
       fields.set(String(name), field);
     }

@@ -8,6 +8,14 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
+/**
+ * Lets you read properties from a value of any type, such as unvalidated input or a thrown error. An object is returned
+ * as it is, with its inherited properties. Any other value has no properties.
+ */
+export function propertiesOf(value: unknown): Readonly<Record<string, unknown>> {
+  return isContainer(value) ? (value as Record<string, unknown>) : {};
+}
+
 /** Serializes a value as JSON with sorted object keys, so that equal values produce equal strings. */
 export function stableJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map((item) => stableJson(item ?? null)).join(",")}]`;

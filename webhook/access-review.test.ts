@@ -4,6 +4,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import type { Requester } from "#kube/requester.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { propertiesOf } from "#util/json.ts";
 import { reviewTimeoutMs, reviewUse } from "./access-review.ts";
 
 const ann: Requester = {
@@ -70,7 +71,7 @@ test("the review has the verb use, the subresource use, the workspace's name and
 test("unknown requester attributes are omitted", async () => {
   const { respond, requests } = review({ allowed: true }, { username: "bob" });
   await respond;
-  const { spec = {} } = Object(requests[0]?.body) as { spec?: object };
+  const spec = propertiesOf(propertiesOf(requests[0]?.body).spec);
   expect(Object.keys(spec)).toEqual(["user", "resourceAttributes"]);
 });
 

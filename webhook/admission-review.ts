@@ -4,6 +4,7 @@ import { group } from "#api/labels.ts";
 import type { ApiStatus, KubeObject } from "#api/meta.ts";
 import { readRequester } from "#kube/requester.ts";
 import { failure } from "#kube/transport.ts";
+import { propertiesOf } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import type { Review } from "./check.ts";
 import { hasMoreValues } from "./json-values.ts";
@@ -109,7 +110,7 @@ function requestIn(body: string): AdmissionRequest {
   } catch (cause) {
     throw new MalformedReviewError("the body is not valid JSON", { cause });
   }
-  const { apiVersion: version, kind, request } = Object(review) as { [field: string]: unknown };
+  const { apiVersion: version, kind, request } = propertiesOf(review);
   if (kind !== "AdmissionReview" || version !== apiVersion) {
     throw new MalformedReviewError(
       `${formatValue(version)} ${formatValue(kind)} is not supported; expected ${apiVersion} AdmissionReview`,
@@ -119,7 +120,7 @@ function requestIn(body: string): AdmissionRequest {
     throw new MalformedReviewError("the AdmissionReview has no request with a uid");
   }
   const { operation, subResource, namespace, kind: groupKind } = request as { [field: string]: unknown };
-  const { group: requestGroup, kind: requestKind } = Object(groupKind) as { [field: string]: unknown };
+  const { group: requestGroup, kind: requestKind } = propertiesOf(groupKind);
   for (const [name, value] of Object.entries({
     operation,
     subResource,

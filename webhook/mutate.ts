@@ -1,5 +1,6 @@
 import { labels } from "#api/labels.ts";
 import type { HttpResponse } from "#process/http-server.ts";
+import { propertiesOf } from "#util/json.ts";
 import { MalformedReviewError, patchResponse, readReview } from "./admission-review.ts";
 import type { Review } from "./check.ts";
 import type { ReviewRequest } from "./handler.ts";
@@ -34,9 +35,11 @@ export function recordIdentity(review: Review, controller: string): Mutation {
 /** Tables and selectors cannot read `spec.trial`. */
 function labelTrial({ kind, operation, object }: Review): readonly object[] {
   // This runs before schema validation.
-  const { metadata, spec } = Object(object);
-  if (kind !== "WorkflowRun" || operation !== "CREATE" || !metadata || !spec?.trial) return [];
-  return [{ op: "add", path: "/metadata/labels", value: { ...metadata.labels, [labels.trial]: "true" } }];
+  const { metadata, spec } = propertiesOf(object);
+  if (kind !== "WorkflowRun" || operation !== "CREATE" || !metadata || !propertiesOf(spec).trial) return [];
+
+  const given = propertiesOf(propertiesOf(metadata).labels);
+  return [{ op: "add", path: "/metadata/labels", value: { ...given, [labels.trial]: "true" } }];
 }
 
 function handlerOf(mutate: (review: Review) => Mutation): MutatingHandler {
@@ -66,6 +69,6 @@ function isUnapplied(review: Review): boolean {
   if (review.operation !== "CREATE" || !["Run", "WorkflowRun", "PersistentWorkspace"].includes(review.kind))
     return false;
   // This runs before schema validation.
-  const { managedFields }: { readonly managedFields?: unknown } = Object(review.object.metadata);
-  return Array.isArray(managedFields) && managedFields.every((entry) => Object(entry).operation === "Update");
+  const { managedFields } = propertiesOf(review.object.metadata);
+  return Array.isArray(managedFields) && managedFields.every((entry) => propertiesOf(entry).operation === "Update");
 }

@@ -6,7 +6,7 @@
 import type { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { maxIdentityLength, maxRequesterGroups } from "#api/kubernetes/identity.ts";
 import type { Requester } from "#kube/requester.ts";
-import { isObject, jsonEqual } from "#util/json.ts";
+import { isObject, jsonEqual, propertiesOf } from "#util/json.ts";
 import type { Review } from "./check.ts";
 import type { Mutation } from "./submitter.ts";
 
@@ -14,9 +14,9 @@ const path = "/spec/requester";
 
 export function recordRequester({ object, oldObject, requester }: Review): Mutation {
   // Mutation happens before schema validation, so the spec may be missing.
-  const { spec }: { readonly spec?: unknown } = Object(object);
+  const { spec } = propertiesOf(object);
   // Restoring the old value lets `kubectl replace` work with a manifest that does not have it.
-  const value: unknown = oldObject ? Object(oldObject).spec?.requester : requester && withinLimits(requester);
+  const value = oldObject ? propertiesOf(propertiesOf(oldObject).spec).requester : requester && withinLimits(requester);
   if (!isObject(spec) || jsonEqual(spec.requester, value)) return { patch: [], warnings: [] };
   return {
     patch: [value === undefined ? { op: "remove", path } : { op: "add", path, value }],

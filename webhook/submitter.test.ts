@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { applyJsonPatch, parseJsonPatch } from "#apiserver/patch/json-patch.ts";
+import { propertiesOf } from "#util/json.ts";
 import { mutatingHandlers } from "./mutate.ts";
 
 const routes = mutatingHandlers("controller");
@@ -19,7 +20,7 @@ interface Request {
 function admit(
   metadata: object | null,
   { user = "alice", kind = "Run", old, specs, route = "submitter" }: Request = {},
-) {
+): Record<string, unknown> {
   const request = {
     uid: "u",
     kind: { group: "kruntimes.io", kind },
@@ -34,7 +35,7 @@ function admit(
   const { allowed, patch, warnings } = JSON.parse(body).response;
   expect(allowed).toBe(true);
   const operations = parseJsonPatch(patch === undefined ? [] : JSON.parse(atob(patch)));
-  return { ...Object(applyJsonPatch({ metadata }, operations)), warnings };
+  return { ...propertiesOf(applyJsonPatch({ metadata }, operations)), warnings };
 }
 
 test.each(["Run", "Function", "WorkflowRun"])("a new %s records the user who created it", (kind) => {

@@ -5,7 +5,7 @@
 import { kinds } from "#api/crd/kinds.ts";
 import { annotations } from "#api/labels.ts";
 import type { KubeObject } from "#api/meta.ts";
-import { jsonEqual } from "#util/json.ts";
+import { jsonEqual, propertiesOf } from "#util/json.ts";
 import type { Review } from "./check.ts";
 
 /** Changes to an object, as the operations of a JSON Patch, and warnings for the client. */
@@ -45,7 +45,8 @@ function wantedAnnotations(
   const { submitter } = kinds[kind];
   if (submitter === undefined) return undefined;
   // Otherwise, a user could run code in the share of the user who created the object.
-  const hasNewAuthor = submitter === "lastAuthor" && !jsonEqual(Object(object).spec, Object(oldObject).spec);
+  const hasNewAuthor =
+    submitter === "lastAuthor" && !jsonEqual(propertiesOf(object).spec, propertiesOf(oldObject).spec);
   // Restoring the old values lets `kubectl replace` work with a manifest that does not have them.
   if (oldObject !== undefined && !hasNewAuthor) return annotationsOf(oldObject) ?? {};
   // The controller copies the annotations from a WorkflowRun to its children.
@@ -54,4 +55,4 @@ function wantedAnnotations(
 }
 
 /** Mutation happens before schema validation, so the metadata may be missing. */
-const annotationsOf = (object: KubeObject): Annotations | undefined => Object(object.metadata).annotations ?? undefined;
+const annotationsOf = (object: KubeObject): Annotations | undefined => object.metadata?.annotations ?? undefined;

@@ -1,6 +1,7 @@
 import { runtimes } from "#api/resources.ts";
 import { sourceJobId } from "#api/sources/git.ts";
 import { requireRuntime } from "#sdk/runs/runs.ts";
+import { propertiesOf } from "#util/json.ts";
 import { writtenRuntime } from "#workflows/compile/runtime-name.ts";
 import { listed } from "#workflows/compile/written-values.ts";
 import { maxLevels } from "#workflows/templates/uses.ts";
@@ -49,7 +50,7 @@ export async function neededRuntimes(
 export function jobsWithSource(spec: unknown): unknown {
   const jobs = member(spec, "jobs");
   const runtime = member(spec, "source", "git", "runs-on");
-  return runtime === undefined ? jobs : { [sourceJobId]: { "runs-on": runtime }, ...Object(jobs) };
+  return runtime === undefined ? jobs : { [sourceJobId]: { "runs-on": runtime }, ...propertiesOf(jobs) };
 }
 
 /** A conditional job may be skipped, and so may the jobs that depend on it. */

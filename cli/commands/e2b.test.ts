@@ -7,6 +7,7 @@ import { decodeE2bKey } from "#api/gateway/e2b.ts";
 import { createClient } from "#kube/client.ts";
 import type { ApiRequest, Transport } from "#kube/transport.ts";
 import { systemCopies } from "#sdk/sessions/copy-files.ts";
+import { propertiesOf } from "#util/json.ts";
 import { runCommand } from "../main.ts";
 import { fakeEnvironment } from "../testing/fake-environment.ts";
 
@@ -23,7 +24,12 @@ async function e2bEnv(args: readonly string[], cluster: Cluster = {}) {
   const request = async ({ method, path, body }: ApiRequest) =>
     method === "GET"
       ? { metadata: {}, data: published }
-      : { status: { token: `${path}?${Object(body).spec.expirationSeconds}`, expirationTimestamp: "noon" } };
+      : {
+          status: {
+            token: `${path}?${propertiesOf(propertiesOf(body).spec).expirationSeconds}`,
+            expirationTimestamp: "noon",
+          },
+        };
   const code = await runCommand(["e2b", "env", ...args], {
     ...env,
     copies: systemCopies,

@@ -1,4 +1,5 @@
 import { type RunningCluster, runningCluster } from "#local/state/endpoint.ts";
+import { propertiesOf } from "#util/json.ts";
 import { CliError } from "../errors.ts";
 import { exitCodes } from "../exit-codes.ts";
 
@@ -9,7 +10,7 @@ const closedDatabase: ReadonlySet<unknown> = new Set([8, 14]);
 
 /** Whether an error was caused by a full disk or an exceeded quota. Code 13 is SQLITE_FULL. */
 export function isDiskFull(error: unknown): boolean {
-  const { code, errcode, cause } = Object(error) as { code?: unknown; errcode?: unknown; cause?: unknown };
+  const { code, errcode, cause } = propertiesOf(error);
   return code === "ENOSPC" || code === "EDQUOT" || errcode === 13 || (cause !== undefined && isDiskFull(cause));
 }
 

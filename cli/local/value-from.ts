@@ -3,6 +3,7 @@
 import { runtimes } from "#api/resources.ts";
 import { listedIn } from "#api/runs/references.ts";
 import { secrets } from "#kube/builtin.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { Manifest } from "../manifests/manifest.ts";
 import { referencesOf } from "../manifests/references.ts";
 import { runtimeNames } from "../manifests/this-machine.ts";
@@ -31,7 +32,7 @@ export function withListedReferences(manifests: readonly Manifest[], userManifes
       const names = new Set(references.filter((each) => each.kind === kind && each.name).map((each) => each.name));
       return names.size === 0 ? [] : [[field, [...names]]];
     });
-    return { ...manifest, object: { ...object, spec: { ...Object(object.spec), ...Object.fromEntries(lists) } } };
+    return { ...manifest, object: { ...object, spec: { ...propertiesOf(object.spec), ...Object.fromEntries(lists) } } };
   });
 }
 
@@ -48,7 +49,10 @@ export function withReferencedSecrets(manifests: readonly Manifest[], values: Re
       const value = kind === "Secret" ? values.get(variable.toUpperCase()) : undefined;
       if (value === undefined || namesOf(inNamespace(manifests, namespace), kind).includes(name)) continue;
       const id = `${namespace}/${name}`;
-      const data = { ...Object(added.get(id)?.object).data, [key]: Buffer.from(value).toString("base64") };
+      const data = {
+        ...propertiesOf(propertiesOf(added.get(id)?.object).data),
+        [key]: Buffer.from(value).toString("base64"),
+      };
       const object = { metadata: { name, namespace }, data };
       added.set(id, { ...manifest, resource: secrets as Manifest["resource"], object, scalar: () => undefined });
     }

@@ -118,7 +118,7 @@ function objectsOf(document: ParsedDocument): readonly ParsedDocument[] {
     return objectsOf({
       ...document,
       value: item,
-      kubectlValue: () => Object(member(document.kubectlValue(), "items"))[index],
+      kubectlValue: () => member(document.kubectlValue(), "items", String(index)),
       at: (path, inText) => at(inList(path), inText),
       scalar: (path) => scalar(inList(path)),
     });

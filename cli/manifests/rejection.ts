@@ -2,6 +2,7 @@ import { isKind, kinds } from "#api/crd/kinds.ts";
 import { type FieldError, formatFieldError } from "#api/kubernetes/field-error.ts";
 import { findGoField } from "#api/unsupported/go-fields.ts";
 import { StatusError } from "#kube/transport.ts";
+import { propertiesOf } from "#util/json.ts";
 import { suggestion } from "../closest.ts";
 import { type Manifest, nameOf } from "./manifest.ts";
 import { humanizeMessage } from "./pattern-advice.ts";
@@ -98,7 +99,7 @@ function fieldAdvice({ resource, object }: Manifest, path: string): string | und
   }
   const names = Object.keys((schema as { properties?: object } | undefined)?.properties ?? {});
   if (names.length === 0) return undefined;
-  const unsetFields = names.filter((name) => !Object.hasOwn(Object(value), name));
+  const unsetFields = names.filter((name) => !Object.hasOwn(propertiesOf(value), name));
   return suggestion(last, unsetFields) ?? `Valid fields: ${names.join(", ")}.`;
 }
 

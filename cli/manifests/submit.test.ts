@@ -9,6 +9,7 @@ import { memoryTransport } from "#kube/in-process-transport.ts";
 import { type ApiRequest, failure, StatusError } from "#kube/transport.ts";
 import { seededRandom } from "#system/testing/seeded-random.ts";
 import { VirtualClock } from "#system/testing/virtual-clock.ts";
+import { propertiesOf } from "#util/json.ts";
 import { manifestsOf } from "../testing/manifests.ts";
 import { orderedPlan } from "./plan.ts";
 import { submit } from "./submit.ts";
@@ -115,7 +116,7 @@ spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 function runUnderPolicy(allowed: readonly string[], trial = false) {
   const { transport } = setup().client;
   async function request<T>(sent: ApiRequest): Promise<T> {
-    const fields = sent.path.endsWith("/workflowruns") ? Object.keys(Object(sent.body).spec) : [];
+    const fields = sent.path.endsWith("/workflowruns") ? Object.keys(propertiesOf(propertiesOf(sent.body).spec)) : [];
     if (fields.every((field) => allowed.includes(field))) return transport.request(sent);
     const message = "ValidatingAdmissionPolicy 'fields' with binding 'fields' denied request: failed expression";
     throw new StatusError(failure(422, "Invalid", message));

@@ -1,5 +1,6 @@
 import { actions, workflowRuns, workflows } from "#api/resources.ts";
 import type { ReferenceKind } from "#api/runtimes/pod-layout.ts";
+import { propertiesOf } from "#util/json.ts";
 import { asString } from "#workflows/compile/written-values.ts";
 import type { Manifest } from "./manifest.ts";
 import { entries, member } from "./members.ts";
@@ -23,7 +24,7 @@ const fields = [
 /** Returns the reference of a variable that has not been validated yet. Admission reports the invalid forms. */
 export function keyReferences(variable: string, value: unknown, path: string): KeyReference[] {
   return fields.flatMap(([kind, field]) => {
-    const { name, key, optional } = Object(member(value, "valueFrom", field));
+    const { name, key, optional } = propertiesOf(member(value, "valueFrom", field));
     if (typeof name !== "string" || name.includes("${{")) return [];
     return [
       {

@@ -5,6 +5,7 @@ import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts"
 import { createClient } from "#kube/client.ts";
 import type { ApiRequest } from "#kube/transport.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
+import { propertiesOf } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
@@ -82,7 +83,7 @@ test("Forbid checks for an active run without downloading the history", async ()
   async function request<T>(sent: ApiRequest): Promise<T> {
     const response = await transport.request<T>(sent);
     if (sent.method === "GET" && sent.path.includes("/workflowruns"))
-      downloaded.push(Object(response).items ?? response);
+      downloaded.push(propertiesOf(response).items ?? response);
     return response;
   }
   const client = createClient({ ...transport, request });

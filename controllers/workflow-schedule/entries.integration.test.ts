@@ -7,6 +7,7 @@ import { createWorkflowTemplate } from "#controllers/workflow-template/index.ts"
 import { pods } from "#kube/builtin.ts";
 import { ControlPlane } from "#test/integration/support/control-plane.ts";
 import { hash8 } from "#util/hash.ts";
+import { propertiesOf } from "#util/json.ts";
 import { timestamp } from "#util/time.ts";
 import { createWorkflowSchedule } from "./controller.ts";
 
@@ -14,7 +15,7 @@ const metadata = { name: "w", namespace: "default" };
 const at = (minutes: string, n: string, more = {}) => ({ cron: `${minutes} * * * *`, inputs: { n }, ...more });
 const forbid = { concurrencyPolicy: "Forbid" };
 const replace = { concurrencyPolicy: "Replace" };
-const nameIn = (body: unknown): unknown => Object(body).metadata?.name;
+const nameIn = (body: unknown): unknown => propertiesOf(propertiesOf(body).metadata).name;
 const lasts = (seconds: number) => ({ "runs-on": "bash", steps: [{ suspend: { duration: `${seconds}s` } }] });
 
 /** Creates a Workflow at the start of an hour. */

@@ -67,7 +67,7 @@ interface ManagedFieldsEntry {
  * such outages.
  */
 export function scheduleEditTime({ metadata }: Workflow, now: number): number {
-  const { managedFields = [] }: { readonly managedFields?: readonly ManagedFieldsEntry[] } = Object(metadata);
+  const { managedFields = [] } = metadata as { readonly managedFields?: readonly ManagedFieldsEntry[] };
   const owners = managedFields.filter(({ fieldsV1 }) =>
     ["f:on", "f:true"].some((key) => "f:schedule" in (fieldsV1?.["f:spec"]?.[key] ?? {})),
   );

@@ -8,6 +8,7 @@ import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest }
 import { failure, StatusError } from "#kube/transport.ts";
 import type { Logger } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
+import { propertiesOf } from "#util/json.ts";
 import { clip } from "#util/text.ts";
 import { type BodyShare, ByteBudget } from "./byte-budget.ts";
 import { contextOf, type HttpServer, type KeyPair, serving } from "./server-lifecycle.ts";
@@ -128,7 +129,7 @@ function textFailureSender(logger: Logger): FailureSender {
 /** Returns the HTTP status code for an error that a handler or Fastify has thrown. */
 export function statusCodeOf(error: unknown): number {
   if (error instanceof StatusError) return error.code;
-  const { statusCode }: { readonly statusCode?: unknown } = Object(error);
+  const { statusCode } = propertiesOf(error);
   return typeof statusCode === "number" ? statusCode : 500;
 }
 

@@ -15,6 +15,7 @@
 import { tarHeader } from "#files/tar-header.ts";
 import type { TreeEntry } from "#files/trees.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { SessionFiles } from "./format.ts";
 
 export interface WorkspaceFiles extends SessionFiles {
@@ -58,7 +59,7 @@ const isCount = (value: unknown): value is number =>
 
 /** @throws ArtifactInvalidError */
 export function decodeEntry(record: unknown): TreeEntry {
-  const fields: Record<string, unknown> = Object(record);
+  const fields = propertiesOf(record);
   const { path, mode, time, sizeBytes, target, linkId } = fields;
   const kind = kinds.find((kind) => kind === fields.kind);
   if (typeof path !== "string" || kind === undefined) throw damaged("an entry has no path or no kind");

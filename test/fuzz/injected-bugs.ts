@@ -24,6 +24,7 @@ import { schema } from "#runtime/proto/gen/schema.gen.ts";
 import { unpackSnapshot } from "#runtime/snapshots/unpack.ts";
 import { ArtifactInvalidError } from "#stores/port.ts";
 import { parseDuration } from "#util/duration.ts";
+import { propertiesOf } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
 import { compileCondition, compileTemplate } from "#workflows/expressions/compile.ts";
@@ -91,14 +92,14 @@ export const injectedBugs: Readonly<Record<string, Target>> = {
   "an update with null in it is an error": requests({
     ...api,
     handle: async (request) => {
-      if (request.method === "PUT" && Object.values(Object(request.body)).includes(null))
+      if (request.method === "PUT" && Object.values(propertiesOf(request.body)).includes(null))
         throw new TypeError("it is null");
       return api.handle(request);
     },
   }),
   "a merge changes the object in place": patches({
     ...realPatches,
-    merge: (current, patch) => Object.assign(Object(current), patch),
+    merge: (current, patch) => Object.assign(propertiesOf(current), patch),
   }),
   "the last requirement is not looked at": labelSelectors((text) => parseLabelSelector(text.replace(/,[^,]*$/, ""))),
   "what is escaped stays escaped": fieldSelectors((text) =>

@@ -19,6 +19,10 @@ import { startReplica } from "../e2b/replica.ts";
 import { bashRuntime, claim, namespace, TestCluster } from "./support/cluster.ts";
 import { krtInProcess } from "./support/krt-in-process.ts";
 
+interface AccessReview {
+  readonly spec: { uid?: string; extra?: { assertion: string[] }; resourceAttributes: { name: string } };
+}
+
 let cluster: TestCluster;
 let sandbox: Sandbox;
 
@@ -313,7 +317,8 @@ test("malformed requests are rejected, and an incomplete upload leaves no file",
   const post = (path: string, headers: Record<string, string>, body: string | Uint8Array) =>
     fetch(process.env.E2B_API_URL + path, { method: "POST", headers, body });
   const connected = await post(`/sandboxes/${sandboxId}/connect`, { "x-api-key": `${process.env.E2B_API_KEY}` }, "");
-  const own = { "e2b-sandbox-id": sandboxId, "x-access-token": Object(await connected.json()).envdAccessToken };
+  const { envdAccessToken } = (await connected.json()) as { envdAccessToken: string };
+  const own = { "e2b-sandbox-id": sandboxId, "x-access-token": envdAccessToken };
   const form = { ...own, "content-type": "multipart/form-data; boundary=b" };
   const part = '--b\r\ncontent-disposition: form-data; name="file"; filename="cut"\r\n\r\ntext';
   const stream = { ...own, "content-type": "application/connect+json" };
@@ -399,7 +404,7 @@ describe("access", () => {
     const { transport } = cluster.client;
     // The local cluster has no RBAC, so this test handles the gateway's access reviews.
     const review = ({ body }: ApiRequest) => ({
-      status: { allowed: !denied.has(Object(body).spec.resourceAttributes.name) },
+      status: { allowed: !denied.has((body as AccessReview).spec.resourceAttributes.name) },
     });
     const reviewing = {
       request: async (apiRequest: ApiRequest) =>
@@ -423,8 +428,8 @@ describe("access", () => {
     const reviewing = {
       async request(apiRequest: ApiRequest) {
         if (!apiRequest.path.endsWith("/subjectaccessreviews")) return cluster.client.transport.request(apiRequest);
-        const { uid, extra } = Object(apiRequest.body).spec;
-        return { status: { allowed: uid === "1" && valid.has(extra?.assertion[0]) } };
+        const { uid, extra } = (apiRequest.body as AccessReview).spec;
+        return { status: { allowed: uid === "1" && valid.has(extra?.assertion[0] ?? "") } };
       },
     };
     const clock = new VirtualClock();

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
 import { WorkflowActionSpec } from "#api/kinds/workflow-action.ts";
 import { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
+import { propertiesOf } from "#util/json.ts";
 import { generateScenario } from "./generator/scenario.ts";
 import { actionsOf } from "./scenario.ts";
 
@@ -69,11 +70,11 @@ function* keysOf(schema: Schema, path: string, values: readonly unknown[]): Gene
     yield* keysOf(
       element,
       elementPath(path),
-      values.flatMap((value) => Object.values(Object(value))),
+      values.flatMap((value) => Object.values(propertiesOf(value))),
     );
   for (const [key, property] of Object.entries(schema.properties ?? {})) {
     if (/^not supported/i.test(property.description ?? "")) continue;
-    const present = values.flatMap((value) => (key in Object(value) ? [Object(value)[key]] : []));
+    const present = values.flatMap((value) => (key in propertiesOf(value) ? [propertiesOf(value)[key]] : []));
     yield [`${path}.${key}`, present.length > 0];
     yield* keysOf(property, `${path}.${key}`, present);
   }

@@ -2,7 +2,7 @@
  * Finds the inputs that select the code that a run fetches, or the scope of its caches. The search reads the
  * expressions as text, so it works for every syntax. If the source of a value is unclear, every input counts.
  */
-import { isObject } from "#util/json.ts";
+import { isObject, propertiesOf } from "#util/json.ts";
 import type { Snapshot } from "../templates/snapshot.ts";
 import { inputsReadBy, type Node, objectsIn, valuesOf, wildcard } from "./input-flow.ts";
 
@@ -32,7 +32,9 @@ export function codeInputs({ workflow, workflows, actions }: Snapshot, names: re
       const wanted = new Set(
         templates.length === 0 ? checkoutInputs : templates.flatMap((used) => [...inputsOf(used.spec)]),
       );
-      selectors.push(...[passed, Object(github).with].flatMap((map) => valuesOf(map, (key) => includes(wanted, key))));
+      selectors.push(
+        ...[passed, propertiesOf(github).with].flatMap((map) => valuesOf(map, (key) => includes(wanted, key))),
+      );
       // A called workflow inherits the `github` and `vars` contexts, which these inputs override.
       for (const name of wanted) if (/^(github|vars)_/.test(name) || (name === wildcard && github)) found.add(name);
     }

@@ -2,7 +2,7 @@
  * Traces values in a spec back to its inputs, by reading the expressions as text. If a source is unclear, every input
  * counts.
  */
-import { isObject } from "#util/json.ts";
+import { isObject, propertiesOf } from "#util/json.ts";
 import { splitTemplate } from "../expressions/template.ts";
 
 /** Represents every input, or every member of a context. */
@@ -31,7 +31,7 @@ export function sourcesOf(
   for (const reference of references) {
     const [context = "", name = wildcard] = reference.split(".");
     const maps = nodes.flatMap(({ env, matrix }) =>
-      context === "env" ? [env] : context === "matrix" ? [matrix, Object(matrix).include].flat() : [],
+      context === "env" ? [env] : context === "matrix" ? [matrix, propertiesOf(matrix).include].flat() : [],
     );
     const definitions = maps.flatMap((map) => valuesOf(map, (key) => name === wildcard || key === name));
     if (definitions.length === 0) sources.push(reference);

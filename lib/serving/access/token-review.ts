@@ -1,5 +1,6 @@
 import { readRequester } from "#kube/requester.ts";
 import type { Transport } from "#kube/transport.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { Authenticate } from "./access.ts";
 
 const apiVersion = "authentication.k8s.io/v1";
@@ -14,7 +15,7 @@ export function tokenReviews(transport: Transport): Authenticate {
       timeoutMs,
       body: { apiVersion, kind: "TokenReview", spec: { token } },
     });
-    const { authenticated, user } = Object(Object(response).status) as { [field: string]: unknown };
+    const { authenticated, user } = propertiesOf(propertiesOf(response).status);
     return authenticated === true ? readRequester(user) : undefined;
   };
 }

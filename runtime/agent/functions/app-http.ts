@@ -2,6 +2,7 @@
 import { appCookiePrefix, appHeaders, isOriginWide, sandboxPolicy } from "#api/functions/api.ts";
 import { framingHeader } from "#api/functions/stream.ts";
 import type { Frame } from "#runtime/link/frames.ts";
+import { propertiesOf } from "#util/json.ts";
 import { CallFailedError, type FunctionCall, type FunctionResponse } from "./call.ts";
 import { responseHead } from "./response-head.ts";
 
@@ -50,7 +51,7 @@ const isRemoved = (name: string): boolean => name.startsWith("access-control-") 
  * @throws CallFailedError if the status or a header is not valid in HTTP
  */
 export function appResponse({ method, prefix }: AppRequest, head: Frame["head"], body?: Buffer): FunctionResponse {
-  const first = (name: string) => [Object(head.headers)[name]].flat().find((value) => typeof value === "string");
+  const first = (name: string) => [propertiesOf(head.headers)[name]].flat().find((value) => typeof value === "string");
   const type = first("content-type");
   const {
     status = 200,

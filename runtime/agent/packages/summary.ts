@@ -1,4 +1,5 @@
 /** What the agent remembers about a project, so that later Runs do not read its artifact again. This module is pure. */
+import { propertiesOf } from "#util/json.ts";
 import { at, dependencyFiles, InstallFailedError, listOf } from "../dependencies/files.ts";
 import { packageName } from "../dependencies/python-managers.ts";
 import { fingerprintOf, pyprojectOf } from "./fingerprint.ts";
@@ -53,7 +54,7 @@ function unpinnedPackages(project: Project): string[] {
   const poetry = Object.entries(table)
     .filter(([name]) => name !== "python")
     .map(([name, version]) => (typeof version === "string" ? `${name}==${version}` : name));
-  const sources = { ...Object(at(pyproject, "tool", "uv", "sources")), ...table };
+  const sources = { ...propertiesOf(at(pyproject, "tool", "uv", "sources")), ...table };
   const local = Object.keys(sources).filter((name) => at(sources, name, "path") || at(sources, name, "workspace"));
   const unpinned = new Set([...standard, ...poetry].filter((one) => !isPinned(one)).map(packageName));
   for (const name of local) unpinned.delete(packageName(name));

@@ -4,6 +4,7 @@
  */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
+import { propertiesOf } from "#util/json.ts";
 
 /** Runs a script that prints a number of seconds. The script exits with 127 if its tool is missing. */
 async function rateOf(tool: string, count: number, script: string): Promise<number | undefined> {
@@ -11,7 +12,7 @@ async function rateOf(tool: string, count: number, script: string): Promise<numb
     const { stdout } = await promisify(execFile)("bash", ["-ec", script]);
     return count / Number(stdout.trim().split("\n").at(-1));
   } catch (error) {
-    if (Object(error).code !== 127) throw error;
+    if (propertiesOf(error).code !== 127) throw error;
     console.error(`${tool} is not installed, so it is not measured`);
     return undefined;
   }

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { programOf } from "#test/integration/support/entry.ts";
 import compilePrograms from "#test/setup/programs.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { BenchContext } from "../context.ts";
 import { createPool } from "../pool.ts";
 import { startLocalCluster, tempDirectory } from "../setup.ts";
@@ -30,7 +31,7 @@ export async function krtStartup(context: BenchContext, table: Table, repeats: n
   // The first run of each program fills its cache.
   await list();
   const hasKubectl = await kubectl().catch((error: unknown) => {
-    if (Object(error).code !== "ENOENT") throw error;
+    if (propertiesOf(error).code !== "ENOENT") throw error;
     console.error("kubectl is not installed, so it is not measured");
   });
   for (let n = 0; n < repeats; n++) {

@@ -30,7 +30,7 @@ function declarer(kind: Declaration["kind"]) {
         const values = [row].flat();
         const title = format(template, ...values.slice(0, template.split("%").length - 1));
         declare(
-          title.replace(/\$(\w+)/g, (_, key: string) => Object(row)[key]),
+          title.replace(/\$(\w+)/g, (_, key: string) => String((row as Record<string, unknown> | null)?.[key])),
           () => bodyIn(args)(...values),
         );
       }

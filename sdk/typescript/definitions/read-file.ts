@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { type Document, parseAllDocuments } from "yaml";
 import { apiVersionOf } from "#kube/builtin.ts";
 import { errorMessage } from "#util/error-message.ts";
-import { isObject } from "#util/json.ts";
+import { isObject, propertiesOf } from "#util/json.ts";
 import { decodeText } from "#util/text-file.ts";
 import { checkYamlNesting } from "#util/yaml-nesting.ts";
 import { preserveSourceText } from "./as-written.ts";
@@ -42,7 +42,7 @@ function rejectInfinite(key: string, value: unknown): unknown {
 
 function definitionsIn(value: unknown, namespace: string): Definition[] {
   if (value === null) return [];
-  const { apiVersion, kind, metadata, items } = Object(value);
+  const { apiVersion, kind, metadata, items } = propertiesOf(value);
   if (kind === "List" && Array.isArray(items)) return items.flatMap((item) => definitionsIn(item, namespace));
   if (!apiVersion || !kind || !isObject(metadata) || !(metadata.name ?? metadata.generateName))
     throw new Error(
@@ -53,7 +53,7 @@ function definitionsIn(value: unknown, namespace: string): Definition[] {
     throw new Error(`the SDK does not support ${kind} in ${apiVersion}; apply it with kubectl`);
   if ((metadata.namespace ?? namespace) !== namespace)
     throw new Error(`a ${kind} has the namespace ${metadata.namespace}, but the client uses ${namespace}`);
-  const content = asNew(Object(value));
+  const content = asNew(propertiesOf(value));
   return [{ resource, object: { ...content, metadata: { ...content.metadata, namespace } } as Definition["object"] }];
 }
 

@@ -2,17 +2,18 @@
 import type { WorkflowRunSpec } from "#api/kinds/workflow-run.ts";
 import { actions, workflows } from "#api/resources.ts";
 import type { ClientContext } from "#sdk/context.ts";
+import { propertiesOf } from "#util/json.ts";
 import { membersOf } from "#workflows/compile/written-values.ts";
 import { type Definition, isTemplate, isWorkflow } from "./definition.ts";
 import { readStored } from "./store.ts";
 
-const jobsOf = (spec: unknown): unknown[] => membersOf(Object(spec).jobs).map(([, job]) => job);
+const jobsOf = (spec: unknown): unknown[] => membersOf(propertiesOf(spec).jobs).map(([, job]) => job);
 const usesOf = (work: readonly unknown[]): string[] =>
-  work.map((each) => Object(each).uses).filter((name) => typeof name === "string");
+  work.map((each) => propertiesOf(each).uses).filter((name) => typeof name === "string");
 
 /** Returns the names of the Workflows that an unvalidated spec calls. */
 export const calledBy = (spec: unknown): string[] => usesOf(jobsOf(spec));
-const actionsOf = (spec: unknown): string[] => usesOf(jobsOf(spec).flatMap((job) => Object(job).steps));
+const actionsOf = (spec: unknown): string[] => usesOf(jobsOf(spec).flatMap((job) => propertiesOf(job).steps));
 
 /** Returns the definitions that a run uses, directly or through other Workflows, including stored Workflows. */
 export async function usedTemplates<T extends Definition>(
@@ -30,8 +31,8 @@ export async function usedTemplates<T extends Definition>(
     const workflow =
       templates.find((template) => isWorkflow(template) && template.object.metadata.name === name)?.object ??
       (await readStored({ resource: workflows, object: { metadata: { name, namespace } } }, client));
-    for (const called of calledBy(Object(workflow).spec)) workflowNames.add(called);
-    for (const action of actionsOf(Object(workflow).spec)) actionNames.add(action);
+    for (const called of calledBy(propertiesOf(workflow).spec)) workflowNames.add(called);
+    for (const action of actionsOf(propertiesOf(workflow).spec)) actionNames.add(action);
   }
   return templates.filter((template) =>
     (isWorkflow(template) ? workflowNames : actionNames).has(template.object.metadata.name),

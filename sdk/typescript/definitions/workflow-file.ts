@@ -47,15 +47,18 @@ function chooseRun(file: string, definitions: readonly Definition[], wanted: str
   const work = definitions.filter(isWork);
   const other = work.find(({ resource }) => resource.kind !== workflowRuns.kind);
   if (other !== undefined) throw new WorkflowFileError(`${file}: ${labelOf(other)} is not a workflow; remove it`);
+
   const workflows = definitions.filter(isWorkflow).map(({ object }) => object);
   const names = workflows.map(({ metadata }) => metadata.name);
   const called = workflows.flatMap(({ spec }) => calledBy(spec));
   const selected = names.filter((name) => (wanted === undefined ? !called.includes(name) : name === wanted));
   const candidates =
     wanted === undefined && work.length > 0
-      ? work.map(({ object }) => Object(object.spec))
+      ? work.map(({ object }) => (object.spec ?? {}) as WorkflowRunSpec)
       : selected.map((name) => ({ workflowRef: { name } }));
-  if (candidates.length === 1) return candidates[0];
+  const [chosen] = candidates;
+  if (chosen !== undefined && candidates.length === 1) return chosen;
+
   const advice = names.length > 0 ? `set workflow to one of ${names.join(", ")}` : "define one Workflow or WorkflowRun";
   throw new WorkflowFileError(`${file}: found ${candidates.length} workflows to run; ${advice}`);
 }

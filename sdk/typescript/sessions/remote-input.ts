@@ -1,4 +1,5 @@
 import type { ClientMessage } from "#api/sessions/api.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { Content } from "./sandbox.ts";
 
 /** Bytes per message. Large enough that the round-trip time is negligible. */
@@ -56,7 +57,7 @@ export class RemoteInput {
    * @throws the source's error
    */
   async feed(source: Content): Promise<void> {
-    const isIterable = Symbol.iterator in Object(source) || Symbol.asyncIterator in Object(source);
+    const isIterable = Symbol.iterator in propertiesOf(source) || Symbol.asyncIterator in propertiesOf(source);
     for await (const piece of isData(source) || !isIterable ? [source] : source) {
       if (!isData(piece)) {
         throw new TypeError(

@@ -28,7 +28,8 @@ function encodeHandle(value: object): unknown {
 const encode = (value: unknown) => mapDeep(value, (object) => encodeBytes(object) ?? encodeHandle(object));
 
 function encodeError(error: unknown): Record<string, unknown> {
-  const members = membersOf(Object(error)).filter(([name, member]) => name !== "cause" && typeof member !== "function");
+  const thrown = typeof error === "object" && error !== null ? error : {};
+  const members = membersOf(thrown).filter(([name, member]) => name !== "cause" && typeof member !== "function");
   return Object.fromEntries(members.map(([name, member]) => [name, encode(member)]));
 }
 

@@ -1,6 +1,7 @@
 import { expect } from "vitest";
 import { annotations } from "#api/labels.ts";
 import { workflows } from "#sdk/index.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { ScenarioContext, Scenarios } from "../scenario.ts";
 
 /** Saves a Workflow, its Action and its code, and returns the path of the file. */
@@ -72,7 +73,7 @@ export const scenarios: Scenarios = {
     const at = (hour: number, suspend?: boolean) => ({ cron: `0 ${hour} 29 2 *`, suspend });
     async function scheduleAfter(...schedule: object[]): Promise<unknown> {
       await deploy(`on: ${JSON.stringify({ schedule })}`);
-      return Object((await admin.of(workflows).get({ name, namespace: admin.namespace })).spec.on).schedule;
+      return propertiesOf((await admin.of(workflows).get({ name, namespace: admin.namespace })).spec.on).schedule;
     }
     await scheduleAfter(at(1, true));
     expect(await scheduleAfter(at(1), at(2))).toEqual([at(1, true), at(2, true)]);

@@ -20,6 +20,7 @@ import { claimOf, ownCluster, volumeFor } from "#test/cluster/volumes.ts";
 import { krtInProcess } from "#test/integration/support/krt-in-process.ts";
 import { followNightlyPage } from "#test/support/nightly-page.ts";
 import { PageShell } from "#test/support/task-page.ts";
+import { propertiesOf } from "#util/json.ts";
 
 const polling = { timeout: 180_000, interval: 3000 };
 
@@ -33,10 +34,10 @@ async function controllerMetrics(): Promise<string> {
 // The tests use a server and a file system on this machine.
 describe.runIf(ownCluster).concurrent("an unattended installation", { timeout: 900_000 }, () => {
   beforeAll(async () => {
-    const { controller } = Object(await platformValues());
+    const { controller } = propertiesOf(await platformValues());
     await installPlatform({
       retention: { maxAge: "30s" },
-      controller: { ...controller, artifactSweepInterval: "10s" },
+      controller: { ...propertiesOf(controller), artifactSweepInterval: "10s" },
     });
   });
   afterAll(() => installPlatform());

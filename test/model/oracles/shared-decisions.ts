@@ -8,6 +8,7 @@ import type { CommonJobEvent, QueueEvent } from "#machines/job/start.ts";
 import type { RetryFacts } from "#machines/job/status.ts";
 import type { StepStartEvent } from "#machines/step/start.ts";
 import type { CleanupFacts } from "#machines/work/cleanup.ts";
+import { propertiesOf } from "#util/json.ts";
 import { parseTime } from "#util/time.ts";
 import { always, claims, field, has, isSameMessage, type Move, number, type Oracle, type Status } from "./oracle.ts";
 
@@ -63,7 +64,7 @@ function checkReopened({ before, event, after }: Move): string[] {
   const history = [...((before.attempts ?? []) as object[]), ...(has(before, "attempt") ? [last] : [])];
   const next = Math.max(number(attempt) + 1, number(field(event, "matrixAttempt")));
   const { attempts = [], ...rest } = after;
-  const { filesOf, steps } = Object(field(event, "keptSteps"));
+  const { filesOf, steps } = propertiesOf(field(event, "keptSteps"));
   const equals = (actual: unknown, expected: unknown) =>
     isDeepStrictEqual(JSON.parse(JSON.stringify(actual)), JSON.parse(JSON.stringify(expected)));
   return claims({

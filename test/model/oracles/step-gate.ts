@@ -1,4 +1,4 @@
-import { jsonEqual } from "#util/json.ts";
+import { jsonEqual, propertiesOf } from "#util/json.ts";
 import { always, claims, common, field, has, type Oracle } from "./oracle.ts";
 import { deciding, resettable, stepDecisions } from "./shared-decisions.ts";
 
@@ -25,9 +25,9 @@ const stepGateRules: Oracle = {
       "a gate has no Run": !has(after, "runName"),
       "a gate with approvers is marked while it waits":
         after.phase !== "Suspended" ||
-        Boolean(field(move.event, "restriction")) === Boolean(Object(after.gate).restricted),
+        Boolean(field(move.event, "restriction")) === Boolean(propertiesOf(after.gate).restricted),
       "an approval names its user":
-        move.event.type !== "RESUME" || Object(after.gate).approvedBy === field(move.event, "user"),
+        move.event.type !== "RESUME" || propertiesOf(after.gate).approvedBy === field(move.event, "user"),
       "a gate keeps its name": before.name === after.name,
       "a waiting gate reports what it waits for":
         after.phase !== "Suspended" || (has(after, "reason") && has(after, "message")),
@@ -46,7 +46,7 @@ export const stepGateOracle = deciding(
         ? ["Failed", "SubmitterUnknown"]
         : ["Suspended", "WaitsForResume"],
     DEADLINE_PASSED: (before, event) =>
-      Object(before.gate).restricted
+      propertiesOf(before.gate).restricted
         ? ["Failed", "ApprovalTimedOut"]
         : field(event, "outputs")
           ? ["Succeeded"]

@@ -1,4 +1,4 @@
-import { stableJson } from "#util/json.ts";
+import { propertiesOf, stableJson } from "#util/json.ts";
 import {
   always,
   claims,
@@ -62,7 +62,7 @@ function instancesSeen(_: Status, event: Move["event"]): Outcome {
 function mustFailFast({ event, after }: Move): boolean {
   if (!field(event, "failFast") || hasEnded(after)) return false;
   return (field(event, "instances") as [string, Status][])
-    .filter(([, { opened }]) => (Object(opened).runAttempt ?? 1) === (field(event, "runAttempt") ?? 1))
+    .filter(([, { opened }]) => (propertiesOf(opened).runAttempt ?? 1) === (field(event, "runAttempt") ?? 1))
     .some(([, { phase, continued, reason }]) => phase === "Failed" && !continued && reason !== "Superseded");
 }
 

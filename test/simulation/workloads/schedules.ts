@@ -1,6 +1,7 @@
 import type { Workflow } from "#api/kinds/workflow.ts";
 import { workflowActions, workflowRuns, workflows } from "#api/resources.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
+import { propertiesOf } from "#util/json.ts";
 import type { Schedule } from "#workflows/plain/triggers.ts";
 import type { SimulatedCluster } from "../cluster.ts";
 import type { RandomStream } from "../random-stream.ts";
@@ -20,7 +21,7 @@ const meanPauseMs = 25_000;
 /** The time zones, with their offsets from UTC in minutes. */
 const zones: Readonly<Record<string, number>> = { UTC: 0, "Asia/Kolkata": 330, "America/Phoenix": -420 };
 
-export const entriesOf = ({ spec }: Workflow): Schedule[] => Object(spec.on).schedule ?? [];
+export const entriesOf = ({ spec }: Workflow): Schedule[] => (propertiesOf(spec.on).schedule ?? []) as Schedule[];
 
 /**
  * The input `entry` stays the same through all edits. It tells the rules which entry the user means. Duplicates share

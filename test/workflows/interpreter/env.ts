@@ -1,4 +1,5 @@
 import { simulatedObjects } from "#test/simulation/references.ts";
+import { propertiesOf } from "#util/json.ts";
 import { type Contexts, render, type Strings } from "./expressions.ts";
 
 /**
@@ -8,7 +9,8 @@ export const renderEnv = (env: Contexts | undefined, contexts: Contexts): String
   Object.fromEntries(Object.entries(env ?? {}).map(([name, value]) => [name, renderVariable(value, contexts) ?? ""]));
 
 function renderVariable(value: unknown, contexts: Contexts): string | undefined {
-  const { secretKeyRef, configMapKeyRef } = Object(Object(value).valueFrom);
+  const references = propertiesOf(propertiesOf(value).valueFrom) as Record<string, { key: string }>;
+  const { secretKeyRef, configMapKeyRef } = references;
   if (secretKeyRef) return simulatedObjects.Secret[secretKeyRef.key];
   return configMapKeyRef ? simulatedObjects.ConfigMap[configMapKeyRef.key] : render(value, contexts);
 }

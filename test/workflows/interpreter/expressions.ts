@@ -1,4 +1,5 @@
 /** The part of docs/reference/expressions.md that the generator uses. */
+import { propertiesOf } from "#util/json.ts";
 
 export type Contexts = Readonly<Record<string, unknown>>;
 export type Strings = Record<string, string>;
@@ -69,7 +70,7 @@ function fromJson(text: unknown): unknown {
 function lookUp(path: string, contexts: Contexts): unknown {
   const [list = "", member] = path.split(".*.");
   if (member !== undefined) return (lookUp(list, contexts) as Contexts[]).map((item) => lookUp(member, item));
-  const read = (keys: string[]) => keys.reduce<unknown>((value, key) => Reflect.get(Object(value), key), contexts);
+  const read = (keys: string[]) => keys.reduce<unknown>((value, key) => propertiesOf(value)[key], contexts);
   const keys = path.split(".");
   return read(keys) ?? (read([...keys.slice(0, 2), "hasAllOutputs"]) ? undefined : "");
 }

@@ -1,5 +1,6 @@
 /** The artifact inputs and outputs of a Workflow. An artifact is represented by the execution that stored it. */
 import type { JobSpec } from "#api/kinds/job.ts";
+import { propertiesOf } from "#util/json.ts";
 import { type Contexts, renderAll, type Strings } from "./expressions.ts";
 import { findDownloads } from "./script.ts";
 import type { JobResult, RunState } from "./state.ts";
@@ -8,8 +9,8 @@ import { declarationsOf } from "./values.ts";
 /** Returns the values and artifacts that a job passes in `with`. */
 export function argumentsOf(run: Pick<RunState, "jobs" | "inputs">, job: JobSpec, contexts: Contexts): Strings {
   const args = Object.entries(job.with ?? {}).flatMap(([name, value]) => {
-    const { from } = Object(value);
-    if (from === undefined) return Object.entries(renderAll({ [name]: value }, contexts));
+    const { from } = propertiesOf(value);
+    if (typeof from !== "string") return Object.entries(renderAll({ [name]: value }, contexts));
     return findDownloads(run, [{ from, path: "" }]).map((download) => [name, download.slice("=".length)]);
   });
   return Object.fromEntries(args);

@@ -1,6 +1,7 @@
 import { matchesGlob } from "node:path";
 import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
 import { readScript, type Script } from "#test/simulation/script.ts";
+import { propertiesOf } from "#util/json.ts";
 import { describeExecution, sourceFile } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
 import { type Result, type RunState, retryApplies, type StepScope } from "./state.ts";
@@ -67,8 +68,8 @@ function* moveIfReplaced({ run, workspace, isCancelled }: StepScope): Task {
 }
 
 export const downloadsOf = ({ batch, steps = [], with: input = {} }: JobSpec): NonNullable<StepSpec["artifacts"]> => [
-  ...[batch?.itemsFrom, ...Object.values(input).map((value) => Object(value).from)].flatMap((from) =>
-    from ? { from, path: "" } : [],
+  ...[batch?.itemsFrom, ...Object.values(input).map((value) => propertiesOf(value).from)].flatMap((from) =>
+    typeof from === "string" && from ? { from, path: "" } : [],
   ),
   ...steps.flatMap(({ artifacts = [] }) => artifacts),
 ];

@@ -1,6 +1,7 @@
 /** Inputs, outputs and matrices. */
 import type { JobSpec } from "#api/kinds/job.ts";
 import type { WorkflowSpec } from "#api/kinds/workflow.ts";
+import { propertiesOf } from "#util/json.ts";
 import { type Contexts, EvaluationError, looselyEqual, render, type Strings, tryEvaluate } from "./expressions.ts";
 import type { Phase } from "./state.ts";
 
@@ -40,7 +41,7 @@ export function expandMatrix({ strategy }: JobSpec, contexts: Contexts): Context
     include = [],
     exclude = [],
     ...axes
-  } = Object(strategy?.matrix) as { include?: Contexts[]; exclude?: Contexts[] };
+  } = propertiesOf(strategy?.matrix) as { include?: Contexts[]; exclude?: Contexts[] };
   if ([...include, ...exclude].some((entry) => Object.keys(entry).length === 0))
     throw new EvaluationError("an entry of the matrix has no keys");
   let combinations: Contexts[] = [{}];
