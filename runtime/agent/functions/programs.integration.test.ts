@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { systemClock } from "#system/clock.ts";
+import { unlessErrno } from "#util/fallback.ts";
 import { programFiles } from "../handlers/program-files.ts";
 import { CallFailedError } from "./call.ts";
 import { ShellLink } from "./shell-link.ts";
@@ -26,7 +27,7 @@ beforeAll(async () => {
   port = await listenForWorkers(join(directory, "s"), maxAnswerBytes, systemClock);
 });
 afterAll(async () => {
-  for (const child of children) child.kill("SIGKILL");
+  for (const child of children) killGroup(child);
   port.close();
   await rm(directory, { recursive: true, force: true });
 });
@@ -38,9 +39,17 @@ function start(command: string, args: readonly string[], env: Record<string, str
     cwd: directory,
     env: { ...process.env, ...env },
     stdio: ["pipe", "pipe", "ignore"],
+    detached: true,
   });
   children.add(child);
+  // A surviving process keeps the pipe open.
+  child.on("close", () => children.delete(child));
   return child;
+}
+
+/** Ends the worker's processes too, as the executor does. They could otherwise print for the rest of the test run. */
+function killGroup({ pid }: ChildProcess): void {
+  if (pid !== undefined) unlessErrno(["ESRCH"], () => process.kill(-pid, "SIGKILL"));
 }
 
 async function connected(command: string, args: readonly string[]): Promise<Worker> {
@@ -68,7 +77,7 @@ async function bash(source: string, handler = "handle"): Promise<Worker> {
   await writeFile(join(directory, file), source);
   const child = start("bash", [program("worker.sh"), file, handler], {});
   const link: ShellLink = new ShellLink({
-    connection: { write: (bytes) => child.stdin?.write(bytes), destroy: () => child.kill() },
+    connection: { write: (bytes) => child.stdin?.write(bytes), destroy: () => killGroup(child) },
     maxAnswerBytes,
     mark: randomUUID,
     async writeInput(body) {
