@@ -74,3 +74,5 @@ export const modelled: readonly (Lifecycle & Model)[] = lifecycles.map((lifecycl
   if (model === undefined) throw new RangeError(`test/model has no model of the ${lifecycle.name} chart`);
   return { ...lifecycle, ...model };
 });
+
+export type ModelledStatechart = (typeof modelled)[number];

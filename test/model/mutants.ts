@@ -1,11 +1,9 @@
 import { type AnyMachineSnapshot, type AnyStateMachine, createMachine } from "xstate";
 import { step } from "#machines/lib/settle.ts";
 import { declaredGuard, inSubstate, type SubstateTransitionMeta } from "#machines/lib/substates.ts";
-import type { modelled } from "./models.ts";
+import type { ModelledStatechart } from "./models.ts";
 import { type Carrier, Replay } from "./replay.ts";
 import { coveringPaths, type Paths } from "./walk.ts";
-
-type ModelledStatechart = (typeof modelled)[number];
 
 /** A statechart with one mutation. */
 export interface Mutant {
@@ -133,9 +131,7 @@ export class MutantTester {
     // Omit the schema, which treats all phases alike and is slow to compile.
     const { schema: _, ...rest } = of;
     this.#of = rest;
-    this.#traces = coveringPaths(of.machine, of.walk, [of.initial(), ...(of.walk.starts ?? [])]).map((paths) =>
-      trace(of.machine, paths),
-    );
+    this.#traces = coveringPaths(of).map((paths) => trace(of.machine, paths));
   }
 
   /** Reports whether the oracle detects the mutant. Only paths through the mutated location can detect it. */

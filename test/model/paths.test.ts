@@ -17,7 +17,7 @@ afterAll(() => {
 describe.each(modelled)("$name", (lifecycle) => {
   const { machine, walk } = lifecycle;
   const starts = [lifecycle.initial(), ...(walk.starts ?? [])];
-  const covering = coveringPaths(machine, walk, starts);
+  const covering = coveringPaths(lifecycle);
   const replay = new Replay(lifecycle);
   /** The final statuses of the paths on the pure machine, computed once for all tests. */
   let ends: string[][] | undefined;

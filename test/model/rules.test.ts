@@ -62,8 +62,7 @@ test.each(kinds)(
     if (lifecycle === undefined) throw new RangeError(statechart);
     // Collect every phase that events lead to from each phase, however it was reached, without consulting a model.
     const reached = new Set<string>();
-    const starts = [lifecycle.initial(), ...(lifecycle.walk.starts ?? [])];
-    const paths = coveringPaths(lifecycle.machine, lifecycle.walk, starts);
+    const paths = coveringPaths(lifecycle);
     for (const { start, prefix, tails } of paths) {
       const passed = new Set([String(start.value)]);
       let snapshot = start;
@@ -110,8 +109,7 @@ test.each(modelled)(
       }
       return after;
     };
-    const starts = [lifecycle.initial(), ...(lifecycle.walk.starts ?? [])];
-    for (const { start, prefix, tails } of coveringPaths(lifecycle.machine, lifecycle.walk, starts)) {
+    for (const { start, prefix, tails } of coveringPaths(lifecycle)) {
       const end = prefix.reduce((snapshot, event) => note(snapshot, event), start);
       for (const tail of tails) note(end, tail);
     }
