@@ -11,18 +11,19 @@ stages=(static unit integration e2e extended)
 
 # Each line has the first stage that needs a Debian package, the package, and a command that succeeds if it is not needed.
 packages='static git has git
+static python3 has python3
+static python3-venv python3 -m ensurepip --version
 unit curl has curl
 unit jq has jq
 unit openssl has openssl
 unit procps has ps
-unit python3 has python3
 integration chromium has chromium
+integration chromium-headless-shell has_if_debian chromium-headless-shell
 integration nginx-light has nginx
 integration openssh-client has ssh
 integration pgbouncer has pgbouncer
 integration postgresql ls /usr/lib/postgresql/*/bin/initdb
 integration python3-pip python3 -m pip --version
-integration python3-venv python3 -m ensurepip --version
 e2e buildah has buildah
 e2e conntrack has conntrack
 e2e containerd has containerd
@@ -40,6 +41,9 @@ extended prometheus-alertmanager has prometheus-alertmanager
 extended zsh has zsh'
 
 has() { command -v "$1" >/dev/null; }
+
+# For an optional program that other distributions do not package.
+has_if_debian() { has "$1" || ! grep -qx ID=debian /etc/os-release; }
 
 die() {
   printf '%s\n' "$@" >&2

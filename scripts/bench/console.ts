@@ -13,6 +13,7 @@ import { createClient } from "#kube/client.ts";
 import { memoryTransport } from "#kube/in-process-transport.ts";
 import { systemClock as clock, systemRandom as random } from "#system/adapters.ts";
 import { startChromium } from "#test/integration/browser/browser.ts";
+import { requireProgram } from "#test/support/system-programs.ts";
 import { wholeNumber } from "../options.ts";
 import type { Table } from "./table.ts";
 import { timed } from "./timing.ts";
@@ -60,7 +61,7 @@ export async function measure(table: Table, cleanup: AsyncDisposableStack, size:
   await fill(size);
   const options = { client, server: "https://localhost", namespace, clock, random };
   const running = cleanup.adopt(await serveSingleUserConsole(options, 0, true), (server) => server.close());
-  const browser = cleanup.use(await startChromium());
+  const browser = cleanup.use(await startChromium(requireProgram("chromium")));
   const views = [
     { path: "/ns/default/runs", first: ".phase", whole: `text=${size.runs} of ${size.runs}` },
     { path: "/ns/default/workflowruns/large", first: ".job", whole: `.instances > :nth-child(${size.instances})` },

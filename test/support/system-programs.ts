@@ -15,15 +15,15 @@ const advice: Readonly<Record<string, string>> = {
 
 const missing = (name: string): string => `A test needs the program ${name}. ${advice[name] ?? runSetup(name)}`;
 
-/** Debian installs servers outside a user's PATH. */
-function find(name: string): string | undefined {
+/** Returns the path of a program, if it is installed. Debian installs servers outside a user's PATH. */
+export function findSystemProgram(name: string): string | undefined {
   const postgres = globSync("/usr/lib/postgresql/*/bin").sort().reverse();
   return findProgram(name, [...postgres, process.env.PATH, "/usr/sbin"].join(":"));
 }
 
 /** Returns the path of a program. @throws Error that explains how to install a missing program */
 export function requireProgram(name: string): string {
-  const path = find(name);
+  const path = findSystemProgram(name);
   if (path === undefined) throw new Error(missing(name));
   return path;
 }
@@ -31,7 +31,7 @@ export function requireProgram(name: string): string {
 /** Returns the path of a program, for `test.runIf`. A missing program causes a warning, or an error in CI. */
 export function optionalProgram(name: string): string | undefined {
   if (process.env.CI) return requireProgram(name);
-  const path = find(name);
+  const path = findSystemProgram(name);
   if (path === undefined) console.warn(missing(name));
   return path;
 }

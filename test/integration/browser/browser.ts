@@ -1,5 +1,5 @@
 import { type Browser, chromium } from "playwright-core";
-import { requireProgram } from "#test/support/system-programs.ts";
+import { findSystemProgram, requireProgram } from "#test/support/system-programs.ts";
 
 /** Flags that keep the browser from contacting anything but the console. */
 const quiet = [
@@ -12,7 +12,10 @@ const quiet = [
   "--disable-sync",
 ];
 
+/** The full browser also renders its own toolbar for each new context, which can cost more than the page. */
+const fastestChromium = (): string => findSystemProgram("chromium-headless-shell") ?? requireProgram("chromium");
+
 /** Starts the Chromium of this machine. @throws Error when there is none */
-export function startChromium(): Promise<Browser> {
-  return chromium.launch({ executablePath: requireProgram("chromium"), args: quiet });
+export function startChromium(executablePath = fastestChromium()): Promise<Browser> {
+  return chromium.launch({ executablePath, args: quiet });
 }
