@@ -5,16 +5,26 @@ const sources =
   "{util,system,api,machines,kube,lib,workflows,controllers,runtime,webhook,extension-api,gateway,sdk/typescript,console,local,cli,scripts}";
 
 const programs = "test/setup/programs.ts";
-const setupFiles = ["test/setup/fast-check.ts"];
+const compileCache = "test/setup/compile-cache.ts";
+const setupFiles = [compileCache, "test/setup/fast-check.ts"];
+
+/**
+ * Node.js loads the sources itself, and caches their bytecode. With Vite's module runner, a test file that imports a
+ * local cluster takes twice as long to start, and every use of an import calls a getter.
+ */
+const nativeModules: TestUserConfig = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: [compileCache],
+};
+
+/** These tests replace the exports of a module, which requires Vite's module runner. */
+const moduleMocks = ["test/integration/local/workspace-removal.test.ts", "test/simulation/cordoned-jobs.test.ts"];
 
 /** Tests wait for conditions, so a timeout only ends a test that hangs. It must be long enough for a busy machine. */
 const timeout = (seconds: number): TestUserConfig => ({ testTimeout: seconds * 1000, hookTimeout: seconds * 1000 });
 const expect = { poll: { timeout: 60_000, interval: 20 } };
 
-/**
- * Modules are loaded once per worker instead of once per file, which saves a quarter of the time. `vi.mock` does not
- * work.
- */
+/** Modules are loaded once per worker instead of once per file, which saves a quarter of the time. */
 const shared: TestUserConfig = { isolate: false, setupFiles, expect, ...timeout(120) };
 const compiled: TestUserConfig = { ...shared, globalSetup: [programs] };
 
@@ -22,7 +32,13 @@ const compiled: TestUserConfig = { ...shared, globalSetup: [programs] };
 const scenarios: TestUserConfig = { globalSetup: [programs], maxWorkers: 3, ...timeout(420) };
 
 /** The client, such as a browser, needs a core too. */
-const withClient: TestUserConfig = { globalSetup: [programs], maxWorkers: "50%", expect, ...timeout(120) };
+const withClient: TestUserConfig = {
+  globalSetup: [programs],
+  isolate: false,
+  maxWorkers: "50%",
+  expect,
+  ...timeout(120),
+};
 
 const kubernetes: TestUserConfig = {
   globalSetup: ["test/cluster/setup.ts"],
@@ -36,8 +52,9 @@ const kubernetes: TestUserConfig = {
 const project = (name: string, include: string[], options: TestUserConfig): TestUserConfig => ({
   name,
   include,
+  ...nativeModules,
   ...options,
-  exclude: [...defaultExclude, ...(options.exclude ?? [])],
+  exclude: [...defaultExclude, ...moduleMocks, ...(options.exclude ?? [])],
 });
 
 /** The tests in `test/TIER/NAME` form the project `TIER:NAME`. */
@@ -57,7 +74,7 @@ const unitAndIntegration = [
     ),
     project("integration:components", ["test/integration/*.test.ts"], compiled),
   ],
-  [folder("integration/local", scenarios)],
+  [folder("integration/local", scenarios), { name: "integration:mocks", include: moduleMocks, ...scenarios }],
   [
     folder("integration/kubectl", {
       ...withClient,
@@ -87,6 +104,8 @@ export default defineConfig({
   test: {
     // The default leaves one core free, which is half of a small machine.
     maxWorkers: "100%",
+    // Python images often set this variable. Every program would then compile packages such as pandas again.
+    env: { PYTHONDONTWRITEBYTECODE: "" },
     projects: [...unitAndIntegration, ...(isRequested ? e2eAndExtended : [])].flatMap((group, index) =>
       group.map((options) => ({ test: { ...options, sequence: { groupOrder: index + 1 } } })),
     ),

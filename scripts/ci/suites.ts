@@ -9,7 +9,12 @@ import { repositoryFiles } from "../lint/files.ts";
 import { suites } from "./suite-subjects.ts";
 import { filesUsedBy } from "./test-files.ts";
 
-const affectsAll = ["package-lock.json", ".ci/{full,lib.sh}", "vitest.config.ts", "test/setup/fast-check.ts"];
+const affectsAll = [
+  "package-lock.json",
+  ".ci/{full,lib.sh}",
+  "vitest.config.ts",
+  "test/setup/{compile-cache,fast-check}.ts",
+];
 
 /** The tests of other tiers are next to the code, but no suite depends on them. */
 const isOtherTest = (path: string): boolean => /\.test\.tsx?$/.test(path);
