@@ -72,11 +72,20 @@ wait_for_programs() {
   programs=
 }
 
+# Compiles krt and the components once for all suites, unless `npm ci` has just done that.
+compiled=
+compile_kruntimes() {
+  [ -z "$compiled" ] || return 0
+  check "compiled programs" eval 'compiled=$(node test/setup/programs.ts ${fresh_build:+"$fresh_build"})'
+  export KRT_TEST_PROGRAMS=$compiled
+}
+
 # Whatever happens, no cluster outlives the checks.
 finish() {
   [ -z "${programs:-}" ] || kill -- "-$programs" 2>/dev/null
+  [ -z "${background_suite:-}" ] || kill -- "-$background_suite" 2>/dev/null
   [ -z "${used_cluster:-}" ] || npm run -s cluster:down >/dev/null 2>&1
-  rm -rf "$programs_log" "$reports"
+  rm -rf "$programs_log" "$reports" "$compiled"
 }
 
 # The reports of all suites, used to measure specification coverage.
@@ -86,11 +95,31 @@ report_of() {
   echo "$reports/${1//[^a-z]/-}.json"
 }
 
+run_vitest() {
+  vitest run "${@:2}" --reporter=default --reporter=json --outputFile.json="$(report_of "$1")"
+}
+
 # suite NAME ARGUMENT...: runs vitest and counts each test individually.
 suite() {
   heading "$1"
-  vitest run "${@:2}" --reporter=default --reporter=json --outputFile.json="$(report_of "$1")"
+  run_vitest "$@"
   count "$1" $?
+}
+
+# start_suite NAME ARGUMENT...: runs a suite with the CPU time that the next checks leave unused. Its tests must tolerate long
+# pauses. `wait_for_suite NAME` counts them.
+start_suite() {
+  set -m # a separate process group, so that its workers can be ended with it
+  (renice -n 10 -p $BASHPID && run_vitest "$@" --maxWorkers=1 --testTimeout=900000) >"$reports/$1.log" 2>&1 </dev/null &
+  background_suite=$!
+  set +m
+}
+wait_for_suite() {
+  heading "$1"
+  wait "$background_suite"
+  count "$1" $?
+  background_suite=
+  cat "$reports/$1.log"
 }
 
 # cluster_suite NAME ARGUMENT...: a suite that uses the test cluster, with the cluster's diagnostics after a failure.
@@ -136,7 +165,7 @@ install_packages() {
   trap finish EXIT
   check "system packages" scripts/setup.sh "$@"
   local installed=node_modules/.installed-lock.json
-  cmp -s package-lock.json $installed || check "npm ci" eval 'npm ci && cp package-lock.json $installed'
+  cmp -s package-lock.json $installed || check "npm ci" eval 'npm ci && cp package-lock.json $installed && fresh_build=dist/app'
   hash -r # npm ci has installed another Node.js
   stop_after_failure
 }
@@ -158,7 +187,7 @@ summarize() {
     heading "the slowest test files"
     node scripts/ci/slowest.ts "$reports"/*.json
   fi
-  rm -rf "$programs_log" "$reports"
+  rm -rf "$programs_log" "$reports" "$compiled"
   cat "$failures"
   rm -f "$failures"
   echo "$passed passed, $failed failed, $((skipped + skipped_tests)) skipped"

@@ -7,6 +7,7 @@ import { promisify } from "node:util";
 import { parse } from "acorn";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { GrpcExecutorClient } from "#runtime/grpc-executor-client.ts";
+import { programsVariable } from "#test/integration/support/entry.ts";
 import { launch, stepNodeArguments } from "#workflows/github/runner/launch.ts";
 import { buildApp } from "./build/app.ts";
 import { launcherHeader } from "./bundle.ts";
@@ -15,7 +16,9 @@ let directory = "";
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "bundle-"));
-  await buildApp(join(directory, "app"));
+  const programs = process.env[programsVariable];
+  if (programs === undefined) await buildApp(join(directory, "app"));
+  else await cp(join(programs, "dist/app"), join(directory, "app"), { recursive: true });
 });
 
 afterAll(() => rm(directory, { recursive: true, force: true }));

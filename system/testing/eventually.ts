@@ -2,7 +2,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 
 /** Waits until `probe` returns a truthy value, and returns that value. Fails after `deadlineMs`. */
-export async function eventually<T>(description: string, probe: () => T | Promise<T>, deadlineMs = 5000): Promise<T> {
+export async function eventually<T>(description: string, probe: () => T | Promise<T>, deadlineMs = 60_000): Promise<T> {
   const end = performance.now() + deadlineMs;
   for (;;) {
     const value = await probe();

@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { inject } from "vitest";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
+import { programOf } from "#test/integration/support/entry.ts";
 import type { Outcome } from "./support.ts";
 
-const program = join(import.meta.dirname, "../../bin/krt.mjs");
+const program = programOf("krt");
 
 /** Runs krt with a single-user kubeconfig for the test cluster. Disposing removes its directory. */
 export class KrtUser implements AsyncDisposable {
