@@ -71,6 +71,11 @@ test.each([
   await expect(listFiles("out", Readable.from([gzipSync(cut)]))).rejects.toThrow("artifact out is damaged: it ends");
 });
 
+test("an archive whose compressed data was cut off is rejected", async () => {
+  const cut = gzipSync(entry("a", "x".repeat(1024))).subarray(0, 30);
+  await expect(listFiles("out", Readable.from([cut]))).rejects.toThrow("artifact out is damaged");
+});
+
 test("a file has the name under which the agent unpacks it", async () => {
   const names = ["007", "line\nbreak", `${"é".repeat(60)}.txt`];
   const entries = names.flatMap((path) => [new Pax({ path }).encode(), entry("long-name")]);

@@ -2,7 +2,7 @@
 import { pipeline, type Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { failure, StatusError } from "#kube/transport.ts";
-import { DamagedArchiveError, tarEntries } from "#stores/read-tar.ts";
+import { asDamage, tarEntries } from "#stores/read-tar.ts";
 import { maxListedFiles, maxUnpackedBytes } from "../previews.ts";
 import type { DirectoryListing } from "../protocol.ts";
 import { notFound } from "./artifact-stream.ts";
@@ -61,8 +61,9 @@ async function* partsOf(name: string, archive: Readable): AsyncGenerator<Part, v
       yield* content;
     }
   } catch (error) {
-    if (!(error instanceof DamagedArchiveError)) throw error;
-    throw new StatusError(failure(422, "Invalid", `artifact ${name} is damaged: ${error.problem}`));
+    const damage = asDamage(error);
+    if (damage === undefined) throw error;
+    throw new StatusError(failure(422, "Invalid", `artifact ${name} is damaged: ${damage.problem}`));
   }
 }
 

@@ -20,7 +20,7 @@ export interface TarEntry {
   readonly modifiedAt?: number;
 }
 
-export class DamagedArchiveError extends ArtifactInvalidError {
+class DamagedArchiveError extends ArtifactInvalidError {
   readonly problem: string;
 
   constructor(problem: string, options?: ErrorOptions) {
@@ -81,7 +81,7 @@ export async function readTar(
   try {
     for await (const { entry, content } of tarEntries(bytes, options)) await visit(entry, content);
   } catch (error) {
-    throw isZlibError(error) ? damaged(error.message, { cause: error }) : error;
+    throw asDamage(error) ?? error;
   }
 }
 
@@ -254,6 +254,12 @@ class Body implements AsyncIterable<Uint8Array> {
 
 function damaged(problem: string, options?: ErrorOptions): DamagedArchiveError {
   return new DamagedArchiveError(problem, options);
+}
+
+/** Describes an error of this reader, or of the decompression before it. Returns undefined for any other error. */
+export function asDamage(error: unknown): DamagedArchiveError | undefined {
+  if (error instanceof DamagedArchiveError) return error;
+  return isZlibError(error) ? damaged(error.message, { cause: error }) : undefined;
 }
 
 function isZlibError(error: unknown): error is Error {
