@@ -38,10 +38,13 @@ export function parsePatterns(text: string, base: GlobBase, descendants = true):
 function segmentsOf(path: string, { workspace, home }: GlobBase): Segment[] {
   const isInHome = path === "~" || path.startsWith("~/");
   const segments: Segment[] = path.startsWith("/") ? [] : namesOf(isInHome ? home : workspace);
-  for (const name of namesOf(isInHome ? path.slice(1) : path)) {
-    if (name === "..") segments.pop();
-    else if (name !== ".") segments.push(segmentOf(name));
+
+  // The dots can be escaped, so compare the parsed segment.
+  for (const segment of namesOf(isInHome ? path.slice(1) : path).map(segmentOf)) {
+    if (segment === "..") segments.pop();
+    else if (segment !== ".") segments.push(segment);
   }
+
   return segments;
 }
 

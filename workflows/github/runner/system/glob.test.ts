@@ -23,6 +23,14 @@ test.each([
   expect(found.map(({ path }) => path.slice(job.workspace.length + 1))).toEqual(expected);
 });
 
+test("an escaped dot names the same directory as a plain one", () => {
+  const job = testJob({ files });
+  const find = (patterns: string) => glob(patterns, { ...job, followLinks: false });
+
+  expect(find("src")).not.toEqual([]);
+  expect(find("src\nsrc/\\.")).toEqual(find("src"));
+});
+
 test("hashFiles hashes the hashes of the matching files in the workspace", () => {
   const job = testJob({ files: { ...files, "../outside": "6" } });
   const sha = (data: string | Buffer) => createHash("sha256").update(data).digest();
