@@ -48,7 +48,7 @@ const agentProtocol = [
 export const suites: Readonly<Record<string, Suite>> = {
   slow: {
     tests: [compiledPrograms, "test/extended/*.test.ts", "**/*.extended.test.ts"],
-    subject: ["{controllers,local,runtime,workflows}/**", "scripts/generate*", "charts/*/monitoring/*"],
+    subject: ["{controllers,lib/stores,local,machines,runtime,workflows}/**", "scripts/generate*", "charts/*/monitoring/*"],
   },
   fuzz: {
     tests: ["scripts/fuzz.ts", "test/fuzz/**"],
@@ -67,7 +67,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     tests: [compiledPrograms, "test/extended/local/**", "test/clients/**"],
     subject: [
       "{api,cli,console,controllers,examples,extension-api,gateway,kube,lib,local,runtime,sdk,system,util}/**",
-      "{webhook,workflows}/**",
+      "{machines,webhook,workflows}/**",
       "docs/{concepts,getting-started,operations,reference,tasks}/**",
       "README.md",
     ],

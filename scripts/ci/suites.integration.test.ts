@@ -8,7 +8,7 @@ const files = [...repositoryFiles(".").keys()];
 
 /** Files without which a suite could not pass. They are chosen from what the suite does, and not from its patterns. */
 const subjects: Readonly<Record<string, readonly string[]>> = {
-  slow: ["runtime/link/direct-channel.ts", "charts/kruntimes/monitoring/alerts.yaml", "test/extended/alert-cases.yaml"],
+  slow: ["lib/stores/s3/store.ts", "charts/kruntimes/monitoring/alerts.yaml", "test/extended/alert-cases.yaml"],
   fuzz: ["runtime/snapshots/format.ts", "workflows/expressions/parse.ts", "test/fuzz/mutate.ts"],
   model: ["machines/job/machine.ts", "controllers/workflow-run/run/advance.ts", "workflows/retry/retry-set.ts"],
   mutation: ["machines/run/machine.ts", "scripts/statecharts-diff.ts"],
