@@ -110,7 +110,7 @@ suite() {
 # pauses. `wait_for_suite NAME` counts them.
 start_suite() {
   set -m # a separate process group, so that its workers can be ended with it
-  (renice -n 10 -p $BASHPID && run_vitest "$@" --maxWorkers=1 --testTimeout=900000) >"$reports/$1.log" 2>&1 </dev/null &
+  (renice -n 10 -p $BASHPID; run_vitest "$@" --maxWorkers=1 --testTimeout=900000) >"$reports/$1.log" 2>&1 </dev/null &
   background_suite=$!
   set +m
 }

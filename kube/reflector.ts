@@ -115,7 +115,7 @@ export class Reflector<T extends KubeObject> {
     let delayMs = backoff(this.#failures, BASE_DELAY_MS, MAX_DELAY_MS, random);
     if (error instanceof VersionLost) {
       this.#version = undefined;
-      // The server is responding, even if earlier requests failed. Only one that keeps losing versions gets the
+      // The server is responding, even if earlier requests failed. Only a server that keeps losing versions gets the
       // back-off.
       if (!this.#justLostVersion) delayMs = 0;
     }

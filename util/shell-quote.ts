@@ -1,7 +1,4 @@
-/**
- * Quotes a string as one literal word for a POSIX shell. No shell word can contain a NUL
- * character.
- */
+/** Quotes a string as one literal word for a POSIX shell. No shell word can contain a NUL character. */
 export const shellQuote = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
 /** zsh replaces a word that starts with `=` with the path of a program. */

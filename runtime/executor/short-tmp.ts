@@ -4,6 +4,7 @@
  * the Pod's volume.
  */
 import { posix } from "node:path";
+import { rebase } from "#util/paths.ts";
 
 const maxBytes = 107 - 32;
 
@@ -50,5 +51,5 @@ export function tmpShortener(links: Links): (tmp: string) => string {
 /** Rewrites a path below the short form of `tmp`, by its text alone. Other paths are returned unchanged. */
 export function withLongTmp(path: string, tmp: string): string {
   const long = path.replace(/^\/tmp\/krt-[^/]+/, () => linkTarget(tmp));
-  return `${long}/`.startsWith(`${tmp}/`) ? long : path;
+  return rebase(long, { from: tmp, to: tmp }) ?? path;
 }

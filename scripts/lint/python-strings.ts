@@ -8,7 +8,7 @@ export const filesWithPythonStrings: readonly string[] = [
   "runtime/agent/packages/programs.ts",
 ];
 
-/** Tests and benchmarks have programs that stand for a user's code. */
+/** Tests and benchmarks have programs that represent a user's code. */
 const exempt = /^(examples|scripts|test)\/|\/(testing|fixtures)\/|\.(test|gen)\.tsx?$/;
 
 /** An import or a function definition, in a form that JavaScript and shell scripts do not have. */

@@ -6,7 +6,8 @@ krt() { node "${KRT_TEST_PROGRAMS:-../..}/bin/krt.mjs" "$@"; }
 
 work=$(mktemp -d /tmp/krt-py.XXXXXX)
 finish() {
-  krt local down --state-dir "$work/state" >/dev/null || true
+  # An interrupted .ci/run may have deleted the compiled programs already.
+  node ../../bin/krt.mjs local down --state-dir "$work/state" >/dev/null || true
   rm -rf "$work"
 }
 trap finish EXIT

@@ -157,7 +157,7 @@ class Worker:
         return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss * 1024
 
     def fail(self, reason, message, trace="", **fields):
-        """Sends the text whole or not at all, because the agent cannot mask a Secret that is cut in two."""
+        """Reports a failure, with its whole text or none, because the agent cannot mask a Secret that is cut in two."""
         if trace:
             print(trace, file=sys.stderr, flush=True)
         summary, rest = (text.encode(errors="backslashreplace") for text in (message, trace))
