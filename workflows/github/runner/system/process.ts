@@ -30,6 +30,8 @@ export interface ProcessOptions {
 const killGraceMs = (env: ProcessOptions["env"]): number => (Number(env.KRUNTIME_GRACE_PERIOD_MS) || 2000) - 500;
 /** How long to wait for more output after a program has exited, if a background process still holds its pipes. */
 const lingerMs = 100;
+/** How much later than its program the runner can receive the signal of a cancellation. */
+const signalDelayMs = 1000;
 /** The output of a program stays in its pipes for up to this long after the program has started. */
 const shortProgramMs = 10;
 
@@ -76,7 +78,7 @@ export async function runProcess(program: string, args: readonly string[], optio
   for (const { writeEnd } of pipes?.ends ?? []) closeSync(writeEnd);
   // A program can exit without reading its input.
   child.stdin?.on("error", () => {}).end(input);
-  const exit = exitOf(child, options);
+  const exit = exitOf(child, options).then((code) => afterCancellation(code, signal));
   // Setting up streams takes longer than a short script runs, so its output is read directly after it has exited.
   if (pipes !== undefined && (await settlesWithin(exit, shortProgramMs)) && pipes.readToEnd(options.onOutput)) {
     pipes.release();
@@ -90,6 +92,22 @@ export async function runProcess(program: string, args: readonly string[], optio
   const code = await exit;
   await Promise.all(streams.map((stream, index) => drain(stream, index + 1, env)));
   if (streams.every((stream) => stream.readableEnded)) pipes?.release();
+  return code;
+}
+
+/**
+ * A cancellation signals both the runner and the program, and on a busy machine the program can exit first. The runner
+ * must wait for its own signal, or it would take the exit for a failure and start the next step.
+ */
+async function afterCancellation(code: number, signal: AbortSignal): Promise<number> {
+  if (code !== 128 + os.signals.SIGTERM || signal.aborted) return code;
+
+  const cancellation = Promise.withResolvers<void>();
+  const onAbort = () => cancellation.resolve();
+  signal.addEventListener("abort", onAbort);
+  await settlesWithin(cancellation.promise, signalDelayMs);
+  signal.removeEventListener("abort", onAbort);
+
   return code;
 }
 
@@ -120,8 +138,7 @@ function exitOf(child: ChildProcess, { signal, ownGroup, env }: ProcessOptions):
   signal.addEventListener("abort", terminate);
   return new Promise<number>((resolveCode, reject) => {
     child.once("error", (error) => reject(new StepError(`cannot start ${child.spawnfile}: ${error.message}`)));
-    // A cancellation signals the runner and the program together, and Node.js may report the exit first. The runner
-    // must handle its own signal before it continues, or it would take the exit for a failure and start the next step.
+    // Node.js may report the exit before a signal that the runner has already received.
     child.once("exit", (code, name) => setImmediate(resolveCode, code ?? 128 + (name === null ? 0 : os.signals[name])));
   }).finally(() => {
     clearTimeout(timer);
