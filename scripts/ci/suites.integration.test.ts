@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { minimatch } from "minimatch";
 import { expect, test } from "vitest";
 import { repositoryFiles } from "../lint/files.ts";
@@ -80,4 +81,10 @@ test.each([
   ["the installed packages", "package-lock.json", Object.keys(suites)],
 ])("%s selects only the suites that use it", (_, path, selected) => {
   expect(affectedSuites([path])).toEqual(selected);
+});
+
+test("an unknown ref is rejected with advice", () => {
+  const { status, stderr } = spawnSync(process.execPath, ["scripts/ci/suites.ts", "mian"], { encoding: "utf8" });
+
+  expect({ status, stderr }).toEqual({ status: 2, stderr: expect.stringMatching(/^"mian" is not a Git ref\. Name /) });
 });

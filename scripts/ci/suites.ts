@@ -1,7 +1,7 @@
 /**
  * Prints the names of all suites of `.ci/full`, or with a Git ref, the suites that the changes since that ref affect.
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { filter } from "minimatch";
 import { once } from "#util/once.ts";
@@ -43,12 +43,25 @@ export function affectedSuites(paths: readonly string[]): string[] {
     .map(({ name }) => name);
 }
 
-if (import.meta.main) {
-  const [ref] = process.argv.slice(2);
-  const git = (...args: string[]) => execFileSync("git", args, { encoding: "utf8" }).split("\0");
-  const changed = ref && [
+const git = (...args: string[]): string[] => execFileSync("git", args, { encoding: "utf8" }).split("\0");
+
+function printAffectedSuites(ref: string): void {
+  if (spawnSync("git", ["rev-parse", "--verify", "--end-of-options", `${ref}^{commit}`]).status !== 0) {
+    console.error(`"${ref}" is not a Git ref. Name the branch or commit to compare with, such as main.`);
+    process.exit(2);
+  }
+
+  const affected = affectedSuites([
     ...git("diff", "-z", "--name-only", "--no-renames", "--merge-base", ref, "--"),
     ...git("ls-files", "-z", "--others", "--exclude-standard"),
-  ];
-  console.log((changed ? affectedSuites(changed) : Object.keys(suites)).join(" "));
+  ]);
+
+  if (affected.length === 0) console.error("No extended suite is affected.");
+  else console.log(affected.join(" "));
+}
+
+if (import.meta.main) {
+  const [ref] = process.argv.slice(2);
+  if (ref === undefined) console.log(Object.keys(suites).join(" "));
+  else printAffectedSuites(ref);
 }
