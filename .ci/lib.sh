@@ -107,19 +107,21 @@ suite() {
 }
 
 # start_suite NAME ARGUMENT...: runs a suite with the CPU time that the next checks leave unused. Its tests must tolerate long
-# pauses. `wait_for_suite NAME` counts them.
+# pauses. `wait_for_suite` counts them.
 start_suite() {
   set -m # a separate process group, so that its workers can be ended with it
   (renice -n 10 -p $BASHPID; run_vitest "$@" --maxWorkers=1 --testTimeout=900000) >"$reports/$1.log" 2>&1 </dev/null &
   background_suite=$!
+  background_name=$1
   set +m
 }
 wait_for_suite() {
-  heading "$1"
+  [ -n "${background_suite:-}" ] || return 0
+  heading "$background_name"
   wait "$background_suite"
-  count "$1" $?
+  count "$background_name" $?
   background_suite=
-  cat "$reports/$1.log"
+  cat "$reports/$background_name.log"
 }
 
 # cluster_suite NAME ARGUMENT...: a suite that uses the test cluster, with the cluster's diagnostics after a failure.

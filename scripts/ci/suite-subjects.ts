@@ -48,7 +48,11 @@ const agentProtocol = [
 export const suites: Readonly<Record<string, Suite>> = {
   slow: {
     tests: [compiledPrograms, "test/extended/*.test.ts", "**/*.extended.test.ts"],
-    subject: ["{controllers,lib/stores,local,machines,runtime,workflows}/**", "scripts/generate*", "charts/*/monitoring/*"],
+    subject: [
+      "{controllers,lib/stores,local,machines,runtime,workflows}/**",
+      "scripts/generate*",
+      "charts/*/monitoring/*",
+    ],
   },
   fuzz: {
     tests: ["scripts/fuzz.ts", "test/fuzz/**"],
