@@ -25,11 +25,12 @@ export interface AccountsDeps extends KillDeps {
   readonly defaults: LimitAmounts;
   readonly background: Background;
   readonly memory: Memory;
-  readonly sampler: ProcessSampler;
+  readonly sampler: Pick<ProcessSampler, "sample" | "isRunning">;
   readonly disk: DiskGuard;
 }
 
 /** The pause between two samples is `factor` times as long as a sample took, within these bounds. */
+const urgent = { minMs: 100, maxMs: 1000, factor: 4 };
 const enforcing = { minMs: 100, maxMs: 1000, factor: 50 };
 const observing = { minMs: 250, maxMs: 2000, factor: 100 };
 const idleMs = 1000;
@@ -136,8 +137,7 @@ export class Accounts {
     }
     disk.check(accounts, ({ scope }, breach) => this.#kill(scope, breach));
     this.#pausedPids = pauseOnly([...disk.paused], this.#pausedPids, this.#deps.processes);
-    const isEnforcing = disk.isFilling || accounts.some(({ limits }) => Object.values(limits).some(Boolean));
-    const { minMs, maxMs, factor } = isEnforcing ? enforcing : observing;
+    const { minMs, maxMs, factor } = paceOf(disk, accounts);
     if (!this.#isIdle) this.#schedule(Math.min(maxMs, Math.max(minMs, factor * (clock.monotonic() - start))));
     else if (disk.hasBudgets) this.#schedule(idleMs);
   }
@@ -166,6 +166,13 @@ export class Accounts {
       );
     }
   }
+}
+
+function paceOf(disk: DiskGuard, accounts: readonly Account[]) {
+  // On a busy node, even a cheap sample can take long. A writer could fill the disk during the usual pause after it.
+  if (disk.isUrgent) return urgent;
+  const hasLimits = accounts.some(({ limits }) => Object.values(limits).some(Boolean));
+  return disk.isFilling || hasLimits ? enforcing : observing;
 }
 
 function breachOf(members: readonly Account[]): Breach | undefined {

@@ -37,6 +37,10 @@ const listPauseMsPerEntry = 0.25;
 /** How long a paused Run waits for the agent to report that it is freeing space, and how long it waits in total. */
 const agentTimeoutMs = 5000;
 const maxPauseMs = 120_000;
+/** Checks are urgent if the Runs would reach the threshold within this time. A stop takes up to three checks. */
+const lookaheadMs = 5000;
+/** Programs write in bursts, so checks stay urgent for this long after the last burst. */
+const urgencyMs = 2000;
 
 export class DiskGuard {
   readonly #deps: DiskGuardDeps;
@@ -55,6 +59,9 @@ export class DiskGuard {
   /** For each Run that seems to use too much, the time after which its directories must have been measured. */
   #suspects = new Map<Account, number>();
   #checkedAt = 0;
+  /** What each Run had written at the last check. */
+  #writtenAtCheck = new Map<Account, number>();
+  #urgentUntil = 0;
   #freeingAt = 0;
   readonly #paused = new Set<Account>();
 
@@ -75,6 +82,11 @@ export class DiskGuard {
     return this.#storages.some(({ used, capacity }) => used > capacity / 2);
   }
 
+  /** Whether a Run may have to be stopped soon, so that the next check must not be delayed. */
+  get isUrgent(): boolean {
+    return this.#deps.clock.monotonic() < this.#urgentUntil;
+  }
+
   /** Why the Pod must not accept new work, or an empty string. */
   get pressure(): string {
     return this.#storages.find(({ pressure }) => pressure)?.pressure ?? "";
@@ -92,7 +104,7 @@ export class DiskGuard {
       }));
   }
 
-  /** The Runs that must not execute until the agent has freed space, as of the last check. */
+  /** The Runs that must not execute until space is freed or their files are measured, as of the last check. */
   get paused(): ReadonlySet<Account> {
     return this.#paused;
   }
@@ -182,11 +194,30 @@ export class DiskGuard {
       }
       const waits = this.#waitsForSpace(storage, filler, now);
       for (const account of fillers) if (waits || wasPaused.has(account)) this.#paused.add(account);
-      if (waits || !isConfirmed(filler)) continue;
+      if (waits) continue;
+      if (!isConfirmed(filler)) {
+        // The Run could otherwise write the remaining space while its directories are measured.
+        this.#paused.add(filler);
+        continue;
+      }
       stop(filler, { reason: "DiskPressure", message: `${storage.pressure}, and this Run was filling it` });
       for (const sharedStorage of this.#storages) sharedStorage.noteStopped(now);
     }
+    this.#updateUrgency(active, now);
     this.#checkedAt = now;
+  }
+
+  /** Uses the kernel's write counters, because they are newer than any measurement of a directory. */
+  #updateUrgency(active: readonly Account[], now: number): void {
+    const before = this.#writtenAtCheck;
+    this.#writtenAtCheck = new Map(active.map((account) => [account, account.counters.writtenBytes]));
+    const written = this.#writtenAtCheck
+      .entries()
+      .reduce((sum, [account, bytes]) => sum + bytes - (before.get(account) ?? 0), 0);
+
+    const expectedBytes = (written / Math.max(1, now - this.#checkedAt)) * lookaheadMs;
+    const isFullSoon = this.#storages.some(({ headroom }) => expectedBytes > headroom);
+    if (isFullSoon || this.#paused.size > 0) this.#urgentUntil = now + urgencyMs;
   }
 
   /**
