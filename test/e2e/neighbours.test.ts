@@ -19,9 +19,12 @@ import { adminClient, image, kubectl, testNamespace, until } from "#test/cluster
 const client = adminClient();
 beforeAll(() => installPlatform());
 
-/** Writes the first part at once, and then 10 MiB each second. */
+/**
+ * Writes the first part at once, and then 150 MiB at 2.5 MiB each second, which is enough to get the Pod evicted. A
+ * volume of 200 MiB has only 10 MiB left when the Run must be stopped, and a busy node can delay that by seconds.
+ */
 const fill = (file: string, firstMiB: number) =>
-  `head -c ${firstMiB}M /dev/zero >${file}; for n in {1..200}; do head -c 1M /dev/zero >>${file}; sleep 0.1; done; sleep 120`;
+  `head -c ${firstMiB}M /dev/zero >${file}; for n in {1..600}; do head -c 256K /dev/zero >>${file}; sleep 0.1; done; sleep 120`;
 
 async function statusOf(namespace: string, name: string, script: string, change?: Partial<RunSpec>) {
   return (await finished(client, await client.of(runs).create(bashRun(namespace, name, script, change)))).status;
@@ -64,7 +67,7 @@ test.concurrent("a task, a job, a session and a Function survive the mistakes of
   await expect.poll(() => inPod("find /workspace -name log | wc -l"), { timeout: 60_000 }).toMatch(/^2/);
 
   for (const [name, script, reason, message] of [
-    ["disk", fill("big", 50), "DiskPressure", /volume workspace is nearly full \(.* of 200.0 MiB\)/],
+    ["disk", fill("big", 60), "DiskPressure", /volume workspace is nearly full \(.* of 200.0 MiB\)/],
     [
       "memory",
       "for n in {1..60}; do dd if=/dev/zero bs=10M count=1 | sleep 120 & sleep 0.1; done; wait",
@@ -107,11 +110,11 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
   const keep = "fallocate -l $((476 - $(du -sm /kruntimes | cut -f1)))M kept";
   expect(await statusOf(namespace, "keep", keep, { workspace })).toMatchObject(succeeded);
 
-  const jobEnd = await startJob(namespace, "job", fill("big", 1), "true");
+  const jobEnd = await startJob(namespace, "job", fill("big", 10), "true");
   expect((await jobEnd())?.steps).toMatchObject([{ reason: "DiskPressure" }, { phase: "Succeeded" }]);
 
   // This Run can start only because the job's files were removed. Its own file outlives it.
-  expect((await statusOf(namespace, "tmp", fill("/tmp/big", 1)))?.message).toContain(
+  expect((await statusOf(namespace, "tmp", fill("/tmp/big", 10)))?.message).toContain(
     "the Pod's ephemeral storage is nearly full",
   );
   const waiting = await client.of(runs).create(bashRun(namespace, "waiting", "test ! -e /tmp/big"));
@@ -123,8 +126,10 @@ test.concurrent("a nearly full Pod keeps a user's workspace, and starts only the
 test.concurrent("jobs do not fail for the files that finished jobs have left", { timeout: 300_000 }, async () => {
   await using created = await testNamespace("finished-files");
   await readyRuntime(client, bashRuntime(created.name, { workspace: { emptyDir: { sizeLimit: "400Mi" } } }));
-  for (const [index, parts] of [12, 12, 12, 12, 12, 65].entries()) {
-    const write = `for n in {1..${parts}}; do head -c 5M /dev/zero >>data; sleep 0.1; done`;
+  const short = "for n in {1..12}; do head -c 5M /dev/zero >>data; sleep 0.1; done";
+  // Only the last job can reach the limit. It slows down, so that a busy node can pause it within the last 20 MiB.
+  const long = `${short}; for n in {1..265}; do head -c 1M /dev/zero >>data; sleep 0.1; done`;
+  for (const [index, write] of [short, short, short, short, short, long].entries()) {
     const jobEnd = await startJob(created.name, `job-${index}`, write, "test -s data");
     expect(await jobEnd()).toMatchObject({ phase: "Succeeded" });
   }
