@@ -291,7 +291,7 @@ spec:
                           format: int64
                           minimum: 1
                     install:
-                      description: Installs the dependencies in the source's `requirements.txt` or `pyproject.toml`, once on each Pod, for all jobs that do not set `source`.
+                      description: Installs the dependencies of the source's project once, for all jobs that do not set `source`.
                       type: object
                       required:
                         - language
@@ -301,6 +301,30 @@ spec:
                           type: string
                           enum:
                             - python
+                            - node
+                        file:
+                          description: Path of the dependency file in the source, such as `src/requirements.txt`, `api/pyproject.toml` or `web/package.json`. By default, the file is in the top directory.
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        groups:
+                          description: Python dependency groups to install, such as `dev`. Defaults to none.
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                            maxLength: 100
+                        extras:
+                          description: Extras of the Python project to install. Defaults to none.
+                          type: array
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: string
+                            pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                            maxLength: 100
                         timeout:
                           description: Maximum duration of the installation. Defaults to 10m.
                           type: string

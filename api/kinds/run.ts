@@ -185,9 +185,25 @@ export const RunArtifactInput = Type.Object({
 });
 export type RunArtifactInput = Static<typeof RunArtifactInput>;
 
+const PackageSets = (description: string) =>
+  AtomicList(Type.String({ pattern: "^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$", maxLength: 100 }), {
+    description,
+    maxItems: 32,
+  });
+
 export const RunInstall = Type.Object(
   {
-    language: Enum(["python"], { description: "Language whose dependencies are installed." }),
+    language: Enum(["python", "node"], { description: "Language whose dependencies are installed." }),
+    file: Type.Optional(
+      Type.String({
+        description:
+          "Path of the dependency file in the source, such as `src/requirements.txt`, `api/pyproject.toml` or `web/package.json`. By default, the file is in the top directory.",
+        minLength: 1,
+        maxLength: 1024,
+      }),
+    ),
+    groups: Type.Optional(PackageSets("Python dependency groups to install, such as `dev`. Defaults to none.")),
+    extras: Type.Optional(PackageSets("Extras of the Python project to install. Defaults to none.")),
     timeout: Type.Optional(Duration("Maximum duration of the installation. Defaults to 10m.")),
     env: Type.Optional(
       ListMap(EnvVar, ["name"], {
@@ -199,7 +215,7 @@ export const RunInstall = Type.Object(
   },
   {
     description:
-      "Installs the dependencies in the `requirements.txt` or `pyproject.toml` of the `initial` artifact input. Tasks with the same dependencies share one installation on each Pod.",
+      "Installs the dependencies of the project in the `initial` artifact input. Tasks with the same dependencies share one installation.",
   },
 );
 export type RunInstall = Static<typeof RunInstall>;

@@ -14,8 +14,7 @@ export const WorkflowInstall = Type.Object(
     ),
   },
   {
-    description:
-      "Installs the dependencies in the source's `requirements.txt` or `pyproject.toml`, once on each Pod, for all jobs that do not set `source`.",
+    description: "Installs the dependencies of the source's project once, for all jobs that do not set `source`.",
   },
 );
 export type WorkflowInstall = Static<typeof WorkflowInstall>;

@@ -54,7 +54,9 @@ export const agentVersions = {
   artifactRetention: 8,
   /** Unpacks an initial artifact input, which delivers the source of a Workflow. */
   initialFiles: 8,
-  current: 8,
+  /** Adds `file`, `groups`, `extras` and Node.js to `install`, and keeps installations in the artifact store. */
+  installations: 9,
+  current: 9,
 } as const;
 
 /** An older agent would reject the archive, or would ignore `restoreFrom` and create an empty directory. */
@@ -94,9 +96,11 @@ export function agentVersionOf(pod: AgentPod): number {
  * are kept as long as the run.
  */
 export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "status">): number {
-  const { source, mode, paused, isolation, resources, identity, retryPolicy } = spec;
+  const { source, mode, paused, isolation, resources, identity, retryPolicy, install } = spec;
   const { task, session, function: handler } = mode ?? {};
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
+  if (isAnySet(install?.file, install?.groups, install?.extras, install?.language === "node"))
+    return agentVersions.installations;
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
   if (task?.storeSource !== undefined) return agentVersions.gitSources;

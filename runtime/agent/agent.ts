@@ -15,9 +15,9 @@ import { AttemptRunner, type RunnerContext } from "./attempts/attempt-runner.ts"
 import { fits } from "./attempts/capacity.ts";
 import { killAttempt } from "./attempts/execute.ts";
 import { Installations } from "./dependencies/cache.ts";
+import { PackageMemory } from "./dependencies/memory.ts";
 import type { AgentDeps } from "./deps.ts";
 import { ExecutorCalls } from "./executor-calls.ts";
-import { PackageMemory } from "./packages/memory.ts";
 import { createRemovalCheck } from "./removal-check.ts";
 import { type RunModeDeps, runModes } from "./run-modes.ts";
 import { Semaphore } from "./semaphore.ts";

@@ -37,6 +37,8 @@ export class Attempt {
   chunk: ChunkReport | undefined;
   /** Set when all processes have exited. It is written together with the result. */
   usage: RunUsage | undefined;
+  /** Explains which packages were left out. It is lost when the agent restarts. */
+  missingCommandAdvice: string | undefined;
   /** Set when the program of a Run with `shared` has ended. */
   sharing: SharingReview | undefined;
   /** After an agent restart, resolves when the log masks the tokens that the program already has. */

@@ -24,13 +24,13 @@ import { writeStatus } from "../attempts/attempt-status.ts";
 import { executeRequest, killAttempt } from "../attempts/execute.ts";
 import { type PreparedAttempt, sourceDirectory } from "../attempts/prepare.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
-import { defaultInstallMs } from "../dependencies/installer.ts";
+import { withPackages } from "../dependencies/context.ts";
+import { providePackages } from "../dependencies/provide.ts";
 import { loadFailure, maxAnswerBytes } from "../functions/create.ts";
-import { findHandler, withInstallation } from "../functions/handler.ts";
-import { installDependencies } from "../functions/install.ts";
+import { findHandler } from "../functions/handler.ts";
+import { dependencyInstaller } from "../functions/install.ts";
 import type { WorkerPort } from "../functions/worker-port.ts";
 import { WorkerStarter } from "../functions/worker-starter.ts";
-import { providePackages } from "../packages/provide.ts";
 import { ChunkRunner } from "./chunk-runner.ts";
 import { combine } from "./combine.ts";
 import { ItemDirectories } from "./item-directories.ts";
@@ -127,7 +127,7 @@ async function runChunk(
     const program = await programOf(context, attempt, spec, { base, script }, signal);
     attempt.chunk = await new ChunkRunner({
       deps,
-      base: withInstallation(base, program.installation),
+      base: program.packages === undefined ? base : withPackages(base, program.packages),
       spec,
       signal,
       program,
@@ -199,13 +199,15 @@ async function itemsOf(context: AttemptContext, run: Run, spec: ChunkSpec, signa
 }
 
 async function programOf(
-  { deps, pools, workers: port }: ChunkModeContext,
-  { run, layout, log, id }: Attempt,
+  context: ChunkModeContext,
+  attempt: Attempt,
   { handler, interpreter = [] }: ChunkSpec,
   { base, script }: { readonly base: ExecuteRequest; readonly script: string | undefined },
   signal: AbortSignal,
 ): Promise<ItemProgram> {
+  const { deps, workers: port } = context;
   const { files } = deps;
+  const { run, layout, log, id } = attempt;
   if (handler === undefined) {
     if (script === undefined) return commandProgram([], base.args);
     const [info, head] = await Promise.all([files.stat(script), files.readFile(script, 2)]).catch(() => []); // a link
@@ -214,8 +216,7 @@ async function programOf(
   }
   const directory = sourceDirectory(run.spec, layout);
   const found = await findHandler(files, directory, handler);
-  const { source, env, artifactInputs } = run.spec;
-  if (!isTree(source)) return handlerProgram(found);
+  if (!isTree(run.spec.source)) return handlerProgram(found);
   const { attemptDirectory: programs, inputs } = layout;
   const starter = new WorkerStarter({
     ...deps,
@@ -227,16 +228,6 @@ async function programOf(
     maxAnswerBytes,
     signal,
   });
-  const identity = { pod: deps.self.podUid, source, env, artifactInputs };
-  const install = {
-    ...deps,
-    installations: pools.installations,
-    commands: starter,
-    directory,
-    signal,
-    identity,
-    runUid: id.runUid,
-    timeoutMs: defaultInstallMs,
-  };
-  return handlerProgram(await installDependencies(found, install));
+  const install = dependencyInstaller(context, attempt, base);
+  return handlerProgram(await install(found, { note: (line) => starter.note(line), signal }));
 }

@@ -13,8 +13,7 @@ import { programFiles } from "../handlers/program-files.ts";
 import type { Item, ItemList } from "./item-list.ts";
 
 export interface ItemProgram {
-  readonly pathPrefix?: string | undefined;
-  readonly installation?: string | undefined;
+  readonly packages?: Handler["packages"];
   /** Returns why the program cannot receive the item, if it cannot. */
   reject(item: Item): string | undefined;
   /** Returns the files to write, by path, and the command. `prefix` is an unused path in `directory`. */
@@ -94,12 +93,11 @@ ${programs["handler.sh"]}
  * Calls a handler for each item. A Bash function gets the item as its argument and, as in a Function, on standard
  * input.
  */
-export function handlerProgram({ program, interpreter, args, pathPrefix, installation }: Handler): ItemProgram {
+export function handlerProgram({ program, interpreter, args, packages }: Handler): ItemProgram {
   if (program === "worker.sh") return commandProgram(["bash", "-c", bashCall, ...args], []);
   const name = program === "worker.py" ? "items.py" : "items.mjs";
   return {
-    pathPrefix,
-    installation,
+    packages,
     reject: syntaxProblem,
     launch(items, { mark, directory, prefix, itemsRoot }) {
       const lines = bytesOf(items, ({ index, line, isJson }) => `${index} ${isJson ? line : JSON.stringify(line)}\n`);

@@ -111,8 +111,7 @@ export class ItemWorker {
       itemsRoot,
     });
     await Promise.all(Object.entries(files).map(([path, bytes]) => deps.files.writeFile(path, bytes)));
-    const { pathPrefix } = program;
-    const request = { ...base, ...this.#id, args, readIntervalMs, ...(pathPrefix && { pathPrefix }) };
+    const request = { ...base, ...this.#id, args, readIntervalMs };
     await this.#calls.execute(request);
     const onEvent = (event: ExecutionEvent) => {
       if (event.kind !== "output" || this.#killResult !== undefined) return undefined;

@@ -1,106 +1,61 @@
-/** Executes the plan of an installation. The installer runs in the executor's container, which has the language. */
-import type { Files } from "#files/port.ts";
-import type { Clock } from "#system/ports.ts";
-import { formatDuration } from "#util/duration.ts";
-import type { CommandResult } from "../run-command.ts";
-import { InstallFailedError, type InstallPlan } from "./files.ts";
+/** Fills the directory of one shared installation. */
+import { formatDuration, parseDuration } from "#util/duration.ts";
+import type { Command, InstallCommandResult, InstallCommands } from "./commands.ts";
+import type { InstallContext } from "./context.ts";
+import { InstallFailedError, InstallTimeoutError } from "./errors.ts";
 
 export const defaultInstallMs = 600_000;
 
-export class InstallTimeoutError extends InstallFailedError {}
+export const installTimeoutMs = ({ install }: InstallContext): number =>
+  parseDuration(install.timeout) ?? defaultInstallMs;
 
-export interface CommandOptions {
-  /** Keeps the standard output out of the log. */
-  readonly quiet?: boolean;
-  /** The directory of an installation that the command can write to. */
-  readonly installation?: string;
-}
+/** By default, a command starts in the installation, and can write only there. */
+export type InstallerCommand = Pick<Command, "args"> & Partial<Command>;
 
-export interface InstallCommands {
-  run(
-    args: readonly string[],
-    workingDir: string,
-    signal: AbortSignal,
-    options: CommandOptions,
-  ): Promise<CommandResult>;
-  /** Writes a line to the log. */
-  note(line: string): Promise<void>;
-}
-
-export interface InstallerDeps {
-  readonly clock: Clock;
-  readonly files: Files;
-  readonly commands: InstallCommands;
-  /** The source directory. */
+export class Installer {
+  /** The installation. Its path differs between Pods, so its users must not depend on paths in its files. */
   readonly directory: string;
-  readonly timeoutMs: number;
-  /** The field that sets the timeout, for messages. */
-  readonly timeoutField: string;
-  /** A command that runs after the installer, within the same timeout. */
-  readonly finish?: readonly string[];
-  readonly signal: AbortSignal;
+  /** HOME and TMPDIR. Tools can leave credentials there, so it is removed before the first use. */
+  readonly scratch: string;
+  readonly #context: InstallContext;
+  readonly #commands: InstallCommands;
+  readonly #timeout: AbortSignal;
+
+  constructor(context: InstallContext, commands: InstallCommands, directory: string, timeout: AbortSignal) {
+    this.directory = directory;
+    this.scratch = `${directory}/tmp`;
+    this.#context = context;
+    this.#commands = commands;
+    this.#timeout = timeout;
+  }
+
+  /**
+   * Runs a command with `install.env`, which overrides `env`.
+   *
+   * @throws InstallTimeoutError, InstallInterruptedError
+   */
+  async run(command: InstallerCommand): Promise<InstallCommandResult> {
+    const { variables, signal, isFunction } = this.#context;
+    const complete = {
+      workingDir: this.directory,
+      allowedPaths: [this.directory],
+      ...command,
+      env: { ...command.env, ...variables.env },
+      platformEnv: { HOME: this.scratch, TMPDIR: this.scratch, ...command.platformEnv },
+    };
+    const result = await this.#commands.run(complete, AbortSignal.any([signal, this.#timeout]));
+    if (!this.#timeout.aborted) return result;
+
+    const field = isFunction ? "mode.function.installTimeout" : "install.timeout";
+    const problem = `the installation took longer than ${formatDuration(installTimeoutMs(this.#context))}`;
+    const advice = `check that the Pod can reach the package index, or increase ${field}`;
+    throw new InstallTimeoutError(failureMessage("the dependencies", `${problem}; ${advice}`, result));
+  }
 }
 
-/**
- * @param directory the directory that receives the installation
- * @throws InstallFailedError
- */
-export async function runInstaller(preferred: InstallPlan, directory: string, deps: InstallerDeps): Promise<void> {
-  const { clock, files, commands, timeoutMs } = deps;
-  let plan = preferred;
-  const failed = (problem: string, { output }: CommandResult, Failure = InstallFailedError) =>
-    new Failure(`could not install the dependencies in ${plan.from}: ${problem}${output && `\n${output}`}`);
-  const timeout = new AbortController();
-  const cancel = clock.after(timeoutMs, () => timeout.abort());
-  async function run(
-    command: readonly string[],
-    workingDir: string,
-    options = { quiet: false },
-  ): Promise<CommandResult> {
-    const signal = AbortSignal.any([deps.signal, timeout.signal]);
-    const result = await commands.run(command, workingDir, signal, { ...options, installation: directory });
-    deps.signal.throwIfAborted();
-    if (!timeout.signal.aborted) return result;
-    const advice = `check that the Pod can reach the package index, or increase ${deps.timeoutField}`;
-    throw failed(
-      `the installation took longer than ${formatDuration(timeoutMs)}; ${advice}`,
-      result,
-      InstallTimeoutError,
-    );
-  }
-  try {
-    const { precondition } = preferred;
-    if (precondition && !(await run(precondition.command, directory, { quiet: true })).isSuccess)
-      plan = precondition.fallbackPlan();
-    await commands.note(`Installing the dependencies in ${plan.from}.`);
-    const project = plan.needsCopy ? `${directory}/project` : deps.directory;
-    if (project !== deps.directory) {
-      const copy = await run(["cp", "-RP", deps.directory, project], directory);
-      if (!copy.isSuccess) throw failed(`could not copy the source (${copy.how})`, copy);
-    }
-    for (const [name, text] of Object.entries(plan.write)) {
-      await files.remove(`${directory}/${name}`);
-      await files.writeFile(`${directory}/${name}`, Buffer.from(text));
-    }
-    let result = await run([...plan.tool, ...plan.args], project);
-    if (!result.isSuccess && plan.retry !== undefined) {
-      await commands.note(plan.retry.note);
-      for (const args of plan.retry.steps) {
-        result = await run([...plan.tool, ...args], project);
-        if (!result.isSuccess) break;
-      }
-    }
-    if (result.isSuccess && deps.finish !== undefined) {
-      result = await run(deps.finish, directory);
-      if (!result.isSuccess) throw failed(`could not prepare the packages for use (${result.how})`, result);
-    }
-    if (result.isSuccess) return;
-    // The log must end with the installer's error, not with its version.
-    const probe = await run([...plan.tool, "--version"], directory, { quiet: true });
-    if (!probe.isSuccess) throw failed(plan.withoutTool, result);
-    const advice = "check the names and versions of the packages, and that the Pod can reach the package index";
-    throw failed(`${plan.name} failed with ${result.how}; ${advice}`, result);
-  } finally {
-    cancel();
-  }
-}
+const failureMessage = (subject: string, problem: string, { output }: InstallCommandResult): string =>
+  `could not install ${subject}: ${problem}${output && `\n${output}`}`;
+
+/** The first line of the message is the explanation, and the following lines are the end of the command's output. */
+export const commandFailure = (subject: string, problem: string, result: InstallCommandResult): InstallFailedError =>
+  new InstallFailedError(failureMessage(subject, problem, result));

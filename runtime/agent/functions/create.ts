@@ -4,20 +4,18 @@ import { wholeNumber } from "#api/kubernetes/quantity.ts";
 import { isTree } from "#api/sources/folder.ts";
 import type { RunFailureReason } from "#api/status/reasons.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
-import type { AgentDeps } from "#runtime/agent/deps.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
-import { AttemptEndedError, BootIdChangedError } from "#runtime/executor-client.ts";
 import { parseDuration } from "#util/duration.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
-import type { Installations } from "../dependencies/cache.ts";
-import { defaultInstallMs } from "../dependencies/installer.ts";
-import { InstallFailedError } from "../dependencies/plan.ts";
+import { installFailureReason } from "../dependencies/errors.ts";
 import { ServiceMode } from "../services/service-mode.ts";
 import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
 import { HandlerNotFoundError } from "./handler.ts";
+import { dependencyInstaller } from "./install.ts";
 import type { WorkerPort } from "./worker-port.ts";
 
 /** The maximum size of a response, or of one chunk, in bytes. */
@@ -39,41 +37,29 @@ export const functionMode = (
     timeouts: mode,
     // Calls end with the agent, and the executor may already reject new workers for the attempt.
     reopensToDrain: false,
-    create: (base, changed) =>
-      createFunction(
-        { ...context.deps, workers, installations: context.pools.installations },
-        attempt,
-        mode,
-        base,
-        changed,
-      ),
+    create: (base, changed) => createFunction({ ...context, workers }, attempt, mode, base, changed),
     failureOf: loadFailure,
   });
 
 function createFunction(
-  deps: AgentDeps & { readonly workers: Promise<WorkerPort>; readonly installations: Installations },
-  { run, layout, log, id }: Attempt,
+  context: AttemptContext & { readonly workers: Promise<WorkerPort> },
+  attempt: Attempt,
   mode: FunctionMode,
   base: ExecuteRequest,
   changed: () => void,
 ): FunctionService {
-  const { clock, random, logger, executor, files, workers } = deps;
+  const { clock, random, logger, executor, files } = context.deps;
+  const { run, layout, log, id } = attempt;
   const { script: _, ...started } = base;
   const maxMemoryBytes = mode.workerMemory === undefined ? undefined : wholeNumber(mode.workerMemory);
-  const { source, env, artifactInputs } = run.spec;
-  const install = {
-    installations: deps.installations,
-    timeoutMs: parseDuration(mode.installTimeout) ?? defaultInstallMs,
-    // Pods with different images may share a volume. The Run's name and its directories do not affect the result.
-    identity: { pod: deps.self.podUid, source, env, artifactInputs },
-  };
+  const installs = mode.installDependencies && isTree(run.spec.source);
   return new FunctionService({
     clock,
     random,
     logger,
     executor,
     files,
-    port: workers,
+    port: context.workers,
     base: started,
     programs: layout.attemptDirectory,
     inputs: layout.inputs,
@@ -82,7 +68,7 @@ function createFunction(
     directory: sourceDirectory(run.spec, layout),
     handler: mode.handler,
     maxAnswerBytes,
-    ...(mode.installDependencies && isTree(source) && { install }),
+    ...(installs && { install: dependencyInstaller(context, attempt, started) }),
     settings: {
       parallelism: mode.parallelism ?? defaultParallelism,
       appParallelism: mode.parallelism ?? defaultAppParallelism,
@@ -101,10 +87,8 @@ export const functionOf = (service: Service | undefined): FunctionService | unde
 
 /** Returns why a handler could not be loaded, if the error is a load failure. */
 export function loadFailure(error: unknown): { reason: RunFailureReason; message: string } | undefined {
-  if (error instanceof BootIdChangedError || error instanceof AttemptEndedError) {
-    return { reason: "AttemptLost", message: error.message };
-  }
-  if (error instanceof InstallFailedError) return { reason: "InstallFailed", message: error.message };
+  const reason = installFailureReason(error);
+  if (reason !== undefined) return { reason, message: errorMessage(error) };
   if (error instanceof HandlerNotFoundError) return { reason: "StartFailed", message: error.message };
   if (!(error instanceof CallFailedError)) return undefined;
   return { reason: "StartFailed", message: error.trace ? `${error.message}\n${error.trace}` : error.message };

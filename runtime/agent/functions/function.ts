@@ -3,10 +3,10 @@ import { failure, type MessageSocket } from "#kube/transport.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { TextMask } from "#runtime/logs/text-mask.ts";
 import type { Logger } from "#system/ports.ts";
-import { InstallFailedError } from "../dependencies/plan.ts";
+import { InstallFailedError } from "../dependencies/errors.ts";
 import type { FunctionCall, FunctionResponse } from "./call.ts";
 import { findHandler, type Handler } from "./handler.ts";
-import { type InstallSettings, installDependencies } from "./install.ts";
+import type { InstallDependencies } from "./install.ts";
 import { type PoolSettings, WorkerPool } from "./pool.ts";
 import { type StarterDeps, WorkerStarter } from "./worker-starter.ts";
 
@@ -20,7 +20,7 @@ export interface FunctionDeps extends Omit<StarterDeps, "signal"> {
   readonly handler: string;
   readonly settings: PoolSettings;
   /** Absent if no dependencies are installed. */
-  readonly install?: InstallSettings;
+  readonly install?: InstallDependencies;
   /** Called whenever `busy` changes. */
   readonly changed: () => void;
 }
@@ -61,18 +61,11 @@ export class FunctionService implements Service {
 
   /** @throws CallFailedError, HandlerNotFoundError or InstallFailedError when the handler cannot be loaded */
   async open(): Promise<void> {
-    const { clock, files, directory, handler, install, base } = this.#deps;
+    const { files, directory, handler, install } = this.#deps;
     const found = await findHandler(files, directory, handler);
     await this.#starter.prepare(found);
-    const context = {
-      clock,
-      files,
-      directory,
-      commands: this.#starter,
-      runUid: base.runUid,
-      signal: this.#closed.signal,
-    };
-    this.#handler = install === undefined ? found : await installDependencies(found, { ...install, ...context });
+    const hooks = { note: (line: string) => this.#starter.note(line), signal: this.#closed.signal };
+    this.#handler = (await install?.(found, hooks)) ?? found;
     await this.#pool.open();
   }
 

@@ -1,5 +1,5 @@
 import { type Files, isFileOrLink } from "#files/port.ts";
-import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import type { Provided } from "../dependencies/context.ts";
 import type { WorkerProgram } from "../handlers/program-files.ts";
 
 /** The location of a handler, and the program that calls it. */
@@ -9,15 +9,9 @@ export interface Handler {
   readonly interpreter: readonly string[];
   /** What the program needs to find the handler, after its socket if it has one. */
   readonly args: readonly string[];
-  /** The directory with the commands of the handler's dependencies. */
-  readonly pathPrefix?: string;
-  /** The directory in which the dependencies are installed. */
-  readonly installation?: string | undefined;
+  /** Absent if no dependencies are installed. */
+  readonly packages?: Provided | undefined;
 }
-
-/** Lets a confined program use an installation, which is outside the directories of its Run. */
-export const withInstallation = (request: ExecuteRequest, installation: string | undefined): ExecuteRequest =>
-  installation === undefined ? request : { ...request, allowedPaths: [...(request.allowedPaths ?? []), installation] };
 
 /** The handler does not exist, or is ambiguous. */
 export class HandlerNotFoundError extends Error {

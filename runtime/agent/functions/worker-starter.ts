@@ -8,12 +8,12 @@ import {
 import type { RunLog } from "#runtime/logs/run-log.ts";
 import type { Clock, Random } from "#system/ports.ts";
 import { errorMessage } from "#util/error-message.ts";
-import type { CommandOptions } from "../dependencies/installer.ts";
+import { withPackages } from "../dependencies/context.ts";
 import { ExecutorCalls } from "../executor-calls.ts";
 import { programFiles } from "../handlers/program-files.ts";
-import { type CommandOutput, type CommandResult, describeExit, endGraceMs, runCommand } from "../run-command.ts";
+import { describeExit, endGraceMs } from "../run-command.ts";
 import { CallFailedError } from "./call.ts";
-import { type Handler, withInstallation } from "./handler.ts";
+import type { Handler } from "./handler.ts";
 import type { StartedWorker } from "./pool.ts";
 import { ShellLink } from "./shell-link.ts";
 import type { Worker } from "./worker.ts";
@@ -88,29 +88,6 @@ export class WorkerStarter {
     return { worker, end, whyKilled };
   }
 
-  /** Runs a command with the workers' environment, and logs its output. Aborting the signal kills the command. */
-  run(
-    args: readonly string[],
-    workingDir: string,
-    signal: AbortSignal,
-    { quiet, installation }: CommandOptions,
-  ): Promise<CommandResult> {
-    const { base, clock, random, log } = this.#deps;
-    const operation = `command-${random.uuid()}`;
-    const lines = new WorkerOutput(log, this.#offset);
-    const output: CommandOutput = {
-      createMasker: () => log.createMasker(),
-      async write(stream, bytes) {
-        if (!quiet || stream === "stderr") await lines.write(stream, bytes, clock.now());
-      },
-    };
-    const request = { ...withInstallation(base, installation), operation, workingDir, args };
-    return this.#track(
-      operation,
-      runCommand(this.#calls, request, output, signal).finally(() => lines.end()),
-    );
-  }
-
   /** Writes a line to the function's log. */
   note(line: string): Promise<void> {
     const { log, clock } = this.#deps;
@@ -176,7 +153,7 @@ export class WorkerStarter {
   }
 
   async #execute(
-    { program, interpreter, pathPrefix, installation }: Handler,
+    { program, interpreter, packages }: Handler,
     operation: string,
     args: readonly string[],
     platformEnv: Readonly<Record<string, string>>,
@@ -184,16 +161,15 @@ export class WorkerStarter {
   ): Promise<void> {
     const { base, programs } = this.#deps;
     const request: ExecuteRequest = {
-      ...withInstallation(base, installation),
+      ...base,
       operation,
       script: `${programs}/${program}`,
       interpreter,
       args,
       platformEnv: { ...base.platformEnv, ...platformEnv },
       ...(input && { input }),
-      ...(pathPrefix !== undefined && { pathPrefix }),
     };
-    await this.#calls.execute(request);
+    await this.#calls.execute(packages === undefined ? request : withPackages(request, packages));
   }
 
   /**

@@ -3,7 +3,7 @@ import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
 import { type CacheServerDeps, serveCaches } from "../caches/cache-server.ts";
-import { providePackages } from "../packages/provide.ts";
+import { providePackages } from "../dependencies/provide.ts";
 import { reviewSharing } from "../sharing/review.ts";
 
 /** Runs one program to its end. */

@@ -662,7 +662,7 @@ spec:
                         description: If true, the artifact has the initial files of the working directory. A workspace gets them only once, so later Runs and attempts keep any changes. The input must be the first input, a directory, and have the path `.`.
                         type: boolean
                 install:
-                  description: Installs the dependencies in the `requirements.txt` or `pyproject.toml` of the `initial` artifact input. Tasks with the same dependencies share one installation on each Pod.
+                  description: Installs the dependencies of the project in the `initial` artifact input. Tasks with the same dependencies share one installation.
                   type: object
                   required:
                     - language
@@ -672,6 +672,30 @@ spec:
                       type: string
                       enum:
                         - python
+                        - node
+                    file:
+                      description: Path of the dependency file in the source, such as `src/requirements.txt`, `api/pyproject.toml` or `web/package.json`. By default, the file is in the top directory.
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
+                    groups:
+                      description: Python dependency groups to install, such as `dev`. Defaults to none.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        maxLength: 100
+                    extras:
+                      description: Extras of the Python project to install. Defaults to none.
+                      type: array
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        pattern: ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$
+                        maxLength: 100
                     timeout:
                       description: Maximum duration of the installation. Defaults to 10m.
                       type: string

@@ -1,0 +1,49 @@
+import type { RunInstall } from "#api/kinds/run.ts";
+import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import type { ProgramEnvironment } from "#runtime/references/environment.ts";
+import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
+import type { ProjectSource } from "./source.ts";
+
+/** An attempt of a task or a function that needs the packages of its project. */
+export interface InstallContext extends AttemptContext {
+  readonly attempt: Attempt;
+  /** For a function, these settings come from its own fields. */
+  readonly install: RunInstall;
+  /** A function gets no development packages, and its folder is not built as a package. */
+  readonly isFunction: boolean;
+  /** The values of `install.env`. */
+  readonly variables: ProgramEnvironment;
+  readonly source: ProjectSource;
+  /** The program's own copy of the source. */
+  readonly directory: string;
+  /** The request of the Run's program. */
+  readonly base: ExecuteRequest;
+  /** Writes a line to the Run's log. */
+  note(line: string): Promise<void>;
+  /** Reports that the Run waits for its packages, which stops the clock of its timeout. Only the first call counts. */
+  announce(): Promise<void>;
+  readonly signal: AbortSignal;
+}
+
+/** How a program finds its packages. */
+export interface Provided {
+  /** The directories with commands. */
+  readonly path: readonly string[];
+  /** The shared installations that the program reads. */
+  readonly readOnlyPaths: readonly string[];
+  /** Variables that the user's variables override. */
+  readonly env?: Readonly<Record<string, string>>;
+  readonly platformEnv?: Readonly<Record<string, string>>;
+  /** What to tell the user if the program does not find a command. */
+  readonly missingCommandAdvice?: string | undefined;
+}
+
+/** Changes a request so that its program finds the packages. */
+export const withPackages = (request: ExecuteRequest, provided: Provided): ExecuteRequest => ({
+  ...request,
+  // Directories that earlier Runs have added come first, such as another virtual environment.
+  pathPrefix: [request.pathPrefix, ...provided.path].filter(Boolean).join(":"),
+  readOnlyPaths: provided.readOnlyPaths,
+  env: { ...provided.env, ...request.env },
+  platformEnv: { ...request.platformEnv, ...provided.platformEnv },
+});
