@@ -8,7 +8,11 @@ const read = (path: string): Promise<string> => readFile(new URL(path, root), "u
 const handlers = "runtime/agent/handlers";
 
 /** In each of these folders, `gen/programs.gen.ts` exports the files in `programs/` by their names. */
-export const programOwners: readonly string[] = [handlers, "workflows/github/builtin/setup"];
+export const programOwners: readonly string[] = [
+  handlers,
+  "runtime/agent/dependencies/python",
+  "workflows/github/builtin/setup",
+];
 
 export async function renderWorkerPrograms(): Promise<Map<string, string>> {
   // Workers convert values with the same code as the SDKs.

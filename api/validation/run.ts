@@ -1,5 +1,5 @@
 import { initialInputOf, initialPath } from "../artifacts/initial-input.ts";
-import type { Run, RunArtifactInput } from "../kinds/run.ts";
+import type { Run, RunArtifactInput, RunInstall } from "../kinds/run.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { isReservedVariable } from "../runs/environment.ts";
 import { checkAmounts, checkLimits } from "./amounts.ts";
@@ -38,11 +38,21 @@ export const runInstall: Rule<Run> = ({ spec }) => {
     const advice = "Add the project's directory as the first artifact input, with `initial: true`.";
     return [required("spec.artifactInputs", "install requires an initial artifact input", advice)];
   }
-  return [
-    ...checkDuration("spec.install.timeout", install.timeout),
-    ...checkVariables("spec.install.env", install.env),
-  ];
+  return [...checkInstall("spec.install", install), ...checkVariables("spec.install.env", install.env)];
 };
+
+export function checkInstall(field: string, install: Omit<RunInstall, "env">): FieldError[] {
+  const { language, file, timeout } = install;
+  const forPython = (["groups", "extras"] as const).filter(
+    (key) => language !== "python" && install[key] !== undefined,
+  );
+
+  return [
+    ...checkDuration(`${field}.timeout`, timeout),
+    ...checkPath(`${field}.file`, file),
+    ...forPython.map((key) => forbidden(`${field}.${key}`, `only Python projects have ${key}`, "Remove the field.")),
+  ];
+}
 
 /** A Run with a dedicated Pod cannot share anything with other Runs. */
 export const runIsolation: Rule<Run> = ({ spec }) =>

@@ -24,6 +24,8 @@ export interface CommandOutput {
   createMasker(): Masker;
   /** Receives the masked output. */
   write(stream: OutputStream, bytes: Uint8Array): Promise<void>;
+  /** Receives the standard output instead, without masks. It then appears in no log or message. */
+  readonly capture?: ((bytes: Uint8Array) => void) | undefined;
 }
 
 const tailBytes = 2048;
@@ -51,7 +53,9 @@ export async function runCommand(
     if (signal.aborted) kill();
     const exit = await calls
       .watch(id, async (event) => {
-        if (event.kind === "output") await write(event.stream, maskers[event.stream].push(event.bytes));
+        if (event.kind !== "output") return;
+        if (event.stream === "stdout" && output.capture) output.capture(event.bytes);
+        else await write(event.stream, maskers[event.stream].push(event.bytes));
       })
       .catch((error: unknown) => (error instanceof ExecutionNotFoundError ? undefined : Promise.reject(error)));
     for (const stream of ["stdout", "stderr"] as const) await write(stream, maskers[stream].end());

@@ -112,7 +112,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     "archive",
     "{controllers,extension-api,lib}/archive/**",
     "controllers/workflow-restore/**",
-    "{examples/revenue,examples/sensors,runtime/agent/packages,runtime/agent/dependencies}/**",
+    "{examples/revenue,examples/sensors,runtime/agent/dependencies}/**",
     "docs/tasks/python-project.md",
   ),
   ...clusterSuite("upgrade", ...agentProtocol, "{crds,machines,lib/stores,controllers/runtime-pool}/**"),

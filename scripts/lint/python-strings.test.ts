@@ -1,6 +1,5 @@
-import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { checkPythonStrings, filesWithPythonStrings, findPythonStrings } from "./python-strings.ts";
+import { checkPythonStrings } from "./python-strings.ts";
 
 const program = "const a = `\nimport os, sys\nprint(${b})\n`;";
 
@@ -21,7 +20,3 @@ test.each(["runtime/a.test.ts", "runtime/testing/a.ts", "runtime/gen/programs.ge
   "%s may have Python in a string",
   (file) => expect(checkPythonStrings(file, program)).toEqual([]),
 );
-
-test.each(filesWithPythonStrings)("%s still needs its exception", (file) => {
-  expect(findPythonStrings(file, readFileSync(file, "utf8"))).not.toEqual([]);
-});

@@ -2,12 +2,6 @@
 import { parseSync, Visitor } from "rolldown/utils";
 import type { Finding } from "./architecture.ts";
 
-/** These files still have such programs. Remove a file when you move its programs, and do not add any. */
-export const filesWithPythonStrings: readonly string[] = [
-  "runtime/agent/dependencies/python-programs.ts",
-  "runtime/agent/packages/programs.ts",
-];
-
 /** Tests and benchmarks have programs that represent a user's code. */
 const exempt = /^(examples|scripts|test)\/|\/(testing|fixtures)\/|\.(test|gen)\.tsx?$/;
 
@@ -17,7 +11,7 @@ const pythonLine = new RegExp(`^\\s*(?:async )?(?:${statement})`, "m");
 const possiblePython = new RegExp(`${statement}|import [\\w., ]+(?:\\\\n|["'\`])`, "m");
 
 export function checkPythonStrings(file: string, text: string): Finding[] {
-  if (exempt.test(file) || filesWithPythonStrings.includes(file)) return [];
+  if (exempt.test(file)) return [];
 
   return findPythonStrings(file, text).map((line) => ({
     file,
@@ -27,7 +21,7 @@ export function checkPythonStrings(file: string, text: string): Finding[] {
 }
 
 /** Returns the first line of each string, or list of strings, that is a Python program with several lines. */
-export function findPythonStrings(file: string, text: string): number[] {
+function findPythonStrings(file: string, text: string): number[] {
   if (!possiblePython.test(text)) return [];
 
   const offsets: number[] = [];

@@ -79,7 +79,7 @@ test("a restart of the executor during the last command loses the attempt, and i
   const { spec } = await simulateInstall(fixture, 1);
   let isFinishing = false;
   fixture.programs.set("", (_, { args }) => {
-    isFinishing = args.some((arg) => arg.includes("template.json"));
+    isFinishing = args.some((arg) => arg.includes("summary.json"));
     return { durationMs: isFinishing ? 60_000 : 1 };
   });
   fixture.start();

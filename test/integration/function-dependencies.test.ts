@@ -96,13 +96,8 @@ const python = {
   "app.py": "from lib.version import version\ndef handle(): return version",
   "lib/version.py": "from greeting import version",
 };
-const node = {
-  "app.ts": 'import { version } from "./lib/version.ts";\nexport const handle = (): string => version;',
-  "lib/version.ts": 'export { version } from "greeting";',
-  "package.json": '{"type": "module", "dependencies": {"greeting": "*"}}',
-};
 
-test("pip installs requirements.txt once for the Pod, and not again for a new worker or a later Run", async () => {
+test("pip installs requirements.txt once for the Pod, and not again for a new worker or an edited handler", async () => {
   const files = { ...python, "requirements.txt": "greeting<2" };
   expect(await result("pip", files, { ...install, workerCalls: 1 })).toBe("1.0.0");
   const requests = index.requests.length;
@@ -110,12 +105,12 @@ test("pip installs requirements.txt once for the Pod, and not again for a new wo
   expect(await logAfterEnd("pip")).toMatch(
     /Installing the dependencies in requirements.txt.*Successfully installed greeting-1.0.0/,
   );
-  expect(await result("pip-again", files)).toBe("1.0.0");
-  expect(await logAfterEnd("pip-again")).toContain("already installed on this Pod");
+  expect(await result("pip-again", { ...files, "app.py": `${python["app.py"]} + "!"` })).toBe("1.0.0!");
+  expect(await logAfterEnd("pip-again")).not.toContain("Installing");
   expect(index.requests).toHaveLength(requests);
 });
 
-test("pip installs the dependencies of pyproject.toml in their locked versions, and child processes find them", async () => {
+test("without uv, pip installs the locked versions, and child processes find them", async () => {
   const files = {
     "app.py": `import subprocess, sys
 def handle(): return subprocess.check_output([sys.executable, "-c", "import greeting; print(greeting.version, end='')"], text=True)`,
@@ -123,33 +118,6 @@ def handle(): return subprocess.check_output([sys.executable, "-c", "import gree
     "uv.lock": '[[package]]\nname = "app"\nversion = "0"\n[[package]]\nname = "greeting"\nversion = "1.0.0"',
   };
   expect(await result("pyproject", files)).toBe("1.0.0");
-});
-
-test("npm installs package.json for a TypeScript handler, including a package in the folder", async () => {
-  const files = {
-    ...node,
-    "app.ts":
-      'import { version } from "./lib/version.ts";\nimport own from "own";\nexport const handle = () => [version, own];',
-    "package.json": '{"type": "module", "dependencies": {"greeting": "*", "own": "file:own"}}',
-    "own/package.json": '{"name": "own", "version": "1.0.0"}',
-    "own/index.js": 'module.exports = "own";',
-  };
-  expect(await result("npm", files)).toEqual(["2.0.0", "own"]);
-  await logAfterEnd("npm");
-  expect(await result("npm-again", files)).toEqual(["2.0.0", "own"]);
-});
-
-test.each(["package-lock.json", "yarn.lock"])("npm installs the versions in %s", async (lock) => {
-  const { tarball: resolved, integrity } = index.distOf("1.0.0");
-  const packages = {
-    "": { dependencies: { greeting: "*" } },
-    "node_modules/greeting": { version: "1.0.0", resolved, integrity },
-  };
-  const text =
-    lock === "yarn.lock"
-      ? `# yarn lockfile v1\n\ngreeting@*:\n  version "1.0.0"\n  resolved "${resolved}"\n  integrity ${integrity}\n`
-      : JSON.stringify({ lockfileVersion: 3, packages });
-  expect(await result(lock.replace(".", "-"), { ...node, [lock]: text })).toBe("1.0.0");
 });
 
 test("a branch is installed again after it has moved, even if package.json is unchanged", async () => {
@@ -199,15 +167,18 @@ test("a failed installation reports its reason, advice and the installer's outpu
   const status = await load("missing", { ...python, "requirements.txt": `\${NAME}==1` }, install, env);
   expect(status).toMatchObject({ phase: "Failed", reason: "InstallFailed" });
   expect(status?.message).toMatch(
-    /requirements.txt: pip failed with exit code 1; check.*No matching distribution found for \*\*\*/s,
+    /requirements.txt: pip failed with exit code 1: the index has no such package.*No matching distribution found for \*\*\*/s,
   );
   expect(JSON.stringify([status, await server.logOf("missing")])).not.toContain(password);
 });
 
-test("an image without the installer is reported as such", async () => {
-  const path = await folderOf({ cp: '#!/bin/sh\nexec /bin/cp "$@"' });
-  const status = await load("no-npm", node, install, [{ name: "PATH", value: path }]);
-  expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("does not have npm") });
+test("an image without Python is reported as such", async () => {
+  const env = [{ name: "PATH", value: await folderOf({}) }];
+  const status = await load("no-python", { ...python, "requirements.txt": "greeting" }, install, env);
+  expect(status).toMatchObject({
+    reason: "InstallFailed",
+    message: expect.stringContaining("an image that has Python"),
+  });
 });
 
 test("an installation ends at its time limit, or when the Run is cancelled", async () => {
@@ -218,21 +189,6 @@ test("an installation ends at its time limit, or when the Run is cancelled", asy
   expect((await server.finished("cancelled")).status?.phase).toBe("Cancelled");
   const status = await load("late", files, { ...install, installTimeout: "200ms" });
   expect(status).toMatchObject({ reason: "InstallFailed", message: expect.stringContaining("took longer than 200ms") });
-});
-
-test("a prepare script can use a development dependency, which is removed afterwards", async () => {
-  const files = {
-    "app.mjs":
-      'import fs from "node:fs";\nexport const handle = () => ["greeting/built", "builder"].map((path) => fs.existsSync("node_modules/" + path));',
-    "package.json": JSON.stringify({
-      scripts: { prepare: "build" },
-      dependencies: { greeting: "*" },
-      devDependencies: { builder: "file:builder" },
-    }),
-    "builder/package.json": '{"name": "builder", "version": "1.0.0", "bin": {"build": "build.sh"}}',
-    "builder/build.sh": "#!/bin/sh\ntouch node_modules/greeting/built",
-  };
-  expect(await result("prepared", files)).toEqual([true, false]);
 });
 
 describe("a private package is not replaced by the public package of the same name", () => {
@@ -249,11 +205,6 @@ describe("a private package is not replaced by the public package of the same na
   const app = { ...python, "pyproject.toml": project };
   const setting = 'index-url = "URL/simple"';
   const lock = "uv lock --default-index URL/simple --resolution lowest";
-  const husky = JSON.stringify({
-    type: "module",
-    dependencies: { greeting: "*" },
-    scripts: { prepare: "husky install" },
-  });
 
   test.each<[string, Record<string, string>, string, number]>([
     ["uv.toml", { ...app, "uv.toml": setting }, "", 2],
@@ -268,13 +219,6 @@ describe("a private package is not replaced by the public package of the same na
     ["uv export", app, `${lock}; uv export --frozen -o requirements.txt`, 1],
     ["uv export --no-hashes", app, `${lock}; uv export --frozen --no-hashes -o requirements.txt`, 1],
     ["pylock.toml", app, `${lock}; uv export --frozen -o pylock.toml; rm uv.lock`, 1],
-    [".npmrc", { ...node, ".npmrc": "registry=URL" }, "", 2],
-    [
-      "package-lock.json, with a script for Git hooks",
-      { ...node, "package.json": husky },
-      "npm install greeting@1 --registry URL --package-lock-only --ignore-scripts --no-audit --no-update-notifier --omit-lockfile-registry-resolved=false",
-      1,
-    ],
   ])("with %s", async (_, files, script, major) => {
     const withUrl = (text: string) => text.replaceAll("URL", own.url);
     const cwd = await folderOf(Object.fromEntries(Object.entries(files).map(([path, text]) => [path, withUrl(text)])));

@@ -96,7 +96,7 @@ test("what a job installs is private, and moves with the job", async () => {
     { id: "gate", suspend: {} },
     { run: expects("2.0.0") },
     { run: "python -m pip uninstall --yes greeting" },
-    { run: expects("1.0.0") },
+    { run: "! python app.py" },
   ];
   await start("private", pinned, { a: { "runs-on": "bash", env: indexEnv(), steps } });
   await cluster.until(workflowRuns, "private", ({ status }) => status?.jobs?.a?.steps?.[1]?.phase === "Suspended");
@@ -105,7 +105,7 @@ test("what a job installs is private, and moves with the job", async () => {
   for (const { metadata } of await cluster.pods("bash")) await cluster.client.of(pods).delete(metadata);
   await cluster.until(workflowRuns, "private", ({ status }) => status?.jobs?.a?.savedFiles !== undefined);
   await krt("workflow", "resume", "private");
-  expect(await logOf("private")).toContain("Successfully installed greeting-1.0.0");
+  expect(await logOf("private")).toContain("Successfully uninstalled greeting-2.0.0");
 }, 120_000);
 
 /** A build backend without dependencies. Like Hatch and setuptools, it writes a .pth file. */
@@ -145,14 +145,16 @@ test("an editable project is imported from the job's own files, and an unpinned 
   expect(log).toContain("Python packages: greeting==2.0.0, own==1");
 }, 120_000);
 
-test("a Python Runtime gets the locked versions, and the project's own modules and commands", async () => {
+test("a project that cannot be built gets the locked versions, and its own modules and commands", async () => {
   const files = {
     "pyproject.toml": `${pyproject}dependencies = ["greeting"]\nscripts = {own = "own:main"}`,
     "uv.lock": '[[package]]\nname = "greeting"\nversion = "1.0.0"',
     "src/own.py": "from greeting import main\nfrom importlib.metadata import version\nassert version('own') == '1'",
   };
   await start("locked", files, { a: { ...job("import own, os\nown.main()\nos.system('own')"), "runs-on": "python" } });
-  expect((await logOf("locked")).match(/greeting 1.0.0/g)).toHaveLength(2);
+  const log = await logOf("locked");
+  expect(log.match(/greeting 1.0.0/g)).toHaveLength(2);
+  expect(log).toMatch(/Warning: the project is imported from its directory without a build.*failed to build/);
 }, 120_000);
 
 test("a failed installation shows the installer's error, without the credentials", async () => {
@@ -193,7 +195,9 @@ test("a .python-version file does not make pip install the packages for another 
   const shims = await folderOf({ python3: `#!/bin/sh\ntest ! -e .python-version && exec ${python} "$@"` });
   await createRuntime("pyenv", { name: "PATH", value: `${shims}:${process.env.PATH}` });
   await start("shim", { ...pinned, ".python-version": "3.99" }, { a: { ...job("greet"), "runs-on": "pyenv" } });
-  expect(await logOf("shim")).toContain("greeting 1.0.0");
+  expect(await logOf("shim")).toMatch(
+    /Warning: .python-version asks for Python 3.99, but it gets Python 3.*greeting 1.0.0/s,
+  );
 }, 120_000);
 
 test("a file that a variable of the Runtime refers to is never stale", async () => {

@@ -2,7 +2,7 @@ import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runUidOf } from "#stores/location.ts";
-import { describeExecution } from "./facts.ts";
+import { describeExecution, describePackages } from "./facts.ts";
 
 /** Collects the executions that really happened. */
 export class ExecutionLog {
@@ -15,14 +15,14 @@ export class ExecutionLog {
     const downloads = (spec.artifactInputs ?? [])
       .filter(({ initial }) => !initial)
       .map(({ path, ref }) => `${path}=${this.#saw.get(runUidOf(ref))}`);
-    if (spec.install) downloads.push("packages");
+    if (spec.install) downloads.push(describePackages(spec.install));
     this.#executions.push(describeExecution(saw, downloads, code));
   }
 
   addBatch({ spec }: Batch): void {
     const saw = spec.env?.find(({ name }) => name === "SAW")?.value ?? "";
     const downloads = initialInputOf(spec) ? ["source"] : [];
-    if (spec.install) downloads.push("packages");
+    if (spec.install) downloads.push(describePackages(spec.install));
     this.#executions.push(describeExecution(saw, downloads));
   }
 

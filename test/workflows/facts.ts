@@ -1,5 +1,7 @@
 /** The results of a scenario, in a form that both the interpreter and a cluster can report. */
 
+import type { RunInstall } from "#api/kinds/run.ts";
+
 type Outputs = Readonly<Record<string, string>> | undefined;
 
 export interface JobOutcome {
@@ -64,3 +66,7 @@ export function factsOf(outcomes: readonly AttemptOutcome[]): Facts {
   }
   return facts;
 }
+
+/** Identifies the packages that an execution has. */
+export const describePackages = ({ language, file, groups, extras }: Omit<RunInstall, "env">): string =>
+  `packages(${[language, file, groups, extras].join(";")})`;

@@ -28,6 +28,8 @@ test.each([
   [{ env: { PIP_INDEX_URL: "https://ci:${{ secrets.TOKEN }}@example.com" } }, "env.PIP_INDEX_URL"],
   [{ env: { HOME: "/" } }, "env.HOME"],
   [{ timeout: "0s" }, "timeout"],
+  [{ file: "../requirements.txt" }, "file"],
+  [{ language: "node" as const, groups: ["dev"] }, "groups"],
 ])("%j is rejected", (install, field) => {
   expect(compile(install)).toMatchObject({ errors: [{ path: `spec.source.install.${field}` }] });
 });

@@ -3,8 +3,8 @@
 import type { RunInstall } from "#api/kinds/run.ts";
 import type { WorkflowInstall } from "#api/kinds/workflow-install.ts";
 import { type Reference, referencesIn } from "#api/runs/references.ts";
-import { checkDuration } from "#api/validation/duration.ts";
 import { forbidden, invalid } from "#api/validation/rule.ts";
+import { checkInstall } from "#api/validation/run.ts";
 import { type FieldError, under } from "../compile/field-error.ts";
 import { compileEnv } from "../compile/texts.ts";
 import { installScope } from "../expressions/scopes.ts";
@@ -19,7 +19,7 @@ export function compileInstall(
   errors: FieldError[],
 ): RunInstall {
   const compiled = compileEnv(written, () => installScope, under(path, "env"));
-  errors.push(...checkDuration(under(path, "timeout"), settings.timeout), ...compiled.errors);
+  errors.push(...checkInstall(path, settings), ...compiled.errors);
   const evaluated = evaluateEnv(compiled.env, {});
   const result = evaluated.ok ? scriptVariables({ text: "", variables: [] }, {}, evaluated.env) : evaluated;
   if (!result.ok) errors.push(invalid(under(path, "env"), result.message, "Change the value."));

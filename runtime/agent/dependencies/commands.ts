@@ -21,7 +21,7 @@ export interface Command
     "args" | "workingDir" | "allowedPaths" | "readOnlyPaths" | "pathPrefix" | "platformEnv"
   > {
   readonly env?: ExecuteRequest["env"];
-  /** Returns the start of the standard output, and keeps it out of the log. */
+  /** Returns the start of the standard output, and keeps it out of the log. Secrets are not masked in it. */
   readonly captures?: boolean;
 }
 
@@ -70,12 +70,13 @@ export class InstallCommands {
     const patterns = secretPatterns(withEncodings(variables.secrets));
     const splitters = { stdout: new LineSplitter(), stderr: new LineSplitter() };
     let captured = Buffer.alloc(0);
+    const capture = (bytes: Uint8Array) => {
+      if (captured.length < maxCapturedBytes) captured = Buffer.concat([captured, bytes]);
+    };
     const output: CommandOutput = {
       createMasker: () => new Masker(() => patterns),
-      write: async (stream, bytes) => {
-        if (!captures || stream === "stderr") await this.#log(splitters[stream].push(bytes));
-        else if (captured.length < maxCapturedBytes) captured = Buffer.concat([captured, bytes]);
-      },
+      write: (stream, bytes) => this.#log(splitters[stream].push(bytes)),
+      capture: captures ? capture : undefined,
     };
     const result = await runCommand(this.#calls, request, output, signal);
     await this.#log([...splitters.stdout.end(), ...splitters.stderr.end()]);

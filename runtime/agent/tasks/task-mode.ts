@@ -1,4 +1,5 @@
 import { asError } from "#kube/outcome.ts";
+import type { ExecutionExit } from "#runtime/executor-client.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { executeRequest, exitEvent, follow, lossEvent, nextExecutor, start } from "../attempts/execute.ts";
 import type { AttemptControl, CreateRunMode } from "../attempts/run-mode.ts";
@@ -49,6 +50,8 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     if ("exit" in end && end.exit.cause === "exited" && end.exit.leftoverProcesses > 0) {
       await log.system(`${end.exit.message}: background processes are stopped when the program exits`);
     }
+    if ("exit" in end && attempt.missingCommandAdvice && lacksPackage(end.exit, log.stderrTail()))
+      await log.system(attempt.missingCommandAdvice);
     if ("exit" in end) attempt.usage = end.exit.usage;
     const hasSucceeded = "exit" in end && end.exit.cause === "exited" && end.exit.exitCode === 0;
     attempt.sharing = await reviewSharing(deps.files, attempt.run, attempt.layout, hasSucceeded, attempt.log.secrets);
@@ -72,3 +75,7 @@ async function followTask(context: AttemptContext, attempt: Attempt, control: At
     control.send({ type: "FAILED", reason: "AttemptLost", message: error.message });
   }
 }
+
+/** Whether a program has failed because a command or a module was missing. */
+const lacksPackage = ({ exitCode }: ExecutionExit, stderr: string): boolean =>
+  exitCode === 127 || (exitCode !== 0 && /No module named|command not found|Failed to spawn/i.test(stderr));

@@ -1,11 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import {
-  type DependencyFiles,
-  InstallFailedError,
-  type Language,
-  planInstall,
-} from "#runtime/agent/dependencies/plan.ts";
+import { InstallFailedError } from "#runtime/agent/dependencies/errors.ts";
+import { planOf } from "#runtime/agent/dependencies/python/testing/plans.ts";
 import { mutatedText } from "../mutate.ts";
 import { defineTarget } from "../target.ts";
 
@@ -24,29 +20,26 @@ const tokens = [
   "null",
   "__proto__",
   "[tool.uv.sources]\n",
+  'source = { editable = "../a" }\n',
 ];
 const text = (example: string) => fc.oneof(fc.constant(example), mutatedText([example], tokens));
 
-export const dependencyFiles = (plan: typeof planInstall = planInstall) =>
-  defineTarget<readonly [Language, DependencyFiles]>({
+export const dependencyFiles = () =>
+  defineTarget<Readonly<Record<string, string>>>({
     name: "dependency-files",
     holds:
-      "any files give a plan or a short error, and the requirements that the agent writes contain no options of pip",
-    outcomes: ["planned", "nothing", "rejected"],
-    inputs: fc.oneof(
-      fc.tuple(fc.constant("python" as const), fc.record({ "pyproject.toml": text(project), "uv.lock": text(lock) })),
-      fc.tuple(
-        fc.constant("node" as const),
-        fc.record({ "package.json": fc.oneof(text('{"dependencies": {"a": "1"}}'), fc.json()) }),
-      ),
-    ),
-    check([language, files]) {
+      "any Python project gives a plan or a short error, and the requirements that the agent writes contain no options of pip",
+    outcomes: ["planned", "rejected"],
+    inputs: fc.record({ "pyproject.toml": text(project), "uv.lock": text(lock) }),
+    check(files) {
       try {
-        const planned = plan(language, files, "/d");
-        if (planned === undefined) return "nothing";
-        planned.precondition?.fallbackPlan();
+        const plan = planOf(files);
+        const written = Object.entries({ ...plan.files.written, ...plan.fallback?.files.written });
+
         // These are the line breaks at which pip splits a file.
-        const lines = Object.values(planned.write).flatMap((file) => file.split(/[\p{Cc}\p{Zl}\p{Zp}]/u));
+        const lines = written.flatMap(([path, file]) =>
+          path.endsWith(".txt") ? file.split(/[\p{Cc}\p{Zl}\p{Zp}]/u) : [],
+        );
         for (const line of lines) assert.doesNotMatch(line, /^\s*-/);
         return "planned";
       } catch (error) {

@@ -1,7 +1,15 @@
 import type { StepSpec } from "#api/kinds/job.ts";
+import type { WorkflowInstall } from "#api/kinds/workflow-install.ts";
 import type { RandomStream } from "#test/simulation/random-stream.ts";
 import { sourceFile } from "../facts.ts";
 import type { Program } from "./program.ts";
+
+/** The choice takes no random number, so that recorded seeds keep their programs. */
+const selections: readonly Partial<WorkflowInstall>[] = [
+  {},
+  { file: "app/pyproject.toml" },
+  { file: "app/pyproject.toml", groups: ["dev"], extras: ["plots"] },
+];
 
 /**
  * Gives some Workflows a source, whose code file contains the `path`. Every script overwrites that file, so an
@@ -22,6 +30,7 @@ export function addSources(random: RandomStream, program: Program): void {
   for (const { source } of Object.values(program.workflows)) {
     if (source === undefined || random.chance(0.5)) continue;
     source.install = { language: "python", ...(random.chance(0.5) && { timeout: "5m", env: { PIP_RETRIES: 1 } }) };
+    Object.assign(source.install, selections[JSON.stringify(program.workflows).length % selections.length]);
   }
 }
 

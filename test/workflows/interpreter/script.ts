@@ -17,7 +17,7 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   const env = { ...scope.env, ...Object.fromEntries(overrides) };
   const downloads = scope.downloads.splice(0);
   if (downloads.length > 0) applied.add("step: downloads an artifact");
-  if (workspace.hasPackages) downloads.push("packages");
+  downloads.push(...workspace.packages);
   if (workspace.isPodStarting) yield anyOf(isCancelled, time.latency(20));
   workspace.isPodStarting = false;
   for (let attempt = 1; ; attempt++) {

@@ -132,7 +132,7 @@ export interface Workspace {
   readonly artifacts: Strings;
   /** The contents of the files in the working directory, by path. */
   readonly files: Strings;
-  readonly hasPackages: boolean;
+  readonly packages: readonly string[];
   isPodStarting: boolean;
   /** Whether the job is on a Pod that has replaced the original Pods. */
   hasNewPod?: boolean;

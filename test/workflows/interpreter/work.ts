@@ -3,7 +3,7 @@
 import type { JobBatch, JobSpec } from "#api/kinds/job.ts";
 import { failsAlways } from "#test/simulation/item-worker.ts";
 import { jsonEqual } from "#util/json.ts";
-import { describeExecution, sourceFile } from "../facts.ts";
+import { describeExecution, describePackages, sourceFile } from "../facts.ts";
 import { renderEnv } from "./env.ts";
 import { type Contexts, renderAll, type Strings, tryEvaluate } from "./expressions.ts";
 import { argumentsOf } from "./passed-artifacts.ts";
@@ -63,7 +63,7 @@ export function* runAttempt(instance: Instance, attempt: number, runWorkflow: Ru
     variables: {},
     artifacts: {},
     files: initialFiles(run, job),
-    hasPackages: hasPackages(run, job),
+    packages: packagesOf(run, job),
     isPodStarting: job.isolation === "Pod",
   };
   const hasTimedOut = run.time.timeout(timeoutOf(job));
@@ -98,8 +98,8 @@ function initialFiles({ workflow, git, applied }: RunState, job: JobSpec): Strin
   return { [sourceFile]: content };
 }
 
-const hasPackages = ({ workflow }: RunState, job: JobSpec): boolean =>
-  workflow.source?.install !== undefined && job.source === undefined;
+const packagesOf = ({ workflow }: RunState, job: JobSpec): string[] =>
+  workflow.source?.install !== undefined && job.source === undefined ? [describePackages(workflow.source.install)] : [];
 
 const createsChild = ({ run, job, key }: Instance): boolean =>
   (job.uses !== undefined || job.batch !== undefined) && !run.continuedCalls.has(key) && !run.continuedBatches.has(key);
@@ -147,7 +147,7 @@ function* runBatch({ run, job, key, isCancelled }: Instance, batch: JobBatch, en
   const isContinued = run.continuedBatches.delete(key);
   run.applied.add(isContinued ? "Retry: continues a Batch" : "job: runs a Batch");
   const downloads = sourceFile in initialFiles(run, job) ? ["source"] : [];
-  if (hasPackages(run, job)) downloads.push("packages");
+  downloads.push(...packagesOf(run, job));
   if (!isContinued) run.executions.push(describeExecution(env.SAW ?? "", downloads));
   yield anyOf(isCancelled, run.time.latency(20));
   if (!canStartWork(run)() && run.time.drawHasItemsLeft()) {

@@ -1,0 +1,74 @@
+/** Finds the cause of a failure in the output of an installer. This module is pure. */
+
+export type Cause = (typeof causes)[number][0] | "unknown";
+
+/** The first match counts. For example, pip also reports a missing package after a network error. */
+const causes = [
+  [
+    "pip",
+    /No module named pip\b/,
+    "the Runtime's image does not have pip; use an image that has it, such as python:3-slim",
+  ],
+  [
+    "disk",
+    /No space left on device|Disk quota exceeded/,
+    "the Pod's volume is full; give the Runtime a larger workspace volume",
+  ],
+  [
+    "outside",
+    /is outside the source\./,
+    "a local package requires a path outside the source; use a source folder that contains both projects, and set install.file",
+  ],
+  [
+    "version",
+    /unable to detect version|PRETEND_VERSION|PDM_BUILD_SCM_VERSION|not a git repository|Unable to detect version control|not .{0,20}a Git project/i,
+    "the build takes the project's version from Git, but a source has no Git data; set the version in install.env, for example with SETUPTOOLS_SCM_PRETEND_VERSION",
+  ],
+  [
+    "credentials",
+    /\b40[13]\b.{0,20}(Unauthorized|Forbidden|Client Error|Error)|Authorization error|Authentication failed|User for \S+:|could not read Username|lack of valid authentication/,
+    "the package index or Git server refused access; pass valid credentials in the installer's variables",
+  ],
+  [
+    "network",
+    /NewConnectionError|Name or service not known|Temporary failure in name|Connection (refused|reset|aborted|broken)|timed out|dns error|error sending request|All attempts to connect|CERTIFICATE_VERIFY_FAILED|invalid peer certificate|ProxyError|Could not resolve host|ConnectError|too many 5\d\d|\b5\d\d (Server Error|Service Unavailable|Bad Gateway|Internal Server)/,
+    "the Pod could not reach the package index; check its network, proxy and certificates",
+  ],
+  [
+    "hash",
+    /DO NOT MATCH THE HASHES|Hash mismatch|Hash(es)? for .* not found in known|Calculated hash doesn't match/,
+    "a downloaded file does not have the recorded hash; check which index serves it, or lock the project again",
+  ],
+  [
+    "python",
+    /requires a different Python|incompatible with the project's Python requirement|Python version .* is not supported by the project|does not satisfy Python|None of the lock targets matches|not compatible with the locked Python/,
+    "the project does not support this version of Python; use a Runtime whose image has a matching version",
+  ],
+  [
+    "lock",
+    /changed significantly since poetry\.lock|lock file is not compatible|Unable to read the lock file|Failed to parse `?(uv\.lock|pylock)|unsupported schema version|Not a valid `pylock|Pipfile\.lock .* is out of date|Requested groups not in lockfile|Required uv version/,
+    "the lock file is outdated, or comes from another version of the tool; lock the project again",
+  ],
+  [
+    "conflict",
+    /ResolutionImpossible|conflicting dependencies|incompatible with the declared conflicts|version solving failed/,
+    "the requirements conflict with each other; change one of the versions, groups or extras that the output names",
+  ],
+  [
+    "missing",
+    /No matching distribution|No solution found|Unable to find (installation )?candidates|not found in the cache|network connectivity is disabled|doesn't have a source distribution or wheel|404 (Client Error|Not Found)|HTTP error 404/i,
+    "the index has no such package for this Python and platform; check the name and the version",
+  ],
+  [
+    "build",
+    /subprocess-exited-with-error|originates from a subprocess|Failed (to build|building)|build (failure|environment|backend)|Backend(Unavailable| subprocess)|BuildError|Traceback \(most recent|project could not be installed/i,
+    "a package failed to build; fix the error in the output, or use an image that has the compiler and libraries that the package needs",
+  ],
+  ["git", /Cannot find command 'git'|Git executable not found/, "a requirement needs Git; use an image that has it"],
+] as const;
+
+export function diagnose(output: string): { readonly cause: Cause; readonly explanation: string } {
+  const [cause = "unknown", , explanation = "see its output"] =
+    causes.find(([, pattern]) => pattern.test(output)) ?? [];
+  return { cause, explanation };
+}

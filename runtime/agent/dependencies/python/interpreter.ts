@@ -1,0 +1,88 @@
+/** Chooses the Python interpreter. Only a program in the executor's container can see which ones exist. */
+import { type Static, Type } from "@sinclair/typebox";
+import { checkSchema } from "#api/schema/check.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { sha256 } from "#util/hash.ts";
+import { stableJson } from "#util/json.ts";
+import { ExecutorCalls } from "../../executor-calls.ts";
+import { InstallCommands } from "../commands.ts";
+import type { InstallContext } from "../context.ts";
+import { InstallFailedError } from "../errors.ts";
+import { programs } from "./gen/programs.gen.ts";
+import type { WantedPython } from "./pyproject.ts";
+
+const Strings = Type.Array(Type.String());
+const Settings = Type.Record(Type.String(), Type.String());
+
+const InterpreterSchema = Type.Object({
+  path: Type.String(),
+  version: Type.String(),
+  /** The build and the architecture. */
+  build: Type.String(),
+  /** The directory of the package `pip`. */
+  pip: Type.Optional(Type.String()),
+  /** Whether it satisfies `requires-python`. */
+  satisfies: Type.Boolean(),
+  /** The version of a better match, which would not have the image's packages. */
+  passedOver: Type.Optional(Type.String()),
+  /** Whether the image is the machine of a local cluster. */
+  isLocal: Type.Boolean(),
+  imagePackages: Strings,
+  imageScripts: Type.Optional(Type.String()),
+  pipSettings: Settings,
+  uvIndexes: Strings,
+  namesFiles: Type.Boolean(),
+  /** The paths of the image's tools, by their names. */
+  tools: Settings,
+});
+export type Interpreter = Static<typeof InterpreterSchema>;
+
+/** Returns what distinguishes the installations of one interpreter from those of another. */
+export const identityOf = ({ path, build, pip, imagePackages, imageScripts, tools }: Interpreter): unknown => [
+  [path, build, pip, imageScripts],
+  imagePackages,
+  tools,
+];
+
+export function chooseInterpreter(context: InstallContext, wanted: WantedPython): Promise<Interpreter> {
+  // A restarted container can have a newer image.
+  const key = sha256(stableJson([context.base.bootId, wanted, context.variables.env]));
+  return context.pools.packages.remember(`python interpreter ${key}`, () => identify(context, wanted));
+}
+
+async function identify(context: InstallContext, wanted: WantedPython): Promise<Interpreter> {
+  const { deps, variables, signal } = context;
+  const failed = (problem: string) =>
+    new InstallFailedError(`could not install the dependencies on Runtime ${deps.self.runtime}: ${problem}`);
+  const health = await new ExecutorCalls(deps, signal).retry((executor) => executor.health(signal));
+  if (!health.operations) throw failed("its executor does not support operations; use the built-in executor");
+
+  // In the project, a shim of pyenv or asdf would obey .python-version, and fail if that version is missing.
+  const { isSuccess, how, stdout } = await new InstallCommands(context, "identify").run({
+    args: ["python3", "-c", programs["identify_python.py"], JSON.stringify(wanted)],
+    workingDir: "/",
+    env: variables.env,
+    captures: true,
+  });
+  const lastLine = stdout.trimEnd().split("\n").at(-1) ?? "";
+  const interpreter: Interpreter = tryOrUndefined(() => JSON.parse(lastLine, (_, value) => value ?? undefined));
+  if (isSuccess && checkSchema(InterpreterSchema, interpreter) === undefined) return interpreter;
+
+  const advice = "use an image that has Python 3.8 or later, or set `source: files` on a job that needs no packages";
+  throw failed(`python3 failed with ${how}; ${advice}`);
+}
+
+/** Returns what to tell the user if the interpreter is not the one that the project asks for. */
+export function mismatchOf({ version, satisfies, passedOver }: Interpreter, wanted: WantedPython): string | undefined {
+  const pinnedMinor = wanted.pinned.split(".").slice(0, 2).join(".");
+  const hasPinned = wanted.pinned === "" || version.startsWith(`${pinnedMinor}.`);
+  if (satisfies && hasPinned) return undefined;
+
+  const request = satisfies
+    ? `.python-version asks for Python ${wanted.pinned}`
+    : `the project requires Python ${wanted.specifiers.join(" or ")} (requires-python)`;
+  const reason = passedOver
+    ? `The image also has Python ${passedOver}, but its packages are installed only for ${version}`
+    : "Use a Runtime whose image has a matching version";
+  return `${request}, but it gets Python ${version}. ${reason}.`;
+}

@@ -1,0 +1,94 @@
+/** Reads the entries of lock files. This module is pure. */
+import { posix } from "node:path";
+import { at, listOf, stringsOf } from "../documents.ts";
+import { InstallFailedError } from "../errors.ts";
+import { isRelative } from "./indexes.ts";
+import type { Manager } from "./managers.ts";
+import type { LocalProject, Target } from "./plan-types.ts";
+import { insideSource, isPackage, isRequirement, packageName } from "./requirements.ts";
+
+/** A locked package that is a file or a directory of the source. */
+export interface LocalEntry extends LocalProject {
+  readonly name: string;
+  readonly entry: unknown;
+  /** A `virtual` directory only lists dependencies. */
+  readonly kind: "file" | "directory" | "virtual";
+}
+
+const firstString = (...values: unknown[]): string | undefined => stringsOf(values)[0];
+
+export const nameOf = (entry: unknown): string => packageName(firstString(at(entry, "name")) ?? "");
+
+/** @throws InstallFailedError if a path is outside the source */
+export function localEntries({ project, directory }: Target, { lock = "uv.lock", entries }: Manager): LocalEntry[] {
+  return entries.flatMap((entry): LocalEntry[] => {
+    const source = at(entry, "source");
+    const written = firstString(
+      ...["editable", "virtual", "directory", "path", "registry", "url"].map((key) => at(source, key)),
+      at(entry, "path"),
+      ...["directory", "archive", "sdist"].map((key) => at(entry, key, "path")),
+      at(listOf(at(entry, "wheels"))[0], "path"),
+    );
+    const isGit = at(source, "type") === "git";
+    if (written === undefined || isGit || !isRelative(written)) return [];
+
+    const path = insideSource(posix.join(directory, written, "."), lock);
+    const kind = at(source, "virtual") ? "virtual" : isPackage(project, path) ? "directory" : "file";
+    const flags = [
+      at(source, "editable"),
+      at(entry, "develop"),
+      at(entry, "editable"),
+      at(entry, "directory", "editable"),
+    ];
+    // A package in pylock.toml can have several files.
+    const isInFolder = lock === "pylock.toml" && kind === "file";
+    return [
+      {
+        name: nameOf(entry),
+        entry,
+        kind,
+        path: isInFolder ? posix.dirname(path) : path,
+        isEditable: flags.some(Boolean),
+        extras: [],
+      },
+    ];
+  });
+}
+
+/** Returns the name of a requirement that the lock file lacks, or has in another version. */
+export function missingFromLock({ entries }: Manager, requirements: readonly string[]): string | undefined {
+  const locked = Map.groupBy(entries, nameOf);
+  const short = (text: string) => text.replace(/^==|\+.*/g, "").replace(/(\.0){1,4}$/, "");
+
+  function isLocked(line: string): boolean {
+    const wanted = /^[^=]*== *([\w.+!-]*\w)(?:\s|$)/.exec(line)?.[1];
+    const versions = locked.get(packageName(line))?.map((entry) => firstString(at(entry, "version"))) ?? [];
+    return versions.some((version) => !wanted || !version || short(version) === short(wanted));
+  }
+
+  // A lock file need not contain the packages for other platforms.
+  const missing = requirements.find((line) => !line.includes(";") && !isLocked(line));
+  return missing && packageName(missing).slice(0, 100);
+}
+
+/** Converts a lock file to constraints, which make pip choose the locked version of each package that it installs. */
+export function lockedVersions({ lock, entries }: Manager): string[] {
+  return entries.flatMap((entry) => {
+    const name = at(entry, "name");
+    const version = at(entry, "version");
+    if (typeof name !== "string" || typeof version !== "string") return [];
+
+    // A package has several entries if its version depends on the platform. Poetry may have a marker for each
+    // dependency group. pip does not know the markers that select groups and extras.
+    const marker = at(entry, "marker") ?? at(entry, "markers", "main") ?? at(entry, "markers");
+    const markers = stringsOf([marker, ...listOf(at(entry, "resolution-markers"))]).filter(
+      (text) => !/\b(dependency_groups|extras?)\b/.test(text),
+    );
+    const line = `${name}==${version}${markers.length === 0 ? "" : ` ; (${markers.join(") or (")})`}`;
+    if (isRequirement(line)) return [line];
+
+    throw new InstallFailedError(
+      `${lock} has an invalid entry for ${JSON.stringify(name.slice(0, 100))}; create it again`,
+    );
+  });
+}

@@ -1,0 +1,131 @@
+/** Installs the third-party packages of a project. The installer sees only the files that the key covers. */
+import { posix } from "node:path";
+import { InstallFailedError } from "../errors.ts";
+import { obtain } from "../obtain.ts";
+import { stageFiles, writeFiles } from "../source.ts";
+import type { Cause } from "./failures.ts";
+import { programs } from "./gen/programs.gen.ts";
+import { identityOf } from "./interpreter.ts";
+import type { Recipe, Tool } from "./plan-types.ts";
+import { type PythonContext, PythonInstaller, StepFailedError } from "./python-installer.ts";
+import { packageName } from "./requirements.ts";
+import { type LocalPackage, readSealed, type Sealed } from "./summary.ts";
+import { obtainTool } from "./tool.ts";
+
+/** @param locals the project's own packages, if pip must find out what they require */
+export async function obtainPackages(context: PythonContext, locals: readonly LocalPackage[]): Promise<Sealed> {
+  const { deps, interpreter, plan } = context;
+  const { directory, files, steps, tool, fallback, expected } = plan;
+
+  const installation = await obtain(context, {
+    description: `the dependencies in ${plan.from}`,
+    inputs: ["python packages", identityOf(interpreter), { directory, files, steps, tool, fallback, expected }, locals],
+    fill: (installer) => fill(context, new PythonInstaller(context, installer), locals),
+  });
+  return readSealed(deps.files, installation);
+}
+
+async function fill(context: PythonContext, python: PythonInstaller, locals: readonly LocalPackage[]): Promise<void> {
+  const { deps, interpreter, plan } = context;
+
+  const obstacle = plan.tool && (await tryTool(context, python, plan.tool));
+  const usesTool = plan.tool !== undefined && obstacle === undefined;
+  const stubs = usesTool ? [] : await installWithPip(context, python, (obstacle && plan.fallback) || plan, locals);
+
+  const { pip, imagePackages, imageScripts, isLocal } = interpreter;
+  // Up to Python 3.11, `python -m venv` also installs setuptools.
+  const bundled = ["pip", ...(usesTool ? [] : ["setuptools", "pkg_resources", "_distutils_hack"])];
+  await python.complete("add_image.py", {
+    pip: pip ?? null,
+    imagePackages,
+    imageScripts: imageScripts ?? null,
+    isLocal,
+    bundled,
+  });
+  await deps.files.makeDirectory(`${python.directory}/uv`);
+  await deps.files.writeFile(`${python.directory}/uv/uv`, Buffer.from(programs["uv.sh"]), 0o755);
+
+  const warning = `Warning: pip installed the versions in ${plan.from} as constraints, which can give other packages than ${plan.tool?.name}. The reason: ${obstacle}`;
+  await python.seal({ usesTool, notes: obstacle === undefined ? [] : [warning] }, stubs);
+  await checkExpected(context, python.directory);
+}
+
+/** @returns why pip must take over, or undefined if the tool has installed the packages */
+async function tryTool(context: PythonContext, python: PythonInstaller, tool: Tool): Promise<string | undefined> {
+  const { deps, source, plan } = context;
+  const subject = `the dependencies in ${plan.from}`;
+
+  let tolerated: readonly Cause[] = ["missing", "python", "conflict", "credentials"];
+  try {
+    const command = await obtainTool(context, tool);
+    tolerated = ["lock", "python"];
+    await stageFiles(deps.files, source, plan.files, python.project);
+    for (const step of plan.steps) await python.step(step, { subject, tool: command });
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof StepFailedError && tolerated.includes(error.kind) && plan.fallback)) throw error;
+
+    await deps.files.remove(python.project);
+    await deps.files.remove(python.environment);
+    return error.message.split("\n", 1)[0];
+  }
+}
+
+/**
+ * pip would take a package from the index if another package requires it by name. It therefore finds the metadata of
+ * the project's own packages in the environment, and installs what they require.
+ *
+ * @returns the directories of that metadata
+ */
+async function installWithPip(
+  context: PythonContext,
+  python: PythonInstaller,
+  { files, steps }: Recipe,
+  locals: readonly LocalPackage[],
+): Promise<string[]> {
+  const { deps, source, plan, interpreter } = context;
+  const subject = `the dependencies in ${plan.from}`;
+  await stageFiles(deps.files, source, files, python.project);
+  await python.createEnvironment(subject);
+
+  const stubs = new Map(locals.map((local) => [distInfoOf(local), metadataOf(local)]));
+  const texts = Object.fromEntries([...stubs].map(([name, text]) => [`${name}/METADATA`, text]));
+  if (stubs.size > 0) await writeFiles(deps.files, texts, await sitePackagesOf(context, python));
+
+  const named = locals.map(({ name, version, extras }) => `${name}[${extras.join(",")}]===${version}`);
+  const isEmpty = files.copied.length + named.length === 0 && Object.values(files.written).every((text) => text === "");
+  const flags = interpreter.satisfies ? [] : ["--no-warn-conflicts"];
+  for (const step of isEmpty ? [] : steps)
+    await python.step({ ...step, args: [...step.args, ...flags, ...named] }, { subject });
+
+  return [...stubs.keys()];
+}
+
+export const distInfoOf = ({ name, version }: Pick<LocalPackage, "name" | "version">): string =>
+  `${packageName(name).replaceAll("-", "_")}-${version}.dist-info`;
+
+export const metadataOf = ({ name, version, requires, provides }: Omit<LocalPackage, "extras">): string =>
+  [
+    "Metadata-Version: 2.1",
+    `Name: ${name}`,
+    `Version: ${version}`,
+    ...provides.map((extra) => `Provides-Extra: ${extra}`),
+    ...requires.map((line) => `Requires-Dist: ${line}`),
+    "",
+  ].join("\n");
+
+export async function sitePackagesOf({ deps }: PythonContext, { environment }: PythonInstaller): Promise<string> {
+  const [version] = await deps.files.list(`${environment}/lib`, 100);
+  return posix.join(environment, "lib", version?.name ?? "", "site-packages");
+}
+
+async function checkExpected({ deps, plan }: PythonContext, directory: string): Promise<void> {
+  const { versions } = await readSealed(deps.files, directory);
+  const installed = new Set(versions.map(packageName));
+  const missing = plan.expected?.find((name) => !installed.has(name));
+  if (missing === undefined) return;
+
+  throw new InstallFailedError(
+    `the requirements file lists ${missing.slice(0, 100)}, but ${plan.from} does not install it; select its group or extra in install.groups or install.extras`,
+  );
+}

@@ -1,0 +1,185 @@
+"""Creates the private virtual environment of a job from sealed installations. The argument is JSON.
+
+Code and large files become links, and the other files are copied. All links lead through `kruntimes/N`, so only those
+change when the job moves to another Pod. Every job runs this program, so it imports little.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import sys
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+REQUEST = json.loads(sys.argv[1])
+ENVIRONMENT = REQUEST["environment"]
+STATE = f"{ENVIRONMENT}/kruntimes/state.json"
+
+
+def read_json(path: str) -> Any:
+    with open(path, encoding="utf-8") as file:
+        return json.load(file)
+
+
+def remove(path: str) -> None:
+    if os.path.islink(path) or os.path.isfile(path):
+        os.unlink(path)
+
+
+def shebang() -> bytes:
+    python = os.fsencode(f"{ENVIRONMENT}/bin/python")
+    if len(python) < 125 and b" " not in python:
+        return b"#!%b\n" % python
+    return b"""#!/bin/sh\n'''exec' "%b" "$0" "$@"\n' '''\n""" % python
+
+
+def copy(origin: str, destination: str, replacements: dict[bytes, bytes]) -> None:
+    source = os.open(origin, os.O_RDONLY)
+    try:
+        info = os.fstat(source)
+        with open(os.open(destination, os.O_WRONLY | os.O_CREAT | os.O_EXCL, info.st_mode | 0o200), "wb") as file:
+            # A file with placeholders is read at once.
+            while content := os.read(source, info.st_size + 1 if replacements else min(info.st_size + 1, 2**20)):
+                for placeholder, value in replacements.items():
+                    content = content.replace(placeholder, value)
+                file.write(content)
+    finally:
+        os.close(source)
+
+
+def place(files: dict[str, Any], origin: str, link_base: str, skipped: set[str]) -> None:
+    """Creates the files in the current directory. A path that exists is left alone."""
+    replacements = {
+        b"@SHEBANG@": shebang(),
+        b"@ENVIRONMENT@": os.fsencode(ENVIRONMENT),
+        b"@PROJECT@": os.fsencode(REQUEST["project"]),
+    }
+    actions = {
+        "folders": os.mkdir,
+        "links": lambda path: os.symlink(f"{'../' * path.count('/')}{link_base}/{path}", path),
+        "symlinks": lambda path: os.symlink(files["symlinks"][path], path),
+        "copies": lambda path: copy(f"{origin}/{path}", path, {}),
+        "templates": lambda path: copy(f"{origin}/{path}", path, replacements),
+    }
+    for kind, create in actions.items():
+        for path in files[kind]:
+            try:
+                if path not in skipped:
+                    create(path)  # type: ignore[operator]
+            except FileExistsError:
+                pass
+
+
+def distributions_in(site: str) -> list[str]:
+    return [name for name in os.listdir(site) if name.endswith(".dist-info")] if os.path.isdir(site) else []
+
+
+def name_of(distribution: str) -> str:
+    return distribution.split("-")[0].lower().replace(".", "_")
+
+
+def files_of(top: str, site: str, distribution: str) -> set[str]:
+    """Returns the files of a package, relative to the top of its environment."""
+    import csv
+
+    folder = f"{site}/{distribution}"
+    paths = {os.path.relpath(f"{at}/{name}", top) for at, _, names in os.walk(f"{top}/{folder}") for name in names}
+    if f"{folder}/RECORD" in paths:
+        with open(f"{top}/{folder}/RECORD", encoding="utf-8", newline="") as file:
+            recorded = [row[0].replace("@ENVIRONMENT@", ENVIRONMENT) for row in csv.reader(file) if row]
+        paths.update(os.path.relpath(os.path.join(ENVIRONMENT, site, path), ENVIRONMENT) for path in recorded)
+    return {path for path in paths if not path.startswith("../")}
+
+
+def remove_earlier_clone(state: dict[str, Any], site: str) -> None:
+    """Leaves only the packages that the job has installed. An earlier release has written no state."""
+    for distribution in state.get("distributions", []):
+        for path in files_of(".", state["site"], distribution):
+            remove(path)
+    for path in ["pyvenv.cfg", f"{site}/zz-kruntimes.pth", *state.get("templates", [])]:
+        remove(path)
+
+    for folder, folders, names in os.walk(".", topdown=False):
+        for path in (f"{folder}/{name}" for name in [*folders, *names]):
+            is_interpreter = path.startswith("./bin/python")
+            if os.path.islink(path) and (is_interpreter or os.readlink(path).lstrip("./").startswith("kruntimes/")):
+                os.unlink(path)
+        if folder != "." and not os.listdir(folder):
+            os.rmdir(folder)
+
+
+def write_state(state: dict[str, Any]) -> None:
+    os.makedirs("kruntimes", exist_ok=True)
+    with open(f"{STATE}.new", "w", encoding="utf-8") as file:
+        json.dump(state, file)
+    os.rename(f"{STATE}.new", STATE)
+
+
+def clone(state: dict[str, Any], identity: list[str]) -> None:
+    layers = [(directory, read_json(f"{directory}/files.json")) for directory in REQUEST["installations"]]
+    site = layers[0][1]["site"]
+    remove_earlier_clone(state, site)
+
+    own = {name_of(name) for name in distributions_in(site)}
+    shared = [(f"{top}/venv", name) for top, _ in layers for name in distributions_in(f"{top}/venv/{site}")]
+    replaced = [(top, name) for top, name in shared if name_of(name) in own]
+    skipped = {path for top, name in replaced for path in files_of(top, site, name)}
+    # The folders of a replaced package would be namespace packages, or empty metadata.
+    skipped |= {folder for path in skipped for folder in parents_of(path) if not os.path.isdir(folder)}
+    skipped -= {folder for _, files in layers for folder in needed_folders(files["venv"], skipped)}
+    skipped |= {f"{folder}/__pycache__" for folder in skipped}
+
+    # If this program is interrupted, the next one must know what to remove.
+    new_state = {
+        "site": site,
+        "distributions": [name for top, name in shared if (top, name) not in replaced],
+        "templates": [path for _, files in layers for path in files["venv"]["templates"] if path not in skipped],
+        "hasGenerated": state.get("hasGenerated", False),
+    }
+    write_state(new_state)
+
+    for index, (directory, files) in enumerate(layers):
+        place(files["venv"], f"{directory}/venv", f"kruntimes/{index}/venv", skipped)
+
+    os.chdir(REQUEST["project"])
+    for directory, files in layers:
+        generated = files["generated"]
+        for path in [] if new_state["hasGenerated"] else [*generated["copies"], *generated["templates"]]:
+            remove(path)
+        place(generated, f"{directory}/generated", "", set())
+
+    os.chdir(ENVIRONMENT)
+    write_state({**new_state, "hasGenerated": True, "identity": identity})
+
+
+def parents_of(path: str) -> list[str]:
+    parts = path.split("/")
+    return ["/".join(parts[:end]) for end in range(1, len(parts))]
+
+
+def needed_folders(files: dict[str, Any], skipped: set[str]) -> set[str]:
+    paths = [*files["links"], *files["copies"], *files["templates"], *files["symlinks"]] if skipped else []
+    wanted = [path for path in paths if path not in skipped and not path.endswith("__pycache__")]
+    return {folder for path in wanted for folder in parents_of(path)}
+
+
+def main() -> None:
+    os.chdir(ENVIRONMENT)
+    # Several Runs can start in one workspace at the same time.
+    fcntl.flock(os.open(".", os.O_RDONLY), fcntl.LOCK_EX)
+
+    state = read_json(STATE) if os.path.exists(STATE) else {}
+    identity = [ENVIRONMENT, *REQUEST["ids"]]
+    if state.get("identity") != identity:
+        clone(state, identity)
+
+    for index, directory in enumerate(REQUEST["installations"]):
+        remove(f"kruntimes/{index}")
+        os.symlink(directory, f"kruntimes/{index}")
+
+
+main()

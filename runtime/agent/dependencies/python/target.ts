@@ -1,0 +1,112 @@
+/** Finds the project that `install` selects, and checks the selection. This module is pure. */
+import { posix } from "node:path";
+import { parse as parseToml } from "smol-toml";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { propertiesOf } from "#util/json.ts";
+import { at } from "../documents.ts";
+import { InstallFailedError } from "../errors.ts";
+import type { Project } from "../project.ts";
+import { needsBuildForDependencies } from "./plan-pip.ts";
+import type { PlanRequest, Target } from "./plan-types.ts";
+import { extrasOf, groupsOf } from "./pyproject.ts";
+import { isPackage, packageName } from "./requirements.ts";
+
+export interface Location {
+  readonly directory: string;
+  /** The requirements file, if it takes precedence. */
+  readonly requirements: string | undefined;
+}
+
+const lockFiles = ["uv.lock", "pylock.toml", "poetry.lock", "pdm.lock", "Pipfile.lock"];
+const projectFiles = ["pyproject.toml", "setup.py", "setup.cfg", "Pipfile", ...lockFiles];
+const maxSuggestions = 3;
+
+/** Returns undefined if the source has no dependency file at its top. @throws InstallFailedError */
+export function locate(
+  project: Project,
+  { file, groups = [], extras = [] }: PlanRequest["install"],
+): Location | undefined {
+  const has = (name: string) => project.hashes.has(name);
+  if (file === undefined) {
+    const selectsFromLock = groups.length + extras.length > 0 && lockFiles.some(has);
+    if (has("requirements.txt") && !selectsFromLock) return { directory: ".", requirements: "requirements.txt" };
+    return projectFiles.some((name) => name !== "setup.cfg" && has(name))
+      ? { directory: ".", requirements: undefined }
+      : undefined;
+  }
+
+  const path = posix.normalize(file);
+  if (!has(path))
+    throw new InstallFailedError(`install.file: the source has no file ${path}; ${adviceOnFile(project)}`);
+
+  const directory = posix.dirname(path);
+  if (projectFiles.includes(posix.basename(path))) return { directory, requirements: undefined };
+  if (!project.texts.has(path)) {
+    throw new InstallFailedError(
+      `install.file: ${path} must be a pyproject.toml, or a requirements file of at most 1 MiB whose name ends with .txt or .in`,
+    );
+  }
+
+  // A file such as requirements/test.txt belongs to the nearest project above it.
+  return { directory: ancestorsOf(directory).find((one) => isPackage(project, one)) ?? ".", requirements: path };
+}
+
+/** Returns the directory, and then its parents. */
+export const ancestorsOf = (directory: string): string[] =>
+  directory === "." ? ["."] : [directory, ...ancestorsOf(posix.dirname(directory))];
+
+export function adviceOnFile({ hashes }: Project): string {
+  const found = [...hashes.keys()].filter((path) => /(^|\/)(requirements[^/]*\.txt|pyproject\.toml)$/.test(path));
+  const shortest = found.sort((a, b) => a.length - b.length).slice(0, maxSuggestions);
+  return shortest.length === 0
+    ? "add a requirements.txt or a pyproject.toml, or remove install"
+    : `set install.file to ${shortest.map((path) => path.slice(0, 200)).join(" or ")}`;
+}
+
+function available(target: Target): Record<"groups" | "extras", string[]> {
+  const text = target.project.texts.get(posix.join(target.directory, "Pipfile"));
+  const pipfile = propertiesOf(tryOrUndefined(() => parseToml(text ?? "")));
+  const categories = Object.keys(pipfile)
+    .filter((name) => !["source", "packages", "requires", "scripts", "pipenv"].includes(name))
+    .filter((name) => Object.keys(propertiesOf(at(pipfile, name))).length > 0)
+    .map((name) => (name === "dev-packages" ? "dev" : packageName(name)));
+
+  return {
+    groups: [...groupsOf(target.pyproject).keys(), ...categories],
+    extras: [...extrasOf(target.pyproject).keys()],
+  };
+}
+
+const show = (names: readonly string[]): string => names.slice(0, 20).join(", ").slice(0, 300);
+
+/** @throws InstallFailedError if the project does not have a group or an extra */
+export function checkSelection(target: Target): void {
+  // Only the tool knows those of a lock file without a project, and only a build knows dynamic extras.
+  if (target.pyproject === undefined && target.project.hashes.has(posix.join(target.directory, "pylock.toml"))) return;
+  const fields = needsBuildForDependencies(target) ? (["groups"] as const) : (["groups", "extras"] as const);
+
+  const names = available(target);
+  for (const field of fields) {
+    const unknown = target[field].find((name) => !names[field].includes(packageName(name)));
+    if (unknown === undefined) continue;
+
+    const other = field === "groups" ? "extras" : "groups";
+    const advice = names[other].includes(packageName(unknown))
+      ? `move it to install.${other}`
+      : names[field].length > 0
+        ? `use one of ${show(names[field])}`
+        : "remove the field";
+    throw new InstallFailedError(`install.${field}: "${unknown}" is not one of the project's ${field}; ${advice}`);
+  }
+}
+
+/** Returns a sentence about the groups and extras that are not installed, if there are any. */
+export function leftOutAdvice(target: Target): string | undefined {
+  const names = available(target);
+  const parts = (["groups", "extras"] as const).flatMap((field) => {
+    const selected = new Set(target[field].map(packageName));
+    const leftOut = names[field].filter((name) => !selected.has(name));
+    return leftOut.length > 0 ? [`${show(leftOut)} (install.${field})`] : [];
+  });
+  return parts.length > 0 ? `These optional dependencies were not installed: ${parts.join("; ")}.` : undefined;
+}

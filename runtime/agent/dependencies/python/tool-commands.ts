@@ -1,0 +1,114 @@
+/** The commands with which each tool installs third-party packages. This module is pure. */
+import type { LocalEntry } from "./lock.ts";
+import type { Manager } from "./managers.ts";
+import { pipInstall } from "./plan-pip.ts";
+import { generatedFiles, type Step, type Target } from "./plan-types.ts";
+
+export interface Selection extends Pick<Target, "groups" | "extras"> {
+  /** The member of a uv workspace whose dependencies are installed. The default is the root. */
+  readonly member?: string | undefined;
+}
+
+const repeat = (flag: string, values: readonly string[]): string[] => values.map((value) => `${flag}=${value}`);
+
+/** --locked would resolve again, without an index that appears only in the lock file. */
+const uvSelection = ({ groups, extras, member }: Selection): string[] => [
+  "--frozen",
+  "--no-default-groups",
+  ...repeat("--group", groups),
+  ...repeat("--extra", extras),
+  ...(member === undefined ? [] : [`--package=${member}`]),
+];
+
+export const uvSync = (selection: Selection, omitted: readonly string[]): Step => ({
+  tool: "uv",
+  args: ["sync", ...uvSelection(selection), ...repeat("--no-install-package", [...new Set(omitted)])],
+});
+
+export const uvPipInstall = ({ groups, extras }: Selection, file: string): Step => ({
+  tool: "uv",
+  args: ["pip", "install", "-r", file, ...repeat("--group", groups), ...repeat("--extra", extras)],
+});
+
+const poetrySelection = ({ groups, extras }: Selection): string[] => [
+  `--only=${["main", ...groups].join(",")}`,
+  ...repeat("--extras", extras),
+  "--no-interaction",
+];
+
+/** @param omitted the directories that are installed separately, or not at all */
+export function installStep({ name, lock }: Manager, selection: Selection, omitted: readonly LocalEntry[]): Step {
+  const { groups, extras } = selection;
+  switch (name) {
+    case "uv":
+      if (lock !== "uv.lock") return uvPipInstall(selection, lock ?? "pyproject.toml");
+      return uvSync(
+        selection,
+        omitted.map((local) => local.name),
+      );
+    case "poetry":
+      return {
+        tool: name,
+        args: [
+          "install",
+          "--no-root",
+          ...poetrySelection(selection),
+          ...(omitted.length > 0 ? ["--no-directory"] : []),
+        ],
+      };
+    case "pdm":
+      // PDM installs all development groups, unless it is given one of them.
+      return {
+        tool: name,
+        args: [
+          "sync",
+          "--no-self",
+          ...(groups.length > 0 ? [] : ["--prod"]),
+          ...repeat("--group", [...groups, ...extras]),
+        ],
+      };
+    case "pipenv": {
+      const categories = ["packages", ...groups.map((group) => (group === "dev" ? "dev-packages" : group))];
+      const args = groups.length > 0 ? [`--categories=${categories.join(" ")}`] : [];
+      return { tool: name, args: ["install", ...(lock ? ["--deploy"] : []), ...args] };
+    }
+  }
+}
+
+/** A requirement with a version or a remote URL, or a local archive. */
+const exportedLine = String.raw`^(?:[\w.-]+(?:\[.*?\])?(?:==| @ (?!file:)).*|(?:\.|[\w.-]+ @ file:)\S+\.(?:whl|zip|gz)\b.*)$`;
+
+/**
+ * A lock file has the URLs of PyPI, which bypass a mirror. The tool therefore only lists the packages, and pip
+ * downloads them. Returns undefined for a tool that can use the mirror itself.
+ */
+export function exportSteps(
+  manager: Manager,
+  selection: Selection,
+  omitted: readonly LocalEntry[],
+  pipOptions: readonly string[],
+): Step[] | undefined {
+  const file = generatedFiles.requirements;
+  const install = pipInstall([...pipOptions, "--no-deps", "-r", file]);
+  const output = { file, pattern: exportedLine };
+
+  switch (manager.lock) {
+    case "uv.lock": {
+      const names = repeat(
+        "--no-emit-package",
+        omitted.map((local) => local.name),
+      );
+      return [{ tool: "uv", args: ["export", ...uvSelection(selection), "--no-hashes", ...names], output }, install];
+    }
+    case "poetry.lock": {
+      const args = ["export", ...poetrySelection(selection), "--without-hashes", "--without-urls"];
+      return [{ tool: "poetry", args, output }, install];
+    }
+    case "pylock.toml": {
+      const args = [...uvPipInstall(selection, manager.lock).args, "--dry-run"];
+      return [{ tool: "uv", args, output: { file, pattern: String.raw`^ \+ (\S+(?: @ \S+)?)` } }, install];
+    }
+    default:
+      return undefined;
+  }
+}
