@@ -9,6 +9,12 @@ RUN apt-get update \
   && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* /usr/share/doc/* /usr/share/man/* /usr/share/locale/* \
   && useradd --uid 65532 --user-group --home-dir /workspace --no-create-home --shell /bin/bash kruntimes \
   && install -d -o 65532 -g 65532 /workspace /home
+# Only the program is kept, so that uv does not count as a package of the image. Behind a proxy that inspects TLS, pass
+# its CA certificates with `--secret id=ca,src=FILE`. They do not remain in the image.
+ARG UV_VERSION=0.13.15
+RUN --mount=type=secret,id=ca if [ -s /run/secrets/ca ]; then export PIP_CERT=/run/secrets/ca; fi \
+  && pip install --no-cache-dir --only-binary :all: --target /tmp/uv "uv==$UV_VERSION" \
+  && mv /tmp/uv/bin/uv /tmp/uv/bin/uvx /usr/local/bin/ && rm -rf /tmp/uv
 # Without a virtual environment, `pip install` in a session writes to the session's own home directory.
 ENV LANG=C.UTF-8 PYTHONUNBUFFERED=1 PIP_BREAK_SYSTEM_PACKAGES=1
 # E2B's SDKs run commands in a login shell, which should find the programs that pip installs.

@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import type { RunSpec } from "#api/kinds/run.ts";
 import { runs } from "#api/resources.ts";
 import { isInstalling } from "#api/runs/spec.ts";
+import { simulatedInstaller } from "#runtime/testing/simulated-installer.ts";
 import { AgentFixture } from "./support/agent-fixture.ts";
 import { simulateInstall } from "./support/simulated-install.ts";
 
@@ -28,7 +29,7 @@ test("the timeout of a Run starts after the installation", async () => {
   expect(installers).toHaveLength(1);
 });
 
-test("on a warm Pod, the agent starts only the program", async () => {
+test("on a warm Pod, the agent only clones the environment before it starts the program", async () => {
   const { fixture, spec } = await twoRuns();
   for (const name of ["a", "b"]) await fixture.untilFinished(name);
   let executions = 0;
@@ -38,7 +39,7 @@ test("on a warm Pod, the agent starts only the program", async () => {
   await fixture.createRun("c", spec);
   await fixture.assign("c");
   expect(await fixture.untilFinished("c")).toMatchObject({ phase: "Succeeded" });
-  expect(executions).toBe(1);
+  expect(executions).toBe(2);
 });
 
 test("if the installing Run is cancelled, a waiting Run starts over, even though pip exits with 0", async () => {
@@ -78,9 +79,9 @@ test("a restart of the executor during the last command loses the attempt, and i
   onTestFinished(() => fixture.crash());
   const { spec } = await simulateInstall(fixture, 1);
   let isFinishing = false;
-  fixture.programs.set("", (_, { args }) => {
-    isFinishing = args.some((arg) => arg.includes("summary.json"));
-    return { durationMs: isFinishing ? 60_000 : 1 };
+  fixture.programs.set("", (_, request) => {
+    isFinishing = request.operation?.startsWith("clone") ?? false;
+    return isFinishing ? { durationMs: 60_000 } : simulatedInstaller(request, 1);
   });
   fixture.start();
   await fixture.createRun("a", spec);

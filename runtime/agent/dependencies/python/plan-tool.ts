@@ -63,13 +63,22 @@ export function planWithTool(target: Target, manager: Manager, member?: string):
     tool: { name, requirements, mirrorVariable, indexes },
     files: visibleFiles(target, isWhole ? ["."] : [...paths, ...config.paths], written),
     steps: exported ?? [installStep(manager, selection, omitted)],
-    own: lock === "uv.lock" ? ownWithUv(target, manager, omitted, member) : ownWithPip(target, manager, omitted),
+    own:
+      lock === "uv.lock" && !lacksProject(target, directories)
+        ? ownWithUv(target, manager, omitted, member)
+        : ownWithPip(target, manager, omitted),
     pipOptions: config.options,
     notes: isWhole
       ? [wholeSourceNote(cause ?? `the settings of ${name} refer to files that kruntimes cannot determine`)]
       : [],
   };
 }
+
+/** Whether the project became a package after it was locked. */
+const lacksProject = ({ directory, pyproject }: Target, directories: readonly LocalEntry[]): boolean =>
+  ["project", "build-system"].every((table) => at(pyproject, table) !== undefined) &&
+  at(pyproject, "tool", "uv", "package") !== false &&
+  !directories.some(({ path, kind }) => path === directory && kind === "directory");
 
 function wholeSourceCause(target: Target, manager: Manager, directories: readonly LocalEntry[]): string | undefined {
   const { project, directory, pyproject, container } = target;
@@ -152,7 +161,8 @@ function ownWithUv(target: Target, manager: Manager, directories: readonly Local
 
 function ownWithPip(target: Target, manager: Manager, directories: readonly LocalEntry[]): OwnPackages {
   const { directory, isFunction } = target;
-  const isSelected = ({ path, entry }: LocalEntry) => path !== directory && isEntrySelected(target, manager, entry);
+  const isSelected = ({ path, kind, entry }: LocalEntry) =>
+    path !== directory && kind === "directory" && isEntrySelected(target, manager, entry);
   const locals = new Map(directories.filter(isSelected).map((local) => [local.path, plain(local)]));
   const hasRoot = !isFunction && manager.name !== "pipenv" && isInstallable(target);
   const poetry = { tool: "poetry", args: ["install", "--only-root", "--no-plugins", "--no-interaction"] } as const;

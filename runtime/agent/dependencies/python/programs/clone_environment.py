@@ -17,6 +17,7 @@ if TYPE_CHECKING:
 
 REQUEST = json.loads(sys.argv[1])
 ENVIRONMENT = REQUEST["environment"]
+PATHS = [ENVIRONMENT, REQUEST["project"]]
 STATE = f"{ENVIRONMENT}/kruntimes/state.json"
 
 
@@ -97,10 +98,10 @@ def files_of(top: str, site: str, distribution: str) -> set[str]:
 
 def remove_earlier_clone(state: dict[str, Any], site: str) -> None:
     """Leaves only the packages that the job has installed. An earlier release has written no state."""
-    for distribution in state.get("distributions", []):
-        for path in files_of(".", state["site"], distribution):
-            remove(path)
-    for path in ["pyvenv.cfg", f"{site}/zz-kruntimes.pth", *state.get("templates", [])]:
+    cloned = {path for name in state.get("distributions", []) for path in files_of(".", state["site"], name)}
+    others = [name for name in distributions_in(site) if name not in state.get("distributions", [])]
+    kept = {path for name in others for path in files_of(".", site, name)}
+    for path in {*cloned, *state.get("templates", []), "pyvenv.cfg", f"{site}/zz-kruntimes.pth"} - kept:
         remove(path)
 
     for folder, folders, names in os.walk(".", topdown=False):
@@ -119,7 +120,7 @@ def write_state(state: dict[str, Any]) -> None:
     os.rename(f"{STATE}.new", STATE)
 
 
-def clone(state: dict[str, Any], identity: list[str]) -> None:
+def clone(state: dict[str, Any]) -> None:
     layers = [(directory, read_json(f"{directory}/files.json")) for directory in REQUEST["installations"]]
     site = layers[0][1]["site"]
     remove_earlier_clone(state, site)
@@ -136,6 +137,7 @@ def clone(state: dict[str, Any], identity: list[str]) -> None:
     # If this program is interrupted, the next one must know what to remove.
     new_state = {
         "site": site,
+        "paths": PATHS,
         "distributions": [name for top, name in shared if (top, name) not in replaced],
         "templates": [path for _, files in layers for path in files["venv"]["templates"] if path not in skipped],
         "hasGenerated": state.get("hasGenerated", False),
@@ -153,7 +155,7 @@ def clone(state: dict[str, Any], identity: list[str]) -> None:
         place(generated, f"{directory}/generated", "", set())
 
     os.chdir(ENVIRONMENT)
-    write_state({**new_state, "hasGenerated": True, "identity": identity})
+    write_state({**new_state, "hasGenerated": True, "ids": REQUEST["ids"]})
 
 
 def parents_of(path: str) -> list[str]:
@@ -167,15 +169,34 @@ def needed_folders(files: dict[str, Any], skipped: set[str]) -> set[str]:
     return {folder for path in wanted for folder in parents_of(path)}
 
 
+def relocate(state: dict[str, Any]) -> None:
+    """The Pods of a local cluster have their volumes at different paths."""
+    top_level = [f"{folder}/{name}" for folder in ("bin", state["site"]) for name in os.listdir(folder)]
+    for path in {*top_level, *state["templates"]}:
+        if os.path.islink(path) or not os.path.isfile(path):
+            continue
+
+        with open(path, "rb") as file:
+            content = original = file.read()
+        for old, new in zip(state["paths"], PATHS):
+            content = content.replace(os.fsencode(old), os.fsencode(new))
+        if content != original and b"\0" not in content:
+            with open(path, "wb") as file:
+                file.write(content)
+
+    write_state({**state, "paths": PATHS})
+
+
 def main() -> None:
     os.chdir(ENVIRONMENT)
     # Several Runs can start in one workspace at the same time.
     fcntl.flock(os.open(".", os.O_RDONLY), fcntl.LOCK_EX)
 
     state = read_json(STATE) if os.path.exists(STATE) else {}
-    identity = [ENVIRONMENT, *REQUEST["ids"]]
-    if state.get("identity") != identity:
-        clone(state, identity)
+    if state.get("paths", PATHS) != PATHS:
+        relocate(state)
+    if state.get("ids") != REQUEST["ids"]:
+        clone(state)
 
     for index, directory in enumerate(REQUEST["installations"]):
         remove(f"kruntimes/{index}")
