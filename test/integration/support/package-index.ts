@@ -14,6 +14,7 @@ export function wheel(version: string, label = ""): Uint8Array {
     "greeting.pth": "greeting_extras\n",
     "greeting_extras/from_pth.py": "",
     "greeting_extras/tests/example.py": "",
+    [`greeting-${version}.data/data/share/greeting/page.html`]: "",
     [`${info}/entry_points.txt`]: "[console_scripts]\ngreet = greeting:main\n",
     [`${info}/METADATA`]: `Metadata-Version: 2.1\nName: greeting\nVersion: ${version}\n`,
     [`${info}/WHEEL`]: "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
@@ -47,8 +48,9 @@ export async function startPackageIndex(label = "") {
     requests.push(url);
     if (headers.authorization?.startsWith("Basic ")) logins.add(atob(headers.authorization.slice("Basic ".length)));
     if (url.includes("slow")) return;
-    const [type, body] = pages.get(url) ?? ["text/plain", ""];
-    response.writeHead(pages.has(url) ? 200 : 404, { "content-type": type }).end(body);
+    const [path = ""] = url.split("?");
+    const [type, body] = pages.get(path) ?? ["text/plain", ""];
+    response.writeHead(pages.has(path) ? 200 : 404, { "content-type": type }).end(body);
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -1,0 +1,22 @@
+import { expect, test } from "vitest";
+import { diagnose } from "./failures.ts";
+
+const notFound = "ERROR: No matching distribution found for greeting";
+const inSubprocess = "note: This error originates from a subprocess, and is likely not a problem with pip.";
+
+test.each([
+  ["missing", notFound],
+  ["missing", `${notFound}\n${inSubprocess}`],
+  ["network", `NewConnectionError('Failed to establish a new connection: [Errno 111] Connection refused')\n${notFound}`],
+  ["network", "error: Failed to fetch: `https://example.com`\n  Caused by: error sending request for url"],
+  ["credentials", "ERROR: HTTP error 403 while getting a.whl\nERROR: 403 Client Error: Forbidden for url"],
+  ["version", `LookupError: setuptools-scm was unable to detect version for /project.\n${inSubprocess}`],
+  ["build", `error: command 'gcc' failed: No such file or directory\n${inSubprocess}`],
+  ["conflict", "ERROR: ResolutionImpossible: for help visit"],
+  ["lock", "pyproject.toml changed significantly since poetry.lock was last generated."],
+  ["python", "ERROR: Package 'app' requires a different Python: 3.11.2 not in '>=3.12'"],
+  ["disk", `OSError: [Errno 28] No space left on device\n${inSubprocess}`],
+  ["unknown", "Segmentation fault"],
+])("the cause is %s for %j", (cause, output) => {
+  expect(diagnose(output).cause).toBe(cause);
+});
