@@ -161,6 +161,10 @@ export const annotations = {
   confinementReport: "kruntimes.io/confinement-report",
   /** On a Runtime, the time (RFC 3339) until which it keeps a Pod that only reads its artifact store. */
   readUntil: "kruntimes.io/read-until",
+  /** On a Runtime, any value. When it changes, new runs install their dependencies again. */
+  installationsRefreshed: "kruntimes.io/installations-refreshed",
+  /** On a Runtime, any value. When it changes, all earlier installations of dependencies are abandoned and deleted. */
+  installationsPurged: "kruntimes.io/installations-purged",
   /** On a ReplicaSet that exceeds a quota, the time at which the controller last made it try again (RFC 3339). */
   retriedAt: "kruntimes.io/retried-at",
   /** On a Runtime's ServiceAccount, the comma-separated keys of the annotations that the controller set. */

@@ -23,6 +23,7 @@ const explicitCommands: Readonly<Record<string, () => Promise<AddCommand>>> = {
   function: async () => (await import("./commands/function.ts")).addFunction,
   batch: async () => (await import("./commands/batch.ts")).addBatch,
   artifact: async () => (await import("./commands/artifact.ts")).addArtifact,
+  runtime: async () => (await import("./commands/runtime.ts")).addRuntime,
   persistentworkspace: async () => (await import("./commands/workspace.ts")).addWorkspace,
   console: async () => (await import("./commands/console.ts")).addConsole,
   explain: verb("explain"),

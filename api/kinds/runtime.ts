@@ -145,6 +145,14 @@ const ArtifactStore = Type.Object(
         format: "int64",
       }),
     ),
+    installationBudgetBytes: Type.Optional(
+      Type.Integer({
+        description:
+          "Maximum number of bytes that the compressed installations of dependencies in this namespace can use in the store. The least recently used installations are deleted when the limit is exceeded, unless an unfinished run or a saved workspace needs them. If 0, each Pod of this Runtime installs separately. Defaults to 2 GiB.",
+        minimum: 0,
+        format: "int64",
+      }),
+    ),
     logBudgetBytes: Type.Optional(
       Type.Integer({
         description:

@@ -139,6 +139,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
   const maxArtifactBytes = runtime.spec.artifactStore?.maxArtifactBytes;
   const retention = runtime.spec.artifactStore?.artifactRetention;
   const cacheBudget = runtime.spec.artifactStore?.cacheBudgetBytes;
+  const installationBudget = runtime.spec.artifactStore?.installationBudgetBytes;
   const installation = cluster?.installation;
   const referenceMounts = references(runtime.spec);
   return {
@@ -165,6 +166,7 @@ function agent(runtime: Runtime, settings: PoolSettings): Container {
             ...(maxArtifactBytes === undefined ? [] : [`--max-artifact-bytes=${maxArtifactBytes}`]),
             ...(retention === undefined ? [] : [`--artifact-retention=${retention}`]),
             ...(cacheBudget === undefined ? [] : [`--cache-budget=${cacheBudget}`]),
+            ...(installationBudget === undefined ? [] : [`--installation-budget=${installationBudget}`]),
             ...(settings.sweepIntervalMs === undefined ? [] : [`--sweep-interval=${settings.sweepIntervalMs}ms`]),
           ]),
       `--log-spool=${logSpool}`,

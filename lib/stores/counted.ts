@@ -28,6 +28,8 @@ export function countedStore(store: Store, errors: StoreErrors): Store {
     abandonUploads: async (before) => store.abandonUploads?.(before),
     caches: countedObjects(store.caches),
     workspaces: countedObjects(store.workspaces),
+    installations: countedObjects(store.installations),
+    installationHolds: countedObjects(store.installationHolds),
     logs: { ...store.logs, put: (...args) => countErrors("log", store.logs.put(...args)) },
   };
 }

@@ -23,11 +23,13 @@ export const logsPath = (runUid: string): string => `${runPath(runUid)}/logs`;
  */
 export const logPath = ({ runUid, attempt }: LogTarget): string => `${logsPath(runUid)}/${attempt}.jsonl.gz`;
 
+export const storeAreas = ["caches", "workspaces", "installations", "installation-holds"] as const;
+
 /**
- * The directory of an owner's caches or saved workspaces. It is in `runs/`, because bucket policies allow only that
- * prefix. Its name is not a valid UID, so the sweep of every release skips it.
+ * The directory of an owner's objects that belong to no Run. It is in `runs/`, because bucket policies allow only
+ * that prefix. Its name is not a valid UID, so the sweep of every release skips it.
  */
-export const cachesPath = (owner: StoreOwner, area: "caches" | "workspaces" = "caches"): string =>
+export const cachesPath = (owner: StoreOwner, area: (typeof storeAreas)[number] = "caches"): string =>
   `runs/_${area}-${sha256(encodeOwner(owner)).slice(0, 32)}`;
 
 export function objectPath(directory: string, name: string): string {

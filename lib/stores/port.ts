@@ -55,9 +55,8 @@ export interface LogStore {
 }
 
 /**
- * Stores the objects that make up the caches or the saved workspaces of this cluster and namespace. They belong to no
- * Run. A name can have 200 bytes, because versitygw cannot replace an object whose name is close to the file system's
- * limit.
+ * Stores the caches, saved workspaces or installations of this cluster and namespace. They belong to no Run. A name can
+ * have 200 bytes, because versitygw cannot replace an object whose name is close to the file system's limit.
  */
 export interface CacheStore {
   /** As {@link ArtifactStore.put}. */
@@ -83,6 +82,10 @@ export interface Store extends ArtifactStore {
   readonly caches: CacheStore;
   /** The archives of saved workspaces. No reference to an artifact can reach them. */
   readonly workspaces: CacheStore;
+  /** The installed dependencies of projects. Unlike the caches, no program can write here. */
+  readonly installations: CacheStore;
+  /** Records which runs use which installations. They are separate, so that listing the installations stays fast. */
+  readonly installationHolds: CacheStore;
 }
 
 export interface LogTarget {

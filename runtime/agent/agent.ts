@@ -16,6 +16,7 @@ import { fits } from "./attempts/capacity.ts";
 import { killAttempt } from "./attempts/execute.ts";
 import { Installations } from "./dependencies/cache.ts";
 import { PackageMemory } from "./dependencies/memory.ts";
+import { shareInstallations } from "./dependencies/store/create.ts";
 import type { AgentDeps } from "./deps.ts";
 import { ExecutorCalls } from "./executor-calls.ts";
 import { createRemovalCheck } from "./removal-check.ts";
@@ -130,6 +131,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       disk,
       reclaim,
       installations,
+      ...shareInstallations(deps, installations, shutdown.signal),
       packages: new PackageMemory(),
     },
     workspaces,
@@ -430,6 +432,7 @@ export function createAgent(deps: AgentDeps & RunModeDeps, onReady: (ready: bool
       pod,
       runtime: { name: runtime, uid: runtimeUid },
       intervalMs: deps.sweepIntervalMs,
+      installationStore: deps.installationStore,
     };
     const { caches, savedWorkspaces, hasArchive } = deps;
     return { client, clock, random, logger, store, keeper, caches, savedWorkspaces, hasArchive, ...sweeperOptions };

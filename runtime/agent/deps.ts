@@ -13,6 +13,9 @@ import type { ArtifactStore, CacheStore } from "#stores/port.ts";
 import type { CacheKeeper } from "./caches/cache-keeper.ts";
 import type { Installations } from "./dependencies/cache.ts";
 import type { PackageMemory } from "./dependencies/memory.ts";
+import type { InstallationKeys } from "./dependencies/store/keys.ts";
+import type { StoredInstallations } from "./dependencies/store/stored-installations.ts";
+import type { InstallationStore } from "./dependencies/store/types.ts";
 import type { TokenIssuer } from "./identity/token-issuer.ts";
 import type { LogKeeper } from "./logs/log-keeper.ts";
 import type { Semaphore } from "./semaphore.ts";
@@ -67,6 +70,8 @@ export interface AgentDeps extends KubeDeps {
   readonly caches?: CacheKeeper | undefined;
   /** The archives of saved workspaces. Absent when the Runtime has no artifactStore. */
   readonly savedWorkspaces?: CacheStore | undefined;
+  /** Absent when the Runtime has no artifactStore. */
+  readonly installationStore?: InstallationStore | undefined;
   /** Absent in a Pod that Runs share. */
   readonly oneRun?: OneRun;
   readonly git: GitFetcher;
@@ -98,6 +103,9 @@ export interface Pools {
   readonly transfer: Semaphore;
   readonly disk: DiskSpace;
   readonly installations: Installations;
+  readonly installationKeys: InstallationKeys;
+  /** Absent when the Runtime keeps no installations in its store. */
+  readonly storedInstallations?: StoredInstallations | undefined;
   readonly packages: PackageMemory;
   /** Sweeps the store after a transfer has found it full. Absent when the Runtime has no artifactStore. */
   readonly reclaim?: Reclaim | undefined;

@@ -17,8 +17,9 @@ import { type AgentAddress, agentAddress } from "./services/agent-address.ts";
 /** An hour. */
 export const defaultSweepIntervalMs = 3_600_000;
 
-/** Leaves most of a small claim for artifacts. */
+/** Together, these leave most of a small claim for artifacts. */
 const defaultCacheBudgetBytes = 2 * 1024 ** 3;
+const defaultInstallationBudgetBytes = 2 * 1024 ** 3;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -55,6 +56,7 @@ export interface AgentFlags {
   /** Absent when no logs are kept. */
   readonly keptLogs: { readonly spool: string; readonly budgetBytes: number } | undefined;
   readonly cacheBudgetBytes: number;
+  readonly installationBudgetBytes: number;
   readonly maxArtifactBytes: number;
   readonly artifactRetentionMs?: number | undefined;
   /** The Pod has no executor, and its agent only reads the store. */
@@ -87,6 +89,7 @@ const flagNames = [
   "log-spool",
   "log-budget",
   "cache-budget",
+  "installation-budget",
   "max-artifact-bytes",
   "artifact-retention",
   "role",
@@ -127,6 +130,10 @@ export function parseFlags(args: readonly string[], env: Environment): AgentFlag
       values["max-artifact-bytes"] ?? String(defaultArtifactLimits.artifactBytes),
     ),
     cacheBudgetBytes: bytes("cache-budget", values["cache-budget"] ?? String(defaultCacheBudgetBytes)),
+    installationBudgetBytes: bytes(
+      "installation-budget",
+      values["installation-budget"] ?? String(defaultInstallationBudgetBytes),
+    ),
     keptLogs:
       values["log-spool"] === undefined
         ? undefined

@@ -127,6 +127,11 @@ export async function main(args: readonly string[], early?: EarlyPort): Promise<
       store,
       savedWorkspaces: store?.workspaces,
       caches: store && new CacheKeeper({ ...ports, store: store.caches, budgetBytes: flags.cacheBudgetBytes }),
+      installationStore: store && {
+        entries: store.installations,
+        holds: store.installationHolds,
+        budgetBytes: flags.installationBudgetBytes,
+      },
       references: flags.references === undefined ? noReferences : systemReferences(flags.references),
       issuer:
         flags.identity &&

@@ -15,9 +15,9 @@ export const snapshotLimits: TreeLimits = { bytes: 10 * 1024 ** 3, entries: 1_00
 /** The total size of the tar headers. An entry needs 512 bytes, or usually 1,536 if it is a link or has a long name. */
 export const maxHeaderBytes = ({ entries }: TreeLimits): number => 1536 * entries;
 
-/** A workspace has no artifacts and no outputs. */
-export type SavedLayout = Pick<RunLayout, "workingDirectory" | "home" | "userWorkspace"> &
-  Partial<Pick<RunLayout, "artifacts" | "outputs">>;
+/** A workspace has no artifacts and no outputs, and an installation has only one directory. */
+export type SavedLayout = Pick<RunLayout, "workingDirectory" | "userWorkspace"> &
+  Partial<Pick<RunLayout, "home" | "artifacts" | "outputs">>;
 
 /** The files of one session or workspace. */
 export interface SessionFiles {
@@ -33,10 +33,16 @@ export interface SessionFiles {
 export const savedDirectories = ({
   workingDirectory,
   home,
-  userWorkspace,
+  userWorkspace = home,
   artifacts,
 }: SavedLayout): ReadonlyMap<string, string> =>
-  new Map(Object.entries({ work: workingDirectory, home: userWorkspace ?? home, ...(artifacts && { artifacts }) }));
+  new Map(
+    Object.entries({
+      work: workingDirectory,
+      ...(userWorkspace && { home: userWorkspace }),
+      ...(artifacts && { artifacts }),
+    }),
+  );
 
 export const outputsName = "outputs";
 

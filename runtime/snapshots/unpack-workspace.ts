@@ -49,7 +49,7 @@ async function restoreEntries(workspace: WorkspaceFiles, reader: BlockReader, bu
   const { files, trees, layout, scratch } = workspace;
   const origin = await readRecord(reader);
   if (typeof origin !== "string") throw damaged("it does not list its original paths");
-  const relocate = relocator(origin, workspace);
+  const relocate = workspace.isRelocatable ? undefined : relocator(origin, workspace);
   const directories = savedDirectories(layout);
   let current: { readonly prefix: string; readonly writer: TreeWriter } | undefined;
   try {

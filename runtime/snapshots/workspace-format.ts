@@ -21,6 +21,8 @@ import type { SessionFiles } from "./format.ts";
 export interface WorkspaceFiles extends SessionFiles {
   /** A path on the same volume that a restore can use and remove. */
   readonly scratch: string;
+  /** Restores the content of files unchanged, even if it contains their original paths. Default: false. */
+  readonly isRelocatable?: boolean;
 }
 
 /** Release 0.3.0 reads this as a tar entry, and rejects the archive with a message that quotes the name. */

@@ -51,6 +51,9 @@ spec:
     {{- if not (kindIs "invalid" $.Values.artifacts.cacheBudgetBytes) }}
     cacheBudgetBytes: {{ int64 $.Values.artifacts.cacheBudgetBytes }}
     {{- end }}
+    {{- if not (kindIs "invalid" $.Values.artifacts.installationBudgetBytes) }}
+    installationBudgetBytes: {{ int64 $.Values.artifacts.installationBudgetBytes }}
+    {{- end }}
     {{- if eq $store "included" }}
     driver: S3
     s3:

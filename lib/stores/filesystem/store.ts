@@ -78,6 +78,8 @@ class FilesystemStore implements Store {
 
   readonly caches = this.#objectsIn(() => cachesPath(this.owner));
   readonly workspaces = this.#objectsIn(() => cachesPath(this.owner, "workspaces"));
+  readonly installations = this.#objectsIn(() => cachesPath(this.owner, "installations"));
+  readonly installationHolds = this.#objectsIn(() => cachesPath(this.owner, "installation-holds"));
 
   #objectsIn(area: () => string): CacheStore {
     return {

@@ -11,6 +11,7 @@ import {
   objectPath,
   parseArtifactPath,
   runPath,
+  storeAreas,
 } from "#stores/location.ts";
 import { measure } from "#stores/measure.ts";
 import { canRead, encodeOwner, foreignError, isOwner, maxOwnerMarkerBytes, ownerMarkerName } from "#stores/owner.ts";
@@ -42,8 +43,6 @@ function runOf(path: string): string | undefined {
 /** A {@link Store} in a bucket, with the paths of the filesystem store as keys. */
 export function createS3Store({ owner, ...options }: ClientOptions & { readonly owner: StoreOwner }): Store {
   const bucket = new Bucket(options);
-  const caches = cachesPath(owner);
-  const workspaces = cachesPath(owner, "workspaces");
   const locationOf = (path: string) => ({ s3: { bucket: bucket.name, key: bucket.prefix + path } });
 
   /** Returns undefined if the Run has no owner marker. */
@@ -189,12 +188,14 @@ export function createS3Store({ owner, ...options }: ClientOptions & { readonly 
       for await (const { path, initiatedAt, abort } of bucket.openUploads("runs")) {
         const runUid = runOf(path);
         if (initiatedAt >= before) continue;
-        const isOwnObject = [caches, workspaces].some((directory) => path.startsWith(`${directory}/`));
+        const isOwnObject = storeAreas.some((area) => path.startsWith(`${cachesPath(owner, area)}/`));
         if (runUid === undefined ? isOwnObject : await belongsToStore(runUid)) await abort();
       }
     },
-    caches: objectsIn(caches),
-    workspaces: objectsIn(workspaces),
+    caches: objectsIn(cachesPath(owner)),
+    workspaces: objectsIn(cachesPath(owner, "workspaces")),
+    installations: objectsIn(cachesPath(owner, "installations")),
+    installationHolds: objectsIn(cachesPath(owner, "installation-holds")),
     logs: {
       put: (target, bytes, limits) => put(target.runUid, logPath(target), bytes, limits),
       open: (target) => open(target.runUid, logPath(target)),

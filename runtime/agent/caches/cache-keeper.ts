@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { Type } from "@sinclair/typebox";
 import { checkSchema } from "#api/schema/check.ts";
 import { readAll } from "#files/bytes.ts";
-import { ArtifactInvalidError, ArtifactMissingError, type CacheStore } from "#stores/port.ts";
+import { ArtifactInvalidError, ArtifactMissingError, type CacheStore, type PutOptions } from "#stores/port.ts";
 import { only } from "#stores/streams.ts";
 import type { Clock, Random } from "#system/ports.ts";
 import { tryOrUndefined } from "#util/fallback.ts";
@@ -64,6 +64,14 @@ export class CacheKeeper {
     return undefined;
   }
 
+  /** If two Pods have saved the key at the same moment, all callers get the same entry. */
+  async findExact(group: string, key: string): Promise<Match | undefined> {
+    const hash = hashOfKey(key);
+    const entries = entriesIn(await this.#store.list());
+    const oldest = entries.findLast((entry) => entry.group === group && entry.keyHash === hash);
+    return oldest && this.#withRecord(oldest);
+  }
+
   async has(group: string, key: string): Promise<boolean> {
     const hash = hashOfKey(key);
     return entriesIn(await this.#store.list()).some((entry) => entry.group === group && entry.keyHash === hash);
@@ -73,10 +81,10 @@ export class CacheKeeper {
    * Yields the content. It is valid only if the iteration ends without an error.
    * @throws ArtifactInvalidError if the entry is damaged, ArtifactMissingError if it has just been evicted
    */
-  async *read({ id, record }: Match): AsyncGenerator<Uint8Array> {
-    // This comes first, so that the entry is not evicted during the transfer. A full store must still serve its
-    // entries.
-    await this.#writeRecord(id, record).catch(() => {});
+  async *read(match: Match): AsyncGenerator<Uint8Array> {
+    const { id, record } = match;
+    // This comes first, so that the entry is not evicted during the transfer.
+    await this.markUsed(match);
     const data = await this.#store.open(objectsOf(id)[1]);
     const hash = createHash("sha256");
     try {
@@ -90,14 +98,15 @@ export class CacheKeeper {
     if (`sha256:${hash.digest("hex")}` !== record.digest) await this.#discard(id);
   }
 
+  /** Never fails, because a full store must still serve its entries. */
+  async markUsed({ id, record }: Match): Promise<void> {
+    await this.#writeRecord(id, record).catch(() => {});
+  }
+
   /** Returns false if the key already has an entry, which never changes. */
-  async save(
-    group: string,
-    key: string,
-    { bytes, sizeBytes, onProgress }: CacheContent,
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    const { budgetBytes, clock, random } = this.#deps;
+  async save(group: string, key: string, content: CacheContent, signal: AbortSignal): Promise<boolean> {
+    const { budgetBytes } = this.#deps;
+    const { bytes, sizeBytes, onProgress } = content;
     if (sizeBytes > budgetBytes) {
       throw new ArtifactInvalidError(
         `the entry has ${sizeBytes} bytes, but spec.artifactStore.cacheBudgetBytes of the Runtime is ${budgetBytes}`,
@@ -105,17 +114,26 @@ export class CacheKeeper {
     }
     if (await this.has(group, key)) return false;
     await this.#trim(budgetBytes - sizeBytes);
+    const id = await this.add(group, key, bytes, { maxBytes: sizeBytes, signal, onProgress });
+    // Other Pods may have used the free space during the transfer.
+    await this.#trim(budgetBytes);
+    return id !== undefined;
+  }
+
+  /** Like {@link save}, but leaves the budget to the caller. Returns the ID of the new entry, if it was the first. */
+  async add(
+    group: string,
+    key: string,
+    bytes: AsyncIterable<Uint8Array>,
+    options: PutOptions,
+  ): Promise<string | undefined> {
+    const { clock, random } = this.#deps;
     const id = entryId(group, key, clock.now(), random.uuid());
-    const { digest } = await this.#store.put(objectsOf(id)[1], collecting(bytes), {
-      maxBytes: sizeBytes,
-      signal,
-      onProgress,
-    });
-    // Other Pods may have saved this key, or used the free space, during the transfer.
+    const { digest } = await this.#store.put(objectsOf(id)[1], collecting(bytes), options);
+    // Another Pod may have saved this key during the transfer.
     const isFirst = !(await this.has(group, key));
     await (isFirst ? this.#writeRecord(id, { key, digest }) : this.#store.delete(objectsOf(id)));
-    await this.#trim(budgetBytes);
-    return isFirst;
+    return isFirst ? id : undefined;
   }
 
   /** A Runtime that uses no caches removes only expired entries, because other Runtimes can share its store. */

@@ -9,7 +9,7 @@ import { sha256 } from "#util/hash.ts";
 
 /** Every request lists all entries, so their number needs a limit too. */
 export const maxEntries = 2000;
-const maxUnusedMs = 7 * 24 * 3_600_000;
+const defaultMaxUnusedMs = 7 * 24 * 3_600_000;
 /** No transfer takes this long. */
 const abandonedMs = 2 * 3_600_000;
 
@@ -50,16 +50,28 @@ export function entriesIn(objects: readonly CacheObject[]): Entry[] {
   return entries.sort((a, b) => b.savedAt - a.savedAt || a.id.localeCompare(b.id));
 }
 
+export interface Retention {
+  /** Default: seven days. */
+  readonly maxUnusedMs?: number;
+  /** A held entry is never removed, and leaves less of the budget for the other entries. Default: none is held. */
+  readonly isHeld?: (entry: Entry) => boolean;
+}
+
 /**
  * Returns the objects to remove: the entries that are unused or do not fit, least recently used last, and the remains
  * of failed saves.
  */
-export function surplus(objects: readonly CacheObject[], budgetBytes: number, now: number): string[] {
-  const entries = entriesIn(objects).sort((a, b) => b.usedAt - a.usedAt);
+export function surplus(
+  objects: readonly CacheObject[],
+  budgetBytes: number,
+  now: number,
+  { maxUnusedMs = defaultMaxUnusedMs, isHeld = () => false }: Retention = {},
+): string[] {
+  const entries = entriesIn(objects).sort((a, b) => Number(isHeld(b)) - Number(isHeld(a)) || b.usedAt - a.usedAt);
   let total = 0;
-  const evicted = entries.filter(({ sizeBytes, usedAt }, index) => {
-    total += sizeBytes;
-    return total > budgetBytes || index >= maxEntries || now - usedAt > maxUnusedMs;
+  const evicted = entries.filter((entry, index) => {
+    total += entry.sizeBytes;
+    return !isHeld(entry) && (total > budgetBytes || index >= maxEntries || now - entry.usedAt > maxUnusedMs);
   });
   const complete = new Set(entries.flatMap(({ id }) => objectsOf(id)));
   const abandoned = objects.filter(({ name, modifiedAt }) => !complete.has(name) && now - modifiedAt > abandonedMs);

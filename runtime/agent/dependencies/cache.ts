@@ -3,12 +3,15 @@
  * so it survives an agent restart. An entry has these paths:
  *
  * - `files/` is the installation, and the only path that a confined program can get access to.
+ * - `origin` describes where the installation came from.
  * - `complete` is written last, and removed first.
  * - `runs/UID` and `workspaces/NAME` are its users.
  */
 import { reservedDirectory } from "#api/validation/paths.ts";
 import { isDirectoryName, runParents, workspaceLayout } from "#files/layout.ts";
 import { type Files, isFilesError } from "#files/port.ts";
+import { tryOrUndefined } from "#util/fallback.ts";
+import { propertiesOf } from "#util/json.ts";
 import { Semaphore } from "../semaphore.ts";
 import { overBudget, type UnusedInstallation } from "./budget.ts";
 
@@ -25,6 +28,13 @@ export interface InstallHooks {
   install(): Promise<void>;
 }
 
+export interface Origin {
+  /** In milliseconds since the epoch. */
+  readonly installedAt: number;
+  /** The ID of the entry in the artifact store that has the same files. */
+  readonly entry?: string | undefined;
+}
+
 /** Whether the users of a workspace have finished, or undefined if this Pod does not know the workspace. */
 type HasFinished = (workspace: string) => boolean | undefined;
 
@@ -34,6 +44,7 @@ interface CacheDeps {
 }
 
 const maxEntries = 10_000;
+const maxOriginBytes = 1024;
 /** Each use leaves a record, so the records of finished users are removed after this many uses. */
 const usesBetweenTrims = 100;
 const never = new AbortController().signal;
@@ -56,6 +67,25 @@ export class Installations {
 
   directoryOf(key: string): string {
     return `${this.#root}/${key}/files`;
+  }
+
+  /** A directory next to the installation, which exists only while {@link installOnce} runs. */
+  scratchOf(key: string): string {
+    return `${this.#root}/${key}/scratch`;
+  }
+
+  async setOrigin(key: string, origin: Origin): Promise<void> {
+    await this.#deps.files.writeFile(`${this.#root}/${key}/origin`, Buffer.from(JSON.stringify(origin)));
+  }
+
+  async originOf(key: string): Promise<Origin | undefined> {
+    const bytes = await orDamaged(
+      this.#deps.files.readFile(`${this.#root}/${key}/origin`, maxOriginBytes),
+      new Uint8Array(),
+    );
+    const { installedAt, entry } = propertiesOf(tryOrUndefined(() => JSON.parse(Buffer.from(bytes).toString())));
+    if (typeof installedAt !== "number") return undefined;
+    return { installedAt, entry: typeof entry === "string" ? entry : undefined };
   }
 
   /**
@@ -85,13 +115,17 @@ export class Installations {
       if (await this.#isComplete(key)) return true;
       await hooks.prepare?.();
       await this.#trim();
-      await files.remove(directory);
-      await files.makeDirectory(directory);
+      for (const path of [directory, this.scratchOf(key)]) {
+        await files.remove(path);
+        await files.makeDirectory(path);
+      }
       try {
         await hooks.install();
       } catch (error) {
         await files.remove(directory).catch(() => {}); // the first error is the one to report
         throw error;
+      } finally {
+        await files.remove(this.scratchOf(key)).catch(() => {}); // it is also removed with the entry
       }
       await files.writeFile(`${this.#root}/${key}/complete`, new Uint8Array());
       return false;
@@ -126,6 +160,15 @@ export class Installations {
       this.#sizes.delete(key);
       return true;
     });
+  }
+
+  /** @returns false if some of the selected installations are still held */
+  async evictAll(isSelected: (key: string) => boolean): Promise<boolean> {
+    let isDone = true;
+    for (const { name: key } of await orDamaged(this.#deps.files.list(this.#root, maxEntries), [])) {
+      if (isSelected(key) && !(await this.evict(key))) isDone = false;
+    }
+    return isDone;
   }
 
   async #trim(): Promise<void> {

@@ -1,16 +1,18 @@
-/** Gives an attempt a shared installation. The first Run that needs an installation creates it. */
-import { sha256 } from "#util/hash.ts";
-import { stableJson } from "#util/json.ts";
+/** Gives an attempt a shared installation. The first Run that needs an installation creates or restores it. */
 import { InstallCommands } from "./commands.ts";
 import type { InstallContext } from "./context.ts";
 import { InstallTimeoutError } from "./errors.ts";
 import { Installer, installTimeoutMs } from "./installer.ts";
+import { compareWithStore, installedAgo, restoreOrInstall } from "./store/share.ts";
+import type { InstallationKey } from "./store/types.ts";
 
 export interface InstallationRequest {
   /** For the log, such as "the dependencies in uv.lock". */
   readonly description: string;
   /** Everything that determines the result, apart from the Runtime and `install.env`. */
   readonly inputs: unknown;
+  /** Omits the line with the installation's age from the log of a job that finds it on the Pod. Default: false. */
+  readonly isQuiet?: boolean;
   /** Fills the empty directory. It can obtain other installations. */
   fill(installer: Installer): Promise<void>;
 }
@@ -18,25 +20,46 @@ export interface InstallationRequest {
 /** Returns the directory of the complete installation. The Pod keeps it for as long as the Run's files exist. */
 export async function obtain(context: InstallContext, request: InstallationRequest): Promise<string> {
   const { pools, attempt, signal } = context;
-  const key = keyOf(context, request.inputs);
+  const key = await keyOf(context, request.inputs);
   const user = { runUid: attempt.id.runUid, workspace: attempt.run.spec.workspace?.name };
+  pools.storedInstallations?.holdSoon(key);
 
-  if (!(await pools.installations.hold(key, user, signal))) {
+  const isComplete = await pools.installations.hold(key.local, user, signal);
+  const isFirstUse = pools.installationKeys.noteUse(key, user.workspace);
+  if (!isComplete) {
     await context.announce();
     await installOnce(context, key, request);
+  } else if (isFirstUse) {
+    await reuse(context, key, request);
   }
 
-  return pools.installations.directoryOf(key);
+  return pools.installations.directoryOf(key.local);
 }
 
-function keyOf({ deps, install, variables }: InstallContext, inputs: unknown): string {
+function keyOf(context: InstallContext, inputs: unknown): Promise<InstallationKey> {
+  const { deps, pools, attempt, base, install, variables, source, signal } = context;
   // Secrets count by name. A rotated token must not install again, and a path must not reveal the hash of a password.
   const env = (install.env ?? []).map(({ name, valueFrom }) => [name, valueFrom?.secretKeyRef ?? variables.env[name]]);
-  // Pods can share a volume, but not their locks and the variables of their containers.
-  return sha256(stableJson([deps.self.podUid, inputs, env])).slice(0, 32);
+  // An isolated Pod trusts only the code of its own source, and no shared Pod trusts that code.
+  const scope = deps.oneRun === undefined ? "shared" : source.digest;
+  return pools.installationKeys.keyOf({ run: attempt.run, bootId: base.bootId, inputs: [scope, inputs, env] }, signal);
 }
 
-async function installOnce(context: InstallContext, key: string, request: InstallationRequest): Promise<void> {
+async function reuse(context: InstallContext, key: InstallationKey, request: InstallationRequest): Promise<void> {
+  const { deps, pools, note } = context;
+  const origin = await pools.installations.originOf(key.local);
+  if (origin === undefined) return;
+
+  if (!request.isQuiet) await note(`Using ${request.description} (${installedAgo(origin, deps.clock.now())}).`);
+  void compareWithStore(context, key, origin);
+}
+
+async function installOnce(
+  context: InstallContext,
+  fullKey: InstallationKey,
+  request: InstallationRequest,
+): Promise<void> {
+  const key = fullKey.local;
   const { deps, pools, note, signal } = context;
   const { timeouts } = pools.packages;
   const timeoutMs = installTimeoutMs(context);
@@ -67,6 +90,11 @@ async function installOnce(context: InstallContext, key: string, request: Instal
     }
   }
 
-  const existed = await pools.installations.installOnce(key, { prepare, install }, signal);
+  async function provide(): Promise<void> {
+    const origin = await restoreOrInstall(context, { key: fullKey, description: request.description, install });
+    await pools.installations.setOrigin(key, origin);
+  }
+
+  const existed = await pools.installations.installOnce(key, { prepare, install: provide }, signal);
   if (existed) await note(`Waited for another Run on this Pod to install ${request.description}.`);
 }

@@ -10,6 +10,8 @@ import { parseTime, timestamp } from "#util/time.ts";
 import { type SweepDeps, sweepArtifacts, sweepSavedWorkspaces } from "../artifacts/artifact-sweep.ts";
 import { sweepExpiredArtifacts } from "../artifacts/expiry-sweep.ts";
 import type { CacheKeeper } from "../caches/cache-keeper.ts";
+import { sweepInstallations } from "../dependencies/store/sweep.ts";
+import type { InstallationStore } from "../dependencies/store/types.ts";
 import type { LogKeeper } from "../logs/log-keeper.ts";
 
 export interface SweeperDeps extends SweepDeps {
@@ -17,6 +19,7 @@ export interface SweeperDeps extends SweepDeps {
   readonly keeper?: Pick<LogKeeper, "sweep"> | undefined;
   readonly caches?: Pick<CacheKeeper, "sweep"> | undefined;
   readonly savedWorkspaces?: CacheStore | undefined;
+  readonly installationStore?: InstallationStore | undefined;
   /** The name of this Pod, which is recorded as the last sweeper. */
   readonly pod: string;
   readonly runtime: { readonly name: string; readonly uid: string };
@@ -84,6 +87,9 @@ async function sweep(deps: SweeperDeps, signal: AbortSignal): Promise<void> {
   await deps.caches?.sweep().catch(warn("trim the caches"));
   if (deps.savedWorkspaces) {
     await sweepSavedWorkspaces(deps, deps.savedWorkspaces, intervalMs, signal).catch(warn("sweep saved workspaces"));
+  }
+  if (deps.installationStore) {
+    await sweepInstallations(deps, deps.installationStore, signal).catch(warn("sweep installations"));
   }
   await deps.store.abandonUploads?.(clock.now() - abandonedMs).catch(warn("remove abandoned uploads"));
   const expired = await sweepExpiredArtifacts(deps, Math.min(intervalMs, maxExpiryMarginMs), signal);

@@ -32,10 +32,11 @@ rules:
     resources: [archivedworkflowruns, archivedruns]
     verbs: [get]
   {{- end }}
-  # To check, before garbage collection, that the Pod was not restored from another cluster.
+  # To check, before garbage collection, that the Pod was not restored from another cluster, and to notice when
+  # installations are refreshed or purged.
   - apiGroups: [kruntimes.io]
     resources: [runtimes]
-    verbs: [get]
+    verbs: [get, list, watch]
   - apiGroups: [kruntimes.io]
     resources: [runs/status]
     verbs: [update]
