@@ -510,6 +510,11 @@ spec:
                       type: integer
                       format: int64
                       minimum: 0
+                    installationBudgetBytes:
+                      description: Maximum number of bytes that the compressed installations of dependencies in this namespace can use in the store. The least recently used installations are deleted when the limit is exceeded, unless an unfinished run or a saved workspace needs them. If 0, each Pod of this Runtime installs separately. Defaults to 2 GiB.
+                      type: integer
+                      format: int64
+                      minimum: 0
                     logBudgetBytes:
                       description: Maximum number of bytes that the compressed logs of this namespace can use in the store. The oldest logs are deleted when the limit is exceeded. If 0, this Runtime stores no logs. Defaults to 256 MiB.
                       type: integer
