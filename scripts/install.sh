@@ -12,7 +12,7 @@ workflow. If the releases exist, this command upgrades them and keeps their valu
 
 A first installation deletes finished runs after 30 days, or when their namespace has 20000 newer objects. To change these limits,
 set retention.maxAge and retention.maxObjects with --platform-values. Artifacts expire after 7 days, so that the store's 10 GiB
-are enough for 1 GiB a day. To change that, set artifacts.artifactRetention and artifacts.size with --runtimes-values.
+are enough for 700 MiB a day. To change that, set artifacts.artifactRetention and artifacts.size with --runtimes-values.
 
 REGISTRY is the registry that you passed to push-images.sh, or "localhost" for the images of load-images.sh.
 

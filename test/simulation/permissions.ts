@@ -81,6 +81,8 @@ const components: Record<string, Component> = {
       "list batches.kruntimes.io": "which results are still referenced",
       "get sessionsnapshots.kruntimes.io": "to start a session from a snapshot",
       "list sessionsnapshots.kruntimes.io": "which stored snapshots are still referenced",
+      "list runtimes.kruntimes.io": "to follow the refreshes and purges of installations (runtime-epoch.ts)",
+      "watch runtimes.kruntimes.io": "the same",
       "get pods": "whether the Pod is being deleted (drain.ts)",
       "get namespaces": "whether the namespace is (drain.ts)",
       "act-as-agent persistentworkspaces.kruntimes.io": "a mark for the admission policies",

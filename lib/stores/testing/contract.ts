@@ -249,6 +249,16 @@ export function storeContract(name: string, make: () => Promise<StoreSubject>): 
       await expect(store.logs.open(first)).rejects.toThrow(ArtifactMissingError);
     });
 
+    test("installations and their holds are separate from the caches, and are not Runs", async () => {
+      const store = (await make()).open(owner);
+      await store.installations.put("entry", stream("files"), { maxBytes });
+      await store.installationHolds.put("hold", stream(""), { maxBytes: 0 });
+      expect(await store.installations.list()).toMatchObject([{ name: "entry" }]);
+      expect(await store.installationHolds.list()).toMatchObject([{ name: "hold", sizeBytes: 0 }]);
+      expect(await store.caches.list()).toEqual([]);
+      expect(await Array.fromAsync(store.list())).toEqual([]);
+    });
+
     test("the objects of caches are listed and deleted by name, only by their owner, and are not Runs", async () => {
       const subject = await make();
       const store = subject.open(owner);

@@ -32,12 +32,17 @@ const isOrdinary = (value: string): boolean =>
   value.length < minValueLength || /^(_*[A-Z]?[a-z]{1,12}_*|[a-z]{2}(-[a-z]+)+-\d)$/.test(value);
 
 const encoded = (text: string): string[] =>
-  withEncodings([text]).map(String).filter(({ length }) => length >= minValueLength);
+  withEncodings([text])
+    .map(String)
+    .filter(({ length }) => length >= minValueLength);
 
 /** An ordinary value counts only as the password in a URL. Even `:postgres@` is in the tests of pandas. */
 function formsOf(variable: string, value: string): string[] {
   // The other lines of a key or a settings file are mostly the same in all such files.
-  const line = value.split("\n").map((each) => each.trim()).reduce((a, b) => (b.length > a.length ? b : a));
+  const line = value
+    .split("\n")
+    .map((each) => each.trim())
+    .reduce((a, b) => (b.length > a.length ? b : a));
   if (isOrdinary(line)) return line.length >= minPasswordLength && credentialName.test(variable) ? [`:${line}@`] : [];
 
   const [, user, password = user, host] = /:\/\/([^\s/:@]*)(?::([^\s/]*))?@([^\s/]*)/.exec(line) ?? [];
@@ -121,7 +126,9 @@ function scanned(entry: FoundEntry, scanner: Scanner): FoundEntry {
 export function rejectingSecrets(trees: Trees, { env, secrets }: ProgramEnvironment): Trees {
   const patterns = Object.entries(env)
     .filter(([, value]) => secrets.includes(value))
-    .flatMap(([variable, value]) => [...new Set(formsOf(variable, value))].map((form) => ({ bytes: Buffer.from(form), variable })));
+    .flatMap(([variable, value]) =>
+      [...new Set(formsOf(variable, value))].map((form) => ({ bytes: Buffer.from(form), variable })),
+    );
   if (patterns.length === 0) return trees;
 
   const scanner = new Scanner(patterns);

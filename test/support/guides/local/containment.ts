@@ -14,6 +14,13 @@ export const containment: readonly BlockTest[] = [
     output: "Reason: DiskLimitExceeded",
   },
   {
+    page: "docs/operations/installations.md",
+    contains: "refresh-installations",
+    output: "...install their dependencies again",
+  },
+  { page: "docs/operations/installations.md", contains: "purge-installations", output: "...its Pods will delete them" },
+  { page: "docs/operations/installations.md", contains: "kubectl annotate", output: "...python annotated" },
+  {
     page: "docs/reference/runtime-pods.md",
     contains: "terminationGracePeriod",
     replace: { bash: "graceful" },
