@@ -10,7 +10,7 @@ metadata:
     kruntimes.io/keeps-logs: "true"
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
-    kruntimes.io/agent-version: "8"
+    kruntimes.io/agent-version: "9"
     kruntimes.io/capacity: '{"gpu":1,"runs":4}'
 spec:
   containers:

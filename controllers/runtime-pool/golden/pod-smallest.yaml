@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/managed-by: kruntimes
   annotations:
     cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
-    kruntimes.io/agent-version: "8"
+    kruntimes.io/agent-version: "9"
     kruntimes.io/capacity: '{"runs":2}'
 spec:
   containers:
