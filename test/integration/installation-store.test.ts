@@ -88,6 +88,12 @@ describe("the key", () => {
     expect(await (await pool.start()).version({ source: "a" })).toBe(3);
   });
 
+  test("a rotated Secret restores the entry, but an optional Secret that is missing does not", async () => {
+    const pool = new InstallingPods();
+    const using = async (secret: string | null) => (await pool.start()).version({ secret });
+    expect([await using("first-token"), await using("second-token"), await using(null)]).toEqual([1, 1, 2]);
+  });
+
   test("Pods that share a volume use separate directories", async () => {
     const pool = new InstallingPods();
     const pod = await pool.start();
@@ -245,8 +251,9 @@ test("the budget evicts the least recently used entries, except those of unfinis
   await eventually("an entry is evicted", async () => (await pool.entries()).length === 4);
 
   const next = await pool.start();
-  const versions = ["unfinished", "saved", "reused", "latest"].map((inputs) => next.version({ inputs }));
-  expect(await Promise.all(versions)).toEqual([1, 2, 3, 5]);
+  for (const [inputs, version] of Object.entries({ unfinished: 1, saved: 2, reused: 3, latest: 5 })) {
+    expect(await next.version({ inputs }), inputs).toBe(version);
+  }
 });
 
 test("the sweep releases the entries of finished runs", async () => {

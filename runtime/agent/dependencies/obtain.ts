@@ -39,7 +39,11 @@ export async function obtain(context: InstallContext, request: InstallationReque
 function keyOf(context: InstallContext, inputs: unknown): Promise<InstallationKey> {
   const { deps, pools, attempt, base, install, variables, source, signal } = context;
   // Secrets count by name. A rotated token must not install again, and a path must not reveal the hash of a password.
-  const env = (install.env ?? []).map(({ name, valueFrom }) => [name, valueFrom?.secretKeyRef ?? variables.env[name]]);
+  // Without an optional Secret, a Run must not get the private packages.
+  const env = (install.env ?? []).map(({ name, valueFrom }) => {
+    const value = variables.env[name];
+    return [name, value === undefined ? null : (valueFrom?.secretKeyRef ?? value)];
+  });
   // An isolated Pod trusts only the code of its own source, and no shared Pod trusts that code.
   const scope = deps.oneRun === undefined ? "shared" : source.digest;
   return pools.installationKeys.keyOf({ run: attempt.run, bootId: base.bootId, inputs: [scope, inputs, env] }, signal);

@@ -38,7 +38,8 @@ export interface StepOptions {
   readonly run?: string;
   readonly inputs?: string;
   readonly source?: string;
-  readonly secret?: string;
+  /** The value of a Secret that the installer uses, or null if that Secret is optional and missing. */
+  readonly secret?: string | null;
   /** Runs after the file `version` was written. */
   readonly fill?: (directory: string) => unknown;
 }
@@ -122,7 +123,9 @@ export class InstallingPods {
         signal: shutdown.signal,
         attempt: { id: { runUid: metadata.uid }, run: { metadata, spec: {} } },
         base: { bootId: "boot" },
-        install: { env: secret ? [{ name: "TOKEN", valueFrom: { secretKeyRef: { name: "s", key: "k" } } }] : [] },
+        install: {
+          env: secret !== undefined ? [{ name: "TOKEN", valueFrom: { secretKeyRef: { name: "s", key: "k" } } }] : [],
+        },
         variables: secret ? { env: { TOKEN: secret }, secrets: [secret] } : { env: {}, secrets: [] },
         source: { digest: source },
         note: async (line: string) => void log.push(line),
