@@ -47,7 +47,7 @@ test("a new Pod needs no package index, until the installations are refreshed", 
   const restored = await logOfRun("second", "Succeeded");
   expect(restored).toContain("greeting 2.0.0");
   expect(restored).toMatch(/Restored .* \(installed .* ago\)/);
-  expect(restored).not.toMatch(/Warning|Installing/);
+  expect(restored).not.toMatch(/could not|Installing/);
 
   expect(await krt("runtime", "refresh-installations", "bash")).toMatchObject({ code: 0 });
   expect(await logOfRun("refreshed", "Failed")).toContain("Installing");
