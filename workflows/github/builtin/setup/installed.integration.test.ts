@@ -231,6 +231,19 @@ test("setup-java adds its JDK before Maven's other toolchains, and keeps existin
   );
 });
 
+test("with a cache, setup-java makes the build tools use the job's home, and keeps the machine's settings", async () => {
+  const files = { "bin/java": printing("7"), release: 'JAVA_VERSION="7.0.1"', ".m2/settings.xml": "mirror" };
+  const variables = async (inputs: Record<string, string>, env: Record<string, string> = {}) => {
+    const job = jobWith(files, env);
+    await job.uses("actions/setup-java@v4", inputs);
+    const printed = job.run('echo "$MAVEN_OPTS,$GRADLE_USER_HOME,$(< ~/.m2/settings.xml)"');
+    return printed.replaceAll(job.directories.home, "~");
+  };
+  expect(await variables({ cache: "maven" }, { MAVEN_OPTS: "-Xmx1g" })).toBe("-Duser.home=~ -Xmx1g,~/.gradle,mirror");
+  expect(await variables({ cache: "gradle" }, { GRADLE_USER_HOME: "/own" })).toBe("-Duser.home=~,/own,mirror");
+  expect(await variables({})).toMatch(/^,,<settings>/);
+});
+
 test("setup-ruby freezes an existing lock file, and rejects a missing BUNDLE_GEMFILE", async () => {
   const job = jobWith({ "bin/ruby": printing("ruby 3.2.1"), "bin/bundle": '#!/bin/sh\necho "$*" >> calls' });
   const setUp = () => job.uses("ruby/setup-ruby@v1", { "bundler-cache": "true" });

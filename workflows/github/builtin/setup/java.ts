@@ -3,6 +3,7 @@ import { realpathSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { BuiltInAction, BuiltInContext } from "../../runner/built-in.ts";
 import { StepError } from "../../runner/step-error.ts";
+import { createJvmHomes } from "../../runner/system/homes.ts";
 import { savePending } from "../cache/cache.ts";
 import { cacheDependencies } from "../cache/dependencies.ts";
 import { readText } from "../files.ts";
@@ -73,6 +74,9 @@ export const setupJava: BuiltInAction = {
     if (!/^[\w-]*$/.test(distribution)) {
       throw new StepError(`the input "distribution" cannot be "${distribution}". Use a name such as temurin.`);
     }
+    // The JVM ignores HOME, so the build tools would otherwise download into a directory that is not cached.
+    const homes = manager === "" ? {} : createJvmHomes(context.directories, context.env());
+    for (const [name, value] of Object.entries(homes)) context.exportVariable(name, value);
     const installed = findJdks(context, distribution);
     // With several versions, the last one becomes the default.
     for (const requested of requestedVersion(context, "java").split(/\s*\n\s*/)) {

@@ -71,12 +71,32 @@ export const machineRustupHome = (env: Environment): string => env.RUSTUP_HOME |
 
 export function createHomes({ home }: JobDirectories, env: Environment): void {
   if (!isShared(env, "RUSTUP_HOME")) createRustupHome(machineRustupHome(env), `${home}/.rustup`);
-  for (const [name, { path, settings = [] }] of movedHomes(env)) {
+  copySettings(movedHomes(env), home, env);
+}
+
+/**
+ * Moves the directories of the Java build tools into the home of a job that has not moved them, as in a kruntimes
+ * workflow. Returns the variables to export. A directory that a variable already names stays where it is.
+ */
+export function createJvmHomes(directories: JobDirectories, env: Environment): Record<string, string> {
+  const { home } = directories;
+  const moved = movedHomes(env).filter(([name]) => /^(MAVEN|GRADLE)_/.test(name) && !env[name]);
+  copySettings(moved, home, env);
+  return {
+    ...Object.fromEntries(moved.map(([name, { path }]) => [name, `${home}/${path}`])),
+    ...(!env.MAVEN_USER_HOME && jvmHomeVariables(directories, env)),
+  };
+}
+
+/** A file that an earlier step has written is kept. */
+function copySettings(moved: readonly [string, Home][], home: string, env: Environment): void {
+  const options = { recursive: true, dereference: true, force: false };
+  for (const [name, { path, settings = [] }] of moved) {
     for (const file of settings) {
       const source = `${env[name] || `${machineHome(env)}/${path}`}/${file}`;
       // The toolchain could not use settings that the job's user cannot read either.
-      const copy = () => cpSync(source, `${home}/${path}/${file}`, { recursive: true, dereference: true });
-      if (existsSync(source)) unlessErrno(["EACCES"], copy);
+      const copy = () => cpSync(source, `${home}/${path}/${file}`, options);
+      if (existsSync(source) && source !== `${home}/${path}/${file}`) unlessErrno(["EACCES"], copy);
     }
   }
 }
