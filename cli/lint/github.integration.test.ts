@@ -64,7 +64,7 @@ const githubIdioms: Record<string, [snippets: Parameters<typeof lintWith>[0], me
   "the machine": [{ step: "env: {A: '${{ runner.os }}'}" }, /env\.A: unknown name "runner"/],
   hashFiles: [
     { step: "env: {A: \"${{ hashFiles('a') }}\"}" },
-    /env\.A: there is no function "hashFiles"\. .*sha256sum/,
+    /env\.A: hashFiles\(\) is only available in the inputs of a built-in action.*sha256sum/,
   ],
 };
 

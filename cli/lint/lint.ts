@@ -13,6 +13,7 @@ import { withPlaceholderSource } from "#workflows/source/source.ts";
 import { templatesOf } from "#workflows/templates/collect-templates.ts";
 import { programWarnings } from "#workflows/warnings/program-inputs.ts";
 import { unquotedWarnings } from "#workflows/warnings/unquoted.ts";
+import { unsavedCacheWarnings } from "#workflows/warnings/unsaved-caches.ts";
 import { withBuiltInRuntimes } from "../local/built-in-runtimes.ts";
 import { isBuiltInRuntime } from "../local/runtimes.ts";
 import { rankOf } from "../manifests/kinds.ts";
@@ -121,7 +122,8 @@ function findLikelyMistakes(manifest: Manifest, manifests: readonly Manifest[]):
   const likely = workflowErrors(spec, where).length === 0 ? workflowErrors(spec, { ...where, languageOf }) : [];
   const unquoted = compiled.ok ? unquotedWarnings(compiled.plan, where) : [];
   const programs = compiled.ok ? programWarnings(compiled.plan, where) : [];
-  return [...likely, ...unquoted, ...programs];
+  const caches = compiled.ok ? unsavedCacheWarnings(compiled.plan) : [];
+  return [...likely, ...unquoted, ...programs, ...caches];
 }
 
 function whereIn(manifests: readonly Manifest[], namespace: string | undefined): CompileOptions {

@@ -2,6 +2,7 @@ import { initialInputOf } from "#api/artifacts/initial-input.ts";
 import type { Batch } from "#api/kinds/batch.ts";
 import type { Run } from "#api/kinds/run.ts";
 import { runUidOf } from "#stores/location.ts";
+import { requestIn } from "#workflows/github/runner/launch.ts";
 import { describeExecution, describePackages } from "./facts.ts";
 
 /** Collects the executions that really happened. */
@@ -17,6 +18,11 @@ export class ExecutionLog {
       .map(({ path, ref }) => `${path}=${this.#saw.get(runUidOf(ref))}`);
     if (spec.install) downloads.push(describePackages(spec.install));
     this.#executions.push(describeExecution(saw, downloads, code));
+  }
+
+  addBuiltIn({ spec }: Run): void {
+    const { task } = requestIn(spec.source?.inline ?? "");
+    if ("key" in task) this.#executions.push(task.phase === "post" ? `post-${task.key}` : task.key);
   }
 
   addBatch({ spec }: Batch): void {

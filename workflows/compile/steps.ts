@@ -37,25 +37,27 @@ export function* compileSteps(
     const message = specs.length === 0 ? "there are no steps" : `there are ${specs.length} steps`;
     return { steps: [], errors: [invalid(path, message, `Specify 1 to ${maxSteps} steps.`)] };
   }
+  // A post step would repeat the errors of the step that it belongs to.
+  const isWritten = ({ task }: PlainStep) => task?.phase !== "post";
   const errors = checkIdentifiers(
     "step",
-    specs.map(({ id, name, origin }) => [name, under(context.path, ...origin, id === undefined ? "name" : "id")]),
+    specs
+      .filter(isWritten)
+      .map(({ id, name, origin }) => [name, under(context.path, ...origin, id === undefined ? "name" : "id")]),
   );
   const steps: StepPlan[] = [];
   for (const [index, spec] of specs.entries()) {
     const at = under(context.path, ...spec.origin);
     const scopes = context.scopes(index, Object.keys(spec.env ?? {}));
     const { common, errors: problems } = compileCommon("step", spec, scopes, at);
-    errors.push(...problems);
     const { env, errors: envErrors } = compileEnv(spec.env, () => scopes.env, under(at, "env"));
-    errors.push(...envErrors);
     const { work, errors: workErrors } = compileWork(spec, {
       scopes,
       path: at,
       runtime: context.runtime,
       uses: context.uses,
     });
-    errors.push(...workErrors);
+    if (isWritten(spec)) errors.push(...problems, ...envErrors, ...workErrors);
     const { name, firstLine } = spec;
     steps.push({
       name,

@@ -67,9 +67,9 @@ const rejected: Record<string, { text: string; want: [message: string, advice: R
     text: `\${{ "x" }}`,
     want: ["1:5: strings in expressions must use single quotes", /'text'/],
   },
-  "a function that does not exist": {
+  "hashFiles outside the inputs of a built-in action": {
     text: `\${{ hashFiles('x') }}`,
-    want: ['1:5: there is no function "hashFiles"', /sha256sum/],
+    want: ["1:5: hashFiles() is only available in the inputs of a built-in action, such as actions/cache", /sha256sum/],
   },
   "a member of Object.prototype is not a function": {
     text: `\${{ constructor(1) }}`,

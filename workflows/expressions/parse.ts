@@ -8,6 +8,7 @@ import { functionNames, isFunction, isStatusFunction, ownFunctions, statusFuncti
 import { limits } from "./limits.ts";
 import type { Scope } from "./scopes.ts";
 import { secretAdvice } from "./secrets.ts";
+import { same } from "./shape.ts";
 
 /** All contexts that are available in any scope. */
 const contextNames = new Set(["inputs", "env", "needs", "jobs", "steps", "matrix", "strategy", "run", "job"]);
@@ -25,7 +26,7 @@ export type ParseResult =
  */
 export function parseExpression(source: string, scope: Scope): ParseResult {
   if (source.length > maxCachedLength) return parse(source, scope);
-  const key = `${scope.location}\n${[...scope.contexts.keys()]}\n${source}`;
+  const key = `${scope.location}\n${scope.files}\n${[...scope.contexts.keys()]}\n${source}`;
   const result = cache.get(key) ?? parse(source, scope);
   cache.set(key, result);
   return result;
@@ -61,21 +62,19 @@ function parse(source: string, scope: Scope): ParseResult {
     return { ok: false, offset: 0, message: `the expression has more than ${limits.expressionTokens} tokens` };
   }
   locateTokens(tokens, source);
+  const extraFunctions = [...(scope.status ? statusInfos : []), ...(scope.files ? [hashFilesInfo] : [])];
   const unknownToken = tokens.find(
     (token, index) =>
       token.type === TokenType.IDENTIFIER &&
       tokens[index + 1]?.type === TokenType.LEFT_PAREN &&
       tokens[index - 1]?.type !== TokenType.DOT &&
       !isFunction(token.lexeme) &&
-      !(scope.status && isStatusFunction(token.lexeme)),
+      !extraFunctions.some(({ name }) => same(name, token.lexeme)),
   );
   if (unknownToken !== undefined) return unknownTokenError(unknownToken, scope);
   const contexts = [...scope.contexts.keys()];
   try {
-    return {
-      ok: true,
-      tree: new Parser(tokens, contexts, scope.status ? [...ownFunctions, ...statusInfos] : [...ownFunctions]).parse(),
-    };
+    return { ok: true, tree: new Parser(tokens, contexts, [...ownFunctions, ...extraFunctions]).parse() };
   } catch (error) {
     if (error instanceof ExpressionError) return parserError(error, source, contexts, scope);
     return { ok: false, offset: 0, message: "the expression is nested too deeply" };
@@ -83,6 +82,7 @@ function parse(source: string, scope: Scope): ParseResult {
 }
 
 const statusInfos = statusFunctions.map((name) => ({ name, minArgs: 0, maxArgs: 0 }));
+const hashFilesInfo = { name: "hashFiles", minArgs: 1, maxArgs: 255 };
 
 function unknownTokenError({ lexeme, range }: Token, scope: Scope): ParseResult {
   const offset = range.start.column;
@@ -90,7 +90,16 @@ function unknownTokenError({ lexeme, range }: Token, scope: Scope): ParseResult 
     const message = `${lexeme}() is not available in ${scope.location}`;
     return { ok: false, offset, message, advice: "Use it only in an if condition." };
   }
-  const names = scope.status ? [...functionNames, ...statusFunctions] : functionNames;
+  if (same(lexeme, hashFilesInfo.name)) {
+    const message = `${lexeme}() is only available in the inputs of a built-in action, such as actions/cache`;
+    const advice = "Compute the hash in a step with `sha256sum FILES`, and pass it on as an output.";
+    return { ok: false, offset, message, advice };
+  }
+  const names = [
+    ...functionNames,
+    ...(scope.status ? statusFunctions : []),
+    ...(scope.files ? [hashFilesInfo.name] : []),
+  ];
   return {
     ok: false,
     offset,
@@ -155,7 +164,7 @@ function parserError(error: ExpressionError, source: string, contexts: readonly 
   return { ok: false, offset, message: `${what.charAt(0).toLowerCase()}${what.slice(1)} (${symbol})` };
 }
 
-/** Unsupported contexts and functions of GitHub Actions, by lower-case name, with what to write instead. */
+/** Unsupported contexts of GitHub Actions, by lower-case name, with what to write instead. */
 const foreignNames: ReadonlyMap<string, string> = new Map([
   ["github", "Use run.name, run.workflow or run.attempt, or pass the value as an input."],
   ["secrets", secretAdvice],
@@ -165,5 +174,4 @@ const foreignNames: ReadonlyMap<string, string> = new Map([
     "To get information about the machine, run a command such as `uname -m` in the script. For temporary files, use the working directory.",
   ],
   ["services", "Deploy the service separately, and connect to its Kubernetes Service."],
-  ["hashfiles", "Compute the hash in a step with `sha256sum FILES`, and pass it on as an output."],
 ]);

@@ -18,6 +18,7 @@ const contextNames = "inputs env needs jobs steps matrix strategy run job secret
 const anyScope: Scope = {
   contexts: new Map(contextNames.map((name) => [name, runContext])),
   status: true,
+  files: true,
   location: "any field",
 };
 

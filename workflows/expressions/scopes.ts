@@ -21,6 +21,8 @@ export interface Scope {
   readonly contexts: ReadonlyMap<string, Shape>;
   /** Whether success(), failure(), always() and cancelled() may be called. As on GitHub, only an `if` allows them. */
   readonly status: boolean;
+  /** Whether hashFiles() may be called. The step runner must evaluate the field, because only the Pod has the files. */
+  readonly files?: boolean;
   /** Describes the field for messages, such as `the if of a job`. */
   readonly location: string;
 }

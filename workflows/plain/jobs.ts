@@ -8,6 +8,7 @@ import { listed, membersOf, nameFrom } from "../compile/written-values.ts";
 import type { Json } from "../step-runner/protocol.ts";
 import { githubSteps } from "./github-steps.ts";
 import { closed, hasForm, type PlainJob, type PlainStep } from "./model.ts";
+import { withPostSteps } from "./post-steps.ts";
 import { type NormalizeContext, plainSteps, plainTimeout } from "./steps.ts";
 
 const env = Type.Optional(Type.Record(Type.String(), Type.Unknown(), { description: "Environment variables." }));
@@ -79,7 +80,7 @@ function plainJob({ steps, needs = [], undoes, ...job }: JobSpec, context: Norma
   return {
     ...head,
     ...(inside && { "runs-on": inside.image, host: job["runs-on"], env: { ...inside.env, ...job.env } }),
-    steps: [...services, ...plainSteps(steps, context)],
+    steps: withPostSteps([...services, ...plainSteps(steps, context)]),
   };
 }
 

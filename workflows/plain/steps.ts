@@ -23,7 +23,7 @@ export function plainSteps(steps: readonly StepSpec[], context: NormalizeContext
   const explicitNames = steps.map(({ id, name = "" }) => id ?? (identifier.test(name) ? name : undefined));
   const names = nameSteps(steps, explicitNames);
   const lines = firstLines(steps);
-  const normalized = steps.map((step, index) => {
+  return steps.map((step, index) => {
     const firstLine = lines[index] === names[index] ? undefined : lines[index];
     const { shell, ...rest } = (step.run !== undefined && context.defaults) || {};
     const named = {
@@ -38,7 +38,6 @@ export function plainSteps(steps: readonly StepSpec[], context: NormalizeContext
     };
     return withTask(named, context);
   });
-  return [...normalized.map(([step]) => step), ...normalized.flatMap(([, ...post]) => post).reverse()];
 }
 
 /** Converts a job's or step's `timeout-minutes` to `timeout`. */
@@ -60,12 +59,17 @@ export function plainTimeout(spec: Pick<StepSpec, "timeout" | "timeout-minutes">
 const tuning =
   /^(fetch-depth|fetch-tags|persist-credentials|clean|show-progress|compression-level|overwrite|cache|cache-dependency-path|check-latest|distribution|allow-prereleases|path|pattern|merge-multiple)$/;
 
-/** If a step uses a built-in action, returns it as a task for the step runner, followed by its post step. */
-function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext): [PlainStep, ...PlainStep[]] {
+/** Inputs that have one item on each line. In other inputs, commas separate the items of a list. */
+const multiline = /^(path|restore-keys|cache-dependency-path|cache-dependency-glob)$/i;
+
+/** If a step uses a built-in action, returns it as a task for the step runner. */
+function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext): PlainStep {
   const { uses = "", with: inputs, ...rest } = step;
   const action = builtinInfo(uses);
-  if (action === undefined || !isInJob) return [step];
-  const providedInputs = Object.fromEntries(membersOf(inputs).map(([name, value]) => [name, listed(value).join()]));
+  if (action === undefined || !isInJob) return step;
+  const providedInputs = Object.fromEntries(
+    membersOf(inputs).map(([name, value]) => [name, listed(value).join(multiline.test(name) ? "\n" : ",")]),
+  );
   for (const [name] of membersOf(inputs).filter(([, value]) => [value].flat().some(isObject)))
     errors.push(
       invalid(
@@ -85,11 +89,5 @@ function withTask(step: PlainStep, { path, errors, isInJob }: NormalizeContext):
   // Unlike on GitHub, a checkout fetches the whole history and keeps the files of earlier steps.
   const defaults = action.name === "actions/checkout" ? { "fetch-depth": "0", clean: "false" } : {};
   const task = { key: step.name, step: { if: "always()", uses, with: { ...defaults, ...providedInputs } } };
-  const main: PlainStep = { ...rest, task: { phase: "main", ...task } };
-  if (action.name !== "actions/cache") return [main];
-  const title = `Post ${step.title ?? step.name}`;
-  return [
-    main,
-    { name: `post-${step.name}`, title, origin: step.origin, task: { phase: "post", key: step.name, step: { uses } } },
-  ];
+  return { ...rest, task: { phase: "main", ...task } };
 }

@@ -15,6 +15,8 @@ interface Entry {
   /** Unsupported inputs, each with the value that asks for what the action does anyway. */
   readonly only?: Readonly<Record<string, string>>;
   readonly post?: boolean;
+  /** The input that decides whether the post step has a cache to save. */
+  readonly cacheSwitch?: { readonly input: string; readonly isOnByDefault?: true };
   readonly downloads?: boolean;
 }
 
@@ -47,6 +49,7 @@ const catalog = {
     irrelevant: "token",
     only: { "package-manager-cache": "false", "always-auth": "false" },
     post: true,
+    cacheSwitch: { input: "cache" },
   },
   "actions/setup-python": {
     inputs:
@@ -54,23 +57,27 @@ const catalog = {
       "cache-dependency-path check-latest",
     irrelevant: "token",
     post: true,
+    cacheSwitch: { input: "cache" },
   },
   "actions/setup-go": {
     inputs: "go-version go-version-file architecture check-latest cache cache-dependency-path",
     irrelevant: "token",
     post: true,
+    cacheSwitch: { input: "cache", isOnByDefault: true },
   },
   "actions/setup-java": {
     inputs: "java-version java-version-file distribution architecture check-latest cache cache-dependency-path",
     irrelevant: "token",
     only: { "java-package": "jdk" },
     post: true,
+    cacheSwitch: { input: "cache" },
   },
   "ruby/setup-ruby": {
     inputs: "ruby-version bundler-cache working-directory cache-version",
     irrelevant: "token",
     only: { rubygems: "default", bundler: "default" },
     post: true,
+    cacheSwitch: { input: "bundler-cache" },
   },
   "shivammathur/setup-php": { inputs: "php-version php-version-file", irrelevant: "github-token" },
   "dtolnay/rust-toolchain": { inputs: "toolchain targets target components" },
@@ -88,6 +95,7 @@ const catalog = {
     irrelevant: "github-token download-from-astral-mirror quiet ignore-nothing-to-cache ignore-empty-workdir",
     only: { "cache-python": "false", "add-problem-matchers": "false" },
     post: true,
+    cacheSwitch: { input: "enable-cache", isOnByDefault: true },
   },
 } as const satisfies Record<string, Entry>;
 
@@ -108,21 +116,32 @@ export interface BuiltInInfo {
   readonly downloads: boolean;
   /** Returns a warning for each of the inputs that the action ignores. */
   warnings(inputs: Readonly<Record<string, Scalar>>): InputWarning[];
+  /** Returns false if these inputs leave the post step nothing to save. They can still contain expressions. */
+  maySaveCache(inputs: Readonly<Record<string, Scalar>>): boolean;
 }
 
 const isBuiltIn = (name: string): name is BuiltInName => Object.hasOwn(catalog, name);
+
+const normalized = (value: Scalar | undefined): string => `${value ?? ""}`.trim().toLowerCase();
 
 /** @param uses the action, with or without its version */
 export function builtinInfo(uses: string): BuiltInInfo | undefined {
   const name = uses.replace(/@.*$/s, "").toLowerCase();
   if (!isBuiltIn(name)) return undefined;
-  const { inputs, irrelevant = "", only = {}, post = false, downloads = false }: Entry = catalog[name];
+  const { inputs, irrelevant = "", only = {}, post = false, cacheSwitch, downloads = false }: Entry = catalog[name];
   const accepted = `${inputs} ${irrelevant}`.split(" ");
   const isIgnored = (input: string, value: string) =>
     !accepted.includes(input) && value !== "" && value !== only[input];
   const warnings = (stepInputs: Readonly<Record<string, Scalar>>) =>
     Object.entries(stepInputs)
-      .filter(([input, value]) => isIgnored(input.toLowerCase(), `${value ?? ""}`.trim().toLowerCase()))
+      .filter(([input, value]) => isIgnored(input.toLowerCase(), normalized(value)))
       .map(([input]) => ({ input, message: `the built-in ${name} ignores the input "${input}"` }));
-  return { name, post, downloads, warnings };
+  const maySaveCache = (stepInputs: Readonly<Record<string, Scalar>>) => {
+    if (cacheSwitch === undefined) return post;
+    const value = normalized(
+      Object.entries(stepInputs).find(([input]) => normalized(input) === cacheSwitch.input)?.[1],
+    );
+    return value === "" ? cacheSwitch.isOnByDefault === true : value !== "false";
+  };
+  return { name, post, downloads, warnings, maySaveCache };
 }

@@ -20,14 +20,13 @@ export const builtInStep: StepKind<BuiltInWork> = {
       if (Array.isArray(value)) for (const [index, item] of value.entries()) compile(item, under(at, index));
       if (isObject(value)) for (const [key, member] of Object.entries(value)) compile(member, under(at, key));
       if (typeof value !== "string" || !value.includes("${{")) return;
-      const compiled = compileTemplate(value, scopes.rest, at, "alone");
+      const compiled = compileTemplate(value, { ...scopes.rest, files: "step" in task }, at, "alone");
       templates.set(value, compiled.template);
       errors.push(...compiled.errors);
     };
     if ("step" in task) compile(task.step.with, under(path, "with"));
     if ("services" in task && isObject(task.services)) compile(Object.values(task.services)[0], path);
-    // The main step reports the errors that a post step would repeat.
-    return { work: { kind: "builtIn", task, templates }, errors: task.phase === "post" ? [] : errors };
+    return { work: { kind: "builtIn", task, templates }, errors };
   },
   templates: ({ templates }) => [...templates.values()],
   steps: () => [],

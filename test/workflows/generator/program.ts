@@ -29,6 +29,8 @@ export interface ProgramOptions {
   readonly valueFrom?: boolean;
   /** Whether the agents can fetch the repository of the simulation. */
   readonly git?: boolean;
+  /** Lets jobs use built-in actions with caches, for tests that only simulate the step runner. */
+  readonly caches?: boolean;
   readonly without?: readonly Feature[];
 }
 

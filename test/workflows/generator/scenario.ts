@@ -3,6 +3,7 @@ import { interpret } from "../interpreter/interpret.ts";
 import { outputNames } from "../interpreter/skip.ts";
 import { uniformTiming } from "../interpreter/timeline.ts";
 import type { Attempt, Scenario, TimedAction } from "../scenario.ts";
+import { addCaches } from "./caches.ts";
 import { addGitSources } from "./git.ts";
 import { generateWithCleanup } from "./pipeline.ts";
 import type { Program, ProgramOptions } from "./program.ts";
@@ -20,6 +21,7 @@ export function generateScenario(seed: number, options: ProgramOptions): Scenari
   if (options.valueFrom) addValueFrom(new RandomStream(seed, "valueFrom"), program);
   if (options.sources) addSources(new RandomStream(seed, "source"), program);
   if (options.git) addGitSources(new RandomStream(seed, "git"), program, options.runtimes);
+  if (options.caches) addCaches(new RandomStream(seed, "caches"), program);
   const reviewRandom = new RandomStream(seed, "review");
   const attempts: Attempt[] = [];
   const predict = (...more: Attempt[]) =>

@@ -4,6 +4,7 @@
 
 import type { AttemptOutcome, JobOutcome } from "../facts.ts";
 import type { Attempt, Scenario } from "../scenario.ts";
+import { withPostSteps } from "./caches.ts";
 import { defaultOutputs, mayApprove } from "./gate.ts";
 import { hasCleanupJobsLeft, runWorkflow } from "./jobs.ts";
 import { applyRetry } from "./retry.ts";
@@ -31,7 +32,9 @@ export interface Prediction {
 /**
  * Returns one result that the manual allows. The paths that `timing` receives begin with the index of the attempt.
  */
-export function interpret({ program, attempts }: Scenario, timing: Timing, options?: TimingOptions): Prediction {
+export function interpret(scenario: Scenario, timing: Timing, options?: TimingOptions): Prediction {
+  const { attempts } = scenario;
+  const program = withPostSteps(scenario.program);
   const { jobs, workflowRef, inputs = {} } = program.run;
   const workflow = jobs ? { jobs } : required(program.workflows[required(workflowRef).name]);
   let stored = newRunState(workflow, resolveInputs(declarationsOf(workflow), inputs), program.run.scheduledTime);

@@ -4,14 +4,14 @@ import { readScript, type Script } from "#test/simulation/script.ts";
 import { propertiesOf } from "#util/json.ts";
 import { describeExecution, sourceFile } from "../facts.ts";
 import { EvaluationError, render, tryEvaluate } from "./expressions.ts";
-import { type Result, type RunState, retryApplies, type StepScope } from "./state.ts";
+import { type Result, type RunState, required, retryApplies, type StepScope } from "./state.ts";
 import { anyOf, backoffOf, type Task, timeoutOf } from "./timeline.ts";
 
-/** Runs the attempts of a step with `run`. */
+/** Runs the attempts of a step with `run`. A built-in action counts as an empty script. */
 export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
   const { workspace, isCancelled } = scope;
   const { time, applied, executions } = scope.run;
-  const text = tryEvaluate(() => render(step.run, scope.contexts));
+  const text = tryEvaluate(() => render(step.run ?? "", scope.contexts));
   if (text === undefined) return { phase: "Failed" };
   const overrides = Object.entries(workspace.variables).filter(([name]) => !scope.stepEnv.includes(name));
   const env = { ...scope.env, ...Object.fromEntries(overrides) };
@@ -27,7 +27,8 @@ export function* runScript(scope: StepScope, step: StepSpec): Task<Result> {
     const { program, outputs, variables, artifacts, files } = readScript(text, env, { runUid: "", attempt });
     Object.assign(workspace.variables, variables);
     const { saw = "" } = outputs;
-    executions.push(describeExecution(saw, downloads, workspace.files[sourceFile]));
+    if (step.id?.startsWith("post-")) applied.add("step: saves a cache");
+    executions.push(step.uses ? required(step.id) : describeExecution(saw, downloads, workspace.files[sourceFile]));
     Object.assign(workspace.files, files);
     const { phase, causes } = yield* waitForExit(scope, step, program);
     yield time.latency();

@@ -1,4 +1,5 @@
 import type { StepSpec } from "#api/kinds/job.ts";
+import { isBuiltIn } from "./caches.ts";
 import { addedCleanupMs, cleanupLimit } from "./cleanup.ts";
 import { renderEnv } from "./env.ts";
 import { type Contexts, hasStatusFunction, holds, render, renderAll, type Status, tryEvaluate } from "./expressions.ts";
@@ -143,7 +144,7 @@ function* runStep(outer: StepScope, step: StepSpec, kept: Result["steps"]): Task
     downloads: step.artifacts ? findDownloads(outer.run, step.artifacts, outer.undoes) : outer.downloads,
   }));
   if (scope === undefined) return { phase: "Failed" };
-  return yield* step.uses === undefined ? runScript(scope, step) : runAction(scope, step, kept);
+  return yield* step.uses === undefined || isBuiltIn(step) ? runScript(scope, step) : runAction(scope, step, kept);
 }
 
 function* runAction(scope: StepScope, step: StepSpec, kept: Result["steps"]): Task<StepResult> {

@@ -7,8 +7,9 @@ import { type ContextValues, evaluateExpression } from "../../expressions/evalua
 import { ExternalValue } from "../../expressions/external-value.ts";
 import type { BuiltInWork } from "../../plan.ts";
 import { builtinInfo } from "../../step-runner/built-in-actions.ts";
-import type { SecretSource, StepRequest, StepTask } from "../../step-runner/protocol.ts";
+import type { Json, SecretSource, StepRequest, StepTask } from "../../step-runner/protocol.ts";
 import { placeholderOf } from "../../values/env.ts";
+import { readsFiles, remainderOf } from "./hash-files.ts";
 import { downloadsOf, type RunnerCall } from "./request.ts";
 import { traceSecrets } from "./secrets.ts";
 
@@ -23,9 +24,14 @@ export function builtInCall(
   values: ContextValues,
   jobStatus: StepRequest["jobStatus"],
 ): RunnerCall & { readonly variables: readonly EnvVar[] } {
-  const inputs: Record<string, string> = {};
+  const inputs: Record<string, Json> = {};
   const names: string[] = [];
   const variables: EnvVar[] = [];
+  const passValue = (value: Json): string => {
+    const input = `v${Object.keys(inputs).length}`;
+    inputs[input] = value;
+    return `inputs.${input}`;
+  };
   /** Returns the expression with which the step runner reads the value. */
   const pass = (expression: Expression, text: string): string => {
     const placeholder = placeholderOf(expression, values);
@@ -38,11 +44,10 @@ export function builtInCall(
       names.push(placeholder.key);
       return `secrets.${placeholder.key}`;
     }
+    if (readsFiles(expression.tree)) return remainderOf(expression, { values, text, pass: passValue });
     const evaluated = evaluateExpression(expression, values, text);
     if (!evaluated.ok) throw new Error(evaluated.message);
-    const input = `v${Object.keys(inputs).length}`;
-    inputs[input] = evaluated.value;
-    return `inputs.${input}`;
+    return passValue(evaluated.value);
   };
   const rewritten = ({ text, expressions }: Template): string =>
     expressions.reduceRight((result, expression) => {

@@ -48,6 +48,8 @@ export async function cacheDependencies(
   const jobPaths = cache.directories.filter((path) =>
     [home, workspace, temp].some((root) => isInside({ path: normalize(path), directory: normalize(root) })),
   );
+  for (const path of cache.directories.filter((directory) => !jobPaths.includes(directory)))
+    context.log(`Not caching ${path}, because it is outside the job's workspace and home directory.`);
   const patterns = [...new Set(jobPaths)].join("\n");
   const keys = cache.isExact ? [key] : [key, prefix];
   const matched = restore && jobPaths.length > 0 ? await restoreCache(context, patterns, keys) : undefined;

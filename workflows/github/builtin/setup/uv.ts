@@ -68,7 +68,7 @@ export const setupUv: BuiltInAction = {
   },
   postIf: savePending.postIf,
   async post(context) {
-    if (context.state["cache-key"] && isInputTrue(context, "prune-cache"))
+    if (context.state["cache-key"] && (context.state.prune || isInputTrue(context, "prune-cache")))
       await run(context, "uv", ["cache", "prune", "--ci"]);
     await savePending.post(context);
   },
@@ -162,6 +162,8 @@ async function restoreUvCache(context: BuiltInContext, directory: string): Promi
     save: isInputTrue(context, "save-cache", true),
   });
   context.setOutput("cache-key", key);
+  // In a kruntimes workflow, the post step gets no inputs.
+  if (isInputTrue(context, "prune-cache")) context.saveState("prune", "true");
 }
 
 async function activateEnvironment(context: BuiltInContext, directory: string): Promise<void> {
