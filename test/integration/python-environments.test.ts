@@ -24,7 +24,9 @@ beforeAll(async () => {
   [cluster, index] = await Promise.all([TestCluster.start(), startPackageIndex()]);
   PATH = `${process.env.PATH}:${await uv}`;
 
-  const template = { spec: { containers: [{ name: "runtime", image: "debian", env: [{ name: "PATH", value: PATH }] }] } };
+  const template = {
+    spec: { containers: [{ name: "runtime", image: "debian", env: [{ name: "PATH", value: PATH }] }] },
+  };
   await cluster.create(secrets, { metadata: { name: "index", namespace }, stringData: { token } });
   await cluster.create(persistentVolumeClaims, claim);
   await cluster.create(runtimes, bashRuntime({ secrets: ["index"], confinement: strictestConfinement, template }));
@@ -117,20 +119,32 @@ conflicts = [[{group = "dev"}, {group = "old"}]]
 index = [{url = "${index.url.replace("127.0.0.1", "localhost")}/simple", default = true}]
 `;
   const cwd = await folderOf({ "pyproject.toml": pyproject });
-  const { stdout: lock } = await promisify(execFile)("sh", ["-c", "uv lock -q && cat uv.lock"], { cwd, env: { PATH, HOME: cwd } });
+  const { stdout: lock } = await promisify(execFile)("sh", ["-c", "uv lock -q && cat uv.lock"], {
+    cwd,
+    env: { PATH, HOME: cwd },
+  });
   const files = { "pyproject.toml": pyproject, "uv.lock": lock, "backend.py": backend("own"), "code/own.py": "" };
 
   const first = await run(files, ["uv run greet", "uv run python -m own", "test ! -e .venv"], { groups: ["old"] });
   expect(first).toContain("greeting 1.0.0");
 
   index.requests.length = 0;
-  const second = await run({ ...files, "code/own.py": "1" }, ["uv run greet", "missing-command"], { groups: ["old"] }, 1);
+  const second = await run(
+    { ...files, "code/own.py": "1" },
+    ["uv run greet", "missing-command"],
+    { groups: ["old"] },
+    1,
+  );
   expect(second).toContain("not installed: dev (install.groups)");
   expect(index.requests).toEqual([]);
 }, 120_000);
 
 test("a failed build is not blamed on the package index", async () => {
-  const files = { "requirements.txt": ".", "pyproject.toml": buildSystem, "backend.py": "def build_wheel(*args): 1 / 0" };
+  const files = {
+    "requirements.txt": ".",
+    "pyproject.toml": buildSystem,
+    "backend.py": "def build_wheel(*args): 1 / 0",
+  };
 
   expect(await run(files, ["true"], {}, 1)).toMatch(/Error: .*own packages.*a package failed to build/);
 }, 120_000);

@@ -15,6 +15,7 @@ import { ServerProcess } from "#test/integration/support/server-process.ts";
 import { until } from "#test/integration/support/until.ts";
 import { checkOutRelease, releases } from "#test/support/releases.ts";
 import { expectAddOns, storeAddOns } from "#test/support/upgrade-add-ons.ts";
+import { expectEnvironments, storeEnvironments } from "#test/support/upgrade-environments.ts";
 import { expectSavedWorkspace, storeSavedWorkspace } from "#test/support/upgrade-saved-workspace.ts";
 import { expectSchedule, startSchedule } from "#test/support/upgrade-schedule.ts";
 import { expectSource, storeSource } from "#test/support/upgrade-source.ts";
@@ -61,7 +62,7 @@ describe.each(releases)("compatibility with $commit", (release) => {
     if (hasAddOns) {
       await using cluster = await connect({ kubeconfig: server.kubeconfig });
       await storeAddOns(cluster);
-      if (hasSources) await storeSource(cluster);
+      if (hasSources) await Promise.all([storeSource(cluster), storeEnvironments(cluster)]);
     }
     const storedRuns = hasStoredRuns ? await storeRuns(server.client) : undefined;
     if (hasDurableJobs) await storeSavedWorkspace(server.client);
@@ -91,7 +92,7 @@ describe.each(releases)("compatibility with $commit", (release) => {
     if (hasAddOns) await expectAddOns(cluster);
     if (storedRuns) await expectRuns(server.client, cluster, storedRuns);
     if (hasDurableJobs) await expectSavedWorkspace(server.client);
-    if (hasSources) await expectSource(cluster);
+    if (hasSources) await Promise.all([expectSource(cluster), expectEnvironments(cluster)]);
     if (hasSchedule) await expectSchedule(server.client, namespace);
   });
 });

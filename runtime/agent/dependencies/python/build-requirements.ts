@@ -28,6 +28,7 @@ export function obtainBuildRequirements(context: PythonContext, request: BuildRe
 
   return obtain(context, {
     description: subject,
+    isQuiet: true,
     inputs: [
       "python build",
       identityOf(interpreter),

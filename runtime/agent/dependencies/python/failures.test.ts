@@ -7,7 +7,10 @@ const inSubprocess = "note: This error originates from a subprocess, and is like
 test.each([
   ["missing", notFound],
   ["missing", `${notFound}\n${inSubprocess}`],
-  ["network", `NewConnectionError('Failed to establish a new connection: [Errno 111] Connection refused')\n${notFound}`],
+  [
+    "network",
+    `NewConnectionError('Failed to establish a new connection: [Errno 111] Connection refused')\n${notFound}`,
+  ],
   ["network", "error: Failed to fetch: `https://example.com`\n  Caused by: error sending request for url"],
   ["credentials", "ERROR: HTTP error 403 while getting a.whl\nERROR: 403 Client Error: Forbidden for url"],
   ["version", `LookupError: setuptools-scm was unable to detect version for /project.\n${inSubprocess}`],

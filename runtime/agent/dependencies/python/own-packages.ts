@@ -32,6 +32,7 @@ export async function obtainOwnPackages(context: OwnContext): Promise<Sealed | u
 
   const installation = await obtain(context, {
     description: subject,
+    isQuiet: true,
     inputs: ["python project", identityOf(interpreter), source.digest, plan.own, plan.pipOptions, tool !== undefined],
     fill: (installer) => fill(context, new PythonInstaller(context, installer)),
   });

@@ -45,7 +45,7 @@ async function fill(context: PythonContext, python: PythonInstaller, locals: rea
   await deps.files.makeDirectory(`${python.directory}/uv`);
   await deps.files.writeFile(`${python.directory}/uv/uv`, Buffer.from(programs["uv.sh"]), 0o755);
 
-  const warning = `Warning: pip installed the versions in ${plan.from} as constraints, which can give other packages than ${plan.tool?.name}. The reason: ${obstacle}`;
+  const warning = `Warning: pip installed the versions in ${plan.from} as constraints, which can give other packages than ${plan.tool?.name}. To try again, refresh the Runtime's installations. The reason: ${obstacle}`;
   await python.seal({ usesTool, notes: obstacle === undefined ? [] : [warning] }, stubs);
   await checkExpected(context, python.directory);
 }
@@ -55,7 +55,7 @@ async function tryTool(context: PythonContext, python: PythonInstaller, tool: To
   const { deps, source, plan } = context;
   const subject = `the dependencies in ${plan.from}`;
 
-  let tolerated: readonly Cause[] = ["missing", "python", "conflict", "credentials"];
+  let tolerated: readonly Cause[] = ["missing", "python", "conflict", "credentials", "network"];
   try {
     const command = await obtainTool(context, tool);
     tolerated = ["lock", "python"];

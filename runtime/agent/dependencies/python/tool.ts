@@ -13,7 +13,8 @@ export async function obtainTool(context: PythonContext, { name, requirements }:
 
   const options = plan.pipOptions.filter((option) => /^--(index-url|trusted-host)=/.test(option));
   const installation = await obtain(context, {
-    description: `${name}, which the Runtime's image does not have`,
+    description: name,
+    isQuiet: true,
     inputs: ["python tool", identityOf(interpreter), requirements, options],
     async fill(installer) {
       const python = new PythonInstaller(context, installer);
