@@ -21,6 +21,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   interpreter: () => import("./interpreter.ts"),
   jobs: () => import("./jobs.ts"),
   project: () => import("./project.ts"),
+  "python-package": () => import("./python-package.ts"),
   scale: () => import("./scale.ts"),
   scheduler: () => import("./scheduler.ts"),
   snapshots: () => import("./snapshots.ts"),
