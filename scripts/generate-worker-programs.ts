@@ -11,6 +11,7 @@ const handlers = "runtime/agent/handlers";
 export const programOwners: readonly string[] = [
   handlers,
   "runtime/agent/dependencies/python",
+  "runtime/agent/dependencies/node",
   "workflows/github/builtin/setup",
 ];
 

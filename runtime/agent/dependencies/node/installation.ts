@@ -1,0 +1,78 @@
+/** Lets the project's tool install the third-party packages into a shared installation. */
+import { sha256 } from "#util/hash.ts";
+import type { InstallContext } from "../context.ts";
+import { type InstallerFiles, stageFiles, writeFiles } from "../source.ts";
+import { helperCommand } from "./helper.ts";
+import { inFolder } from "./packages.ts";
+import type { NodePlan } from "./plan.ts";
+import { DependencyScriptError, obtainWith } from "./run-tool.ts";
+import type { Toolchain } from "./toolchain.ts";
+import { installArguments, type Selection, toolSettings, toolVariables } from "./tools.ts";
+
+/** Increase it when the content of an installation changes, because stores keep installations between releases. */
+const format = 1;
+
+export interface NodeProject {
+  readonly context: InstallContext;
+  readonly plan: NodePlan;
+  readonly toolchain: Toolchain;
+}
+
+/** Returns the directory of the installation. */
+export async function obtainPackages(project: NodeProject, selection: Selection): Promise<string> {
+  const { context, plan } = project;
+  const { files, allFiles } = plan;
+  const key = `node-needs-source ${sha256(JSON.stringify(files))}`;
+  const learned = await context.pools.packages.remember(key, async (): Promise<{ reason?: string }> => ({}));
+
+  let reason = plan.needsSource ?? learned.reason;
+  if (reason === undefined) {
+    try {
+      return await install(project, selection, files);
+    } catch (error) {
+      // An install script can read any file of the project.
+      if (!(error instanceof DependencyScriptError) || allFiles.copied.length === files.copied.length) throw error;
+      reason = "the install script of a dependency failed without the project's other files";
+    }
+  }
+
+  await context.note(`The installer needs the whole source, so every edit installs again: ${reason}.`);
+  const directory = await install(project, selection, allFiles);
+  learned.reason = reason;
+  return directory;
+}
+
+function install({ context, plan, toolchain }: NodeProject, selection: Selection, staged: InstallerFiles) {
+  const { files } = context.deps;
+  const { isFunction } = context;
+  const { tool, root, hiddenVariables } = plan;
+  const { node, platform, version } = toolchain;
+  const hide = hiddenVariables.length > 0 ? ["env", ...hiddenVariables.flatMap((name) => ["-u", name])] : [];
+  const args = [...hide, tool.command, ...installArguments(tool, version, selection)];
+  const request = {
+    description: plan.description,
+    inputs: ["node", format, { node, platform, version, args, root, isFunction }, sha256(JSON.stringify(staged))],
+    tool,
+  };
+
+  return obtainWith(context, request, async ({ directory, scratch }, run) => {
+    await stageFiles(files, context.source, staged, `${directory}/project`);
+    await writeFiles(files, toolSettings(tool, scratch), scratch);
+    await run({
+      args,
+      workingDir: inFolder(`${directory}/project`, root),
+      pathPrefix: toolchain.path.join(":"),
+      readOnlyPaths: toolchain.readOnlyPaths,
+      env: {
+        ...toolVariables(tool, scratch, isFunction),
+        // With CI=true, Yarn would not create a missing lock file.
+        ...(tool.kind === "berry" && { YARN_ENABLE_IMMUTABLE_INSTALLS: "false" }),
+      },
+    });
+
+    const paths = [...staged.copied.map(([path]) => path), ...Object.keys(staged.written)];
+    await run(
+      await helperCommand(files, scratch, "collect", { installation: directory, home: scratch, staged: paths }),
+    );
+  });
+}

@@ -1,0 +1,45 @@
+/** Runs a package manager in a shared installation, and explains its failures. */
+import type { InstallContext } from "../context.ts";
+import { InstallFailedError } from "../errors.ts";
+import { commandFailure, type Installer, type InstallerCommand } from "../installer.ts";
+import { type InstallationRequest, obtain } from "../obtain.ts";
+import { causeOf, explain } from "./failures.ts";
+import type { Tool } from "./tools.ts";
+
+/** The install script of a third-party package failed. */
+export class DependencyScriptError extends InstallFailedError {}
+
+type Request = Omit<InstallationRequest, "fill"> & { readonly tool: Tool };
+
+/** Like {@link obtain}. `run` throws an InstallFailedError that names the cause if its command fails. */
+export function obtainWith(
+  context: InstallContext,
+  { tool, ...request }: Request,
+  fill: (installer: Installer, run: (command: InstallerCommand) => Promise<void>) => Promise<void>,
+): Promise<string> {
+  // A result has only the end of the output, and npm prints the cause before a script's output.
+  const lines: string[] = [];
+  function note(text: string): Promise<void> {
+    lines.push(...text.split("\n"));
+    return context.note(text);
+  }
+
+  async function run(installer: Installer, command: InstallerCommand): Promise<void> {
+    lines.length = 0;
+    const result = await installer.run(command);
+    if (result.isSuccess) return;
+
+    const cause = causeOf([...lines, ...result.output.split("\n")]);
+    const problem =
+      cause === undefined
+        ? `the installer failed with ${result.how}; see its output`
+        : explain(cause, tool, context.isFunction ? "the function's env" : "install.env");
+    const error = commandFailure(request.description, problem, result);
+    throw cause === "script" ? new DependencyScriptError(error.message) : error;
+  }
+
+  return obtain(
+    { ...context, note },
+    { ...request, fill: (installer) => fill(installer, (command) => run(installer, command)) },
+  );
+}
