@@ -20,6 +20,7 @@ const detailed: Readonly<Record<string, () => Promise<Benchmark>>> = {
   functions: () => import("./functions.ts"),
   interpreter: () => import("./interpreter.ts"),
   jobs: () => import("./jobs.ts"),
+  "node-project": () => import("./node-project.ts"),
   project: () => import("./project.ts"),
   "python-package": () => import("./python-package.ts"),
   scale: () => import("./scale.ts"),

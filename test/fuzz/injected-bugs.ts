@@ -16,7 +16,7 @@ import { createReceiver } from "#gateway/webhooks/receiver.ts";
 import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { lifecycle } from "#machines/index.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
-import { planInstall } from "#runtime/agent/dependencies/plan.ts";
+import { planNode } from "#runtime/agent/dependencies/node/plan.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
@@ -39,7 +39,6 @@ import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { deliveries } from "./targets/deliveries.ts";
-import { dependencyFiles } from "./targets/dependency-files.ts";
 import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
@@ -47,6 +46,7 @@ import { githubFiles } from "./targets/github-files.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, realRecords, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
+import { nodeDependencyFiles } from "./targets/node-dependency-files.ts";
 import { outputs } from "./targets/outputs.ts";
 import { patches, realPatches } from "./targets/patches.ts";
 import { requests, server } from "./targets/requests.ts";
@@ -115,9 +115,9 @@ export const injectedBugs: Readonly<Record<string, Target>> = {
     const trimmed = Object.entries(parsed.outputs).map(([key, value]) => [key, `${value} `] as const);
     return { ok: true, outputs: Object.fromEntries(trimmed) };
   }),
-  "package.json is assumed to be valid": dependencyFiles((language, files, directory) => {
-    JSON.parse(files["package.json"] ?? "{}");
-    return planInstall(language, files, directory);
+  "package.json is assumed to be valid": nodeDependencyFiles((project, options) => {
+    JSON.parse(project.texts.get("package.json") ?? "{}");
+    return planNode(project, options);
   }),
   "errors have no place": expressions({
     ...language,

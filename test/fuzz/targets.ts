@@ -14,6 +14,7 @@ import { githubFiles } from "./targets/github-files.ts";
 import { kubeconfigs } from "./targets/kubeconfigs.ts";
 import { printedOutput, recordLines } from "./targets/log-records.ts";
 import { manifestFiles } from "./targets/manifests.ts";
+import { nodeDependencyFiles } from "./targets/node-dependency-files.ts";
 import { outputs } from "./targets/outputs.ts";
 import { patches } from "./targets/patches.ts";
 import { requests } from "./targets/requests.ts";
@@ -51,6 +52,7 @@ export const targets: readonly Target[] = [
   snapshots(),
   batchResults(),
   dependencyFiles(),
+  nodeDependencyFiles(),
   recordLines(),
   printedOutput(),
   cursors(),

@@ -58,6 +58,8 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
   return obtainWith(context, request, async ({ directory, scratch }, run) => {
     await stageFiles(files, context.source, staged, `${directory}/project`);
     await writeFiles(files, toolSettings(tool, scratch), scratch);
+    // The hash of a `file:` package in yarn.lock covers the modes of its files, as Git checks them out.
+    if (tool.kind === "berry") await run({ args: ["chmod", "-R", "a+rX", "project"] });
     await run({
       args,
       workingDir: inFolder(`${directory}/project`, root),

@@ -1,6 +1,7 @@
 /** Finds the project's own packages, and the files of the source that their manifests refer to. */
 import { posix } from "node:path";
 import { parse as parseYaml } from "yaml";
+import { checkRelativePath } from "#api/validation/paths.ts";
 import { isObject, parseJson, propertiesOf } from "#util/json.ts";
 import { at, parse, stringsOf } from "../documents.ts";
 import { InstallFailedError } from "../errors.ts";
@@ -121,7 +122,9 @@ export function commandFilesOf(project: Project, { folder, manifest }: LocalPack
   }
 
   // Like the tools, this keeps a path inside its package.
-  return stringsIn(manifest.bin, 1).map((file) => inFolder(folder, posix.join("/", file)));
+  return stringsIn(manifest.bin, 1)
+    .map((file) => inFolder(folder, posix.join("/", file)))
+    .filter((path) => path !== folder && checkRelativePath(path) === undefined);
 }
 
 /** Sorts packages so that each comes after the packages that it depends on. */

@@ -130,11 +130,9 @@ function functionCommand(project: Project, root: LocalPackage): Command {
 
   if (lock !== undefined && lock !== "yarn.lock") return lockOwners[lock];
   if (setsRegistry("bunfig.toml")) return "bun";
-  // npm reads neither the settings of Yarn nor the lock file of Yarn 2.
-  const isBerryLock = /^__metadata:/m.test(project.texts.get("yarn.lock") ?? "");
-  return isBerryLock || setsRegistry(".yarnrc.yml", "yarn.lock") || setsRegistry(".yarnrc", "yarn.lock")
-    ? "yarn"
-    : "npm";
+  // npm supports neither Yarn's settings, nor its `link:` protocol, nor the lock file of Yarn 2.
+  const needsYarn = /^__metadata:|@link:/m.test(project.texts.get("yarn.lock") ?? "");
+  return needsYarn || setsRegistry(".yarnrc.yml", "yarn.lock") || setsRegistry(".yarnrc", "yarn.lock") ? "yarn" : "npm";
 }
 
 /** `default` is what the tool's ordinary command installs. `development` adds those packages whatever NODE_ENV is. */
@@ -171,15 +169,19 @@ export function installArguments({ kind, lock }: Tool, version: string, selectio
 
 /** Returns the variables that keep all packages inside the project, both for the installer and for the job. */
 export function toolVariables({ kind }: Tool, home: string, isFunction: boolean): Record<string, string> {
+  // Each job has a new HOME, so each job would ask the registry for a newer tool.
+  const quiet = { npm_config_update_notifier: "false" };
   if (kind === "pnpm") {
     return {
+      ...quiet,
+      pnpm_config_update_notifier: "false",
       pnpm_config_store_dir: pnpmStoreIn(home),
       pnpm_config_enable_global_virtual_store: "false",
       // The job's store is empty, so the check would download every package before each `pnpm run`.
       pnpm_config_verify_deps_before_run: "false",
     };
   }
-  if (kind !== "berry") return {};
+  if (kind !== "berry") return quiet;
 
   return {
     YARN_ENABLE_GLOBAL_CACHE: "false",
