@@ -222,9 +222,7 @@ test.each(Object.entries(managers))("%s", { timeout: 300_000 }, async (name, man
   const manifest = await readFile(`${folder}/package.json`, "utf8");
   await writeFile(`${folder}/package.json`, manifest.replace(/"@test\/development"/, '"@test/extra"'));
   await workflows.start(`${name}-outdated`, folder, { a: job("true") });
-  // In a workspace, Yarn 1 accepts an outdated lock file.
-  if (name === "yarn-1") await workflows.logOf(`${name}-outdated`);
-  else expect(await workflows.logOf(`${name}-outdated`, "Failed")).toContain("is outdated");
+  expect(await workflows.logOf(`${name}-outdated`, "Failed")).toContain("is outdated");
 });
 
 async function callAsFunction(name: string, folder: string): Promise<unknown> {

@@ -271,6 +271,15 @@ describe("a function", () => {
     expect(await result("prepared", files)).toEqual([true, true, false]);
   });
 
+  test("runs no scripts if a variable turns them off", async () => {
+    const source = await sourceOf({
+      ...app,
+      "package.json": { ...app["package.json"], scripts: { prepare: "false" } },
+    });
+    const status = await load("no-scripts", source, [{ name: "npm_config_ignore_scripts", value: "true" }]);
+    expect(status?.phase, status?.message).toBe("Ready");
+  });
+
   test("does not get a public package instead of the private package of the same name", async () => {
     const own = await startPackageIndex("private ");
     using _ = { [Symbol.dispose]: own.close };

@@ -43,7 +43,7 @@ export interface Inputs {
 
 /** @throws InstallFailedError */
 export function inputsOf(project: Project, root: LocalPackage, tool: Tool, isFunction: boolean): Inputs {
-  const members = membersOf(project, root, workspacePatterns(project, root));
+  const members = membersOf(project, root, workspacePatterns(project, root, tool.command));
   // In Yarn 2, a member can have members.
   const nested =
     tool.kind === "berry" ? members.flatMap((one) => membersOf(project, one, workspacePatterns(project, one))) : [];
@@ -70,7 +70,7 @@ export function inputsOf(project: Project, root: LocalPackage, tool: Tool, isFun
 
   // The loop also visits the packages that it adds.
   for (const one of local.values()) {
-    for (const reference of referencesOf(project, one, root, isFunction && one === root)) add(reference);
+    for (const reference of referencesOf(project, one, root, isFunction)) add(reference);
     if (stringsIn(dependencyLists.map((list) => one.manifest[list])).some((version) => version.startsWith("exec:")))
       reasons.push("a dependency uses the exec: protocol");
     paths.add(inFolder(one.folder, ".npmrc"));

@@ -50,12 +50,11 @@ export function yamlIn(project: Project, folder: string, name: string): unknown 
   return parse(file, textOf(project, file) ?? "", (text) => parseYaml(text, { logLevel: "error", uniqueKeys: false }));
 }
 
-export function workspacePatterns(project: Project, { folder, manifest }: LocalPackage): string[] {
-  const lists = [
-    manifest.workspaces,
-    at(manifest, "workspaces", "packages"),
-    at(yamlIn(project, folder, "pnpm-workspace.yaml"), "packages"),
-  ];
+/** @param command the package manager, if it is known */
+export function workspacePatterns(project: Project, { folder, manifest }: LocalPackage, command?: string): string[] {
+  const usesPnpmFile = (command ?? "pnpm") === "pnpm" && project.hashes.has(inFolder(folder, "pnpm-workspace.yaml"));
+  const inManifest = command === "pnpm" ? [] : [manifest.workspaces, at(manifest, "workspaces", "packages")];
+  const lists = [...inManifest, usesPnpmFile && at(yamlIn(project, folder, "pnpm-workspace.yaml"), "packages")];
   const patterns = lists.flatMap(stringsOf);
   if (patterns.join(" ").length <= maxPatternsLength) return patterns;
   throw new InstallFailedError("the list of workspace packages is too long; use patterns such as packages/*");

@@ -70,7 +70,9 @@ export function planNode(project: Project, { file = "package.json", isFunction }
   const settings = [...registrySettings, "pnpm-workspace.yaml"].map(settingOf).join("\n");
 
   const packages = ignoresScripts.test(settings) && tool.kind !== "berry" ? [] : [...dependenciesFirst(built), root];
-  const scripts = packages.flatMap((one) => scriptsOf(project, tool, one, one === root));
+  const scripts = packages.flatMap((one) =>
+    scriptsOf(project, tool, one, { isRoot: one === root, isProduction: isFunction }),
+  );
   const withScripts = new Set(scripts.map((script) => script.folder));
   const replaced = packages
     .filter((one) => withScripts.has(one.folder))

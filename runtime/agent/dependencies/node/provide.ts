@@ -17,7 +17,7 @@ export async function provideNode(context: InstallContext): Promise<Provided | u
   if (plan === undefined) return undefined;
 
   const toolchain = await toolchainFor(context, plan);
-  const project = { context, plan, toolchain };
+  const project = { context, plan: toolchain.ignoresScripts ? { ...plan, scripts: [] } : plan, toolchain };
   const shared = isFunction ? await provideToFunction(project) : await provideToJob(project);
 
   const folders = [...new Set([plan.folder, plan.root])];
@@ -36,9 +36,10 @@ const missingCommandAdvice = ({ tool, folder }: NodePlan): string =>
 
 /** A job with its own copy needs no installation, even on another Pod. Returns the installations that it reads. */
 async function provideToJob(project: NodeProject): Promise<string[]> {
-  const { workspace, attemptDirectory } = project.context.attempt.layout;
+  const { attempt, source } = project.context;
+  const { workspace, attemptDirectory } = attempt.layout;
   // Without a workspace, every attempt starts with no files.
-  await setUpOnce(project, workspace?.reserved ?? attemptDirectory, () => new Setup(project).forJob());
+  await setUpOnce(project, workspace?.reserved ?? attemptDirectory, source.digest, () => new Setup(project).forJob());
   return [];
 }
 
@@ -48,7 +49,7 @@ async function provideToFunction(project: NodeProject): Promise<string[]> {
   const installation = await obtainPackages(project, "production");
   const isShared = plan.scripts.length === 0 && (await deps.files.stat(`${installation}/standalone`)) !== undefined;
 
-  await setUpOnce(project, attempt.layout.attemptDirectory, async () => {
+  await setUpOnce(project, attempt.layout.attemptDirectory, installation, async () => {
     if (!isShared) return new Setup(project).forFunction(installation);
     // ES modules are found only through a directory named node_modules.
     await deps.files.remove(`${directory}/node_modules`);
@@ -60,14 +61,22 @@ async function provideToFunction(project: NodeProject): Promise<string[]> {
 /** The Runs that wait for each directory. Several Runs can start in one workspace at the same time. */
 const locks = new Map<string, { readonly semaphore: Semaphore; holders: number }>();
 
-/** @param records the directory for the marker, which is saved and removed together with the project's files */
-async function setUpOnce(project: NodeProject, records: string, setUp: () => Promise<void>): Promise<void> {
+/**
+ * @param records the directory for the marker, which is saved and removed together with the project's files
+ * @param origin identifies the packages
+ */
+async function setUpOnce(
+  project: NodeProject,
+  records: string,
+  origin: string,
+  setUp: () => Promise<void>,
+): Promise<void> {
   const { context, plan, toolchain } = project;
-  const { deps, source, isFunction, note, signal } = context;
+  const { deps, note, signal } = context;
   const { node, platform, version } = toolchain;
   const marker = `${records}/node-packages`;
   // Native addons keep working after a move, unless the major version of Node.js or the platform has changed.
-  const state = Buffer.from(JSON.stringify([isFunction || source.digest, plan.root, node.split(".")[0], platform]));
+  const state = Buffer.from(JSON.stringify([origin, plan.root, node.split(".")[0], platform]));
 
   async function setUpIfNeeded(): Promise<void> {
     const found = await readShared(deps.files, marker);

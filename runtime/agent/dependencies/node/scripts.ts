@@ -12,7 +12,7 @@ export interface OwnScript {
 
 const installEvents = ["preinstall", "install", "postinstall"];
 const prepareEvents = ["preprepare", "prepare", "postprepare"];
-const lifecycleEvents = [...installEvents, "prepublish", ...prepareEvents];
+const lifecycleEvents = ["pnpm:devPreinstall", ...installEvents, "prepublish", ...prepareEvents];
 
 /** Git hooks are of no use in a Pod, and fail outside a repository. `only-allow` would be downloaded for each job. */
 const needless = /^(npx (-y |--yes )?)?(husky|lefthook|simple-git-hooks|only-allow)( [\w ./-]*)?$/;
@@ -32,15 +32,21 @@ function lifecycleScripts({ manifest }: LocalPackage): Map<string, string> {
 export const needsBuild = (project: Project, one: LocalPackage): boolean =>
   lifecycleScripts(one).size > 0 || project.hashes.has(inFolder(one.folder, "binding.gyp"));
 
-function eventsOf({ kind }: Tool, isRoot: boolean): string[] {
-  if (kind === "berry" || (kind === "yarn" && !isRoot)) return installEvents;
-  return isRoot && (kind === "npm" || kind === "yarn") ? lifecycleEvents : [...installEvents, ...prepareEvents];
+interface Role {
+  readonly isRoot: boolean;
+  readonly isProduction: boolean;
 }
 
-export function scriptsOf(project: Project, tool: Tool, one: LocalPackage, isRoot: boolean): OwnScript[] {
+function eventsOf({ kind }: Tool, { isRoot, isProduction }: Role): string[] {
+  if (kind === "berry" || (kind === "yarn" && (isProduction || !isRoot))) return installEvents;
+  if (!isRoot || kind === "bun") return [...installEvents, ...prepareEvents];
+  return lifecycleEvents.filter((name) => name !== (kind === "pnpm" ? "prepublish" : "pnpm:devPreinstall"));
+}
+
+export function scriptsOf(project: Project, tool: Tool, one: LocalPackage, role: Role): OwnScript[] {
   const { folder, manifest } = one;
   const scripts = lifecycleScripts(one);
-  const names = eventsOf(tool, isRoot).filter((name) => withoutNeedless(scripts.get(name) ?? "true") !== "true");
+  const names = eventsOf(tool, role).filter((name) => withoutNeedless(scripts.get(name) ?? "true") !== "true");
   // Except in Yarn 2, running a script also runs its `pre` and `post` scripts.
   const isHook = (name: string) =>
     tool.kind !== "berry" && names.some((main) => name === `pre${main}` || name === `post${main}`);

@@ -71,11 +71,11 @@ export class Setup {
     const { context, plan } = this.#project;
     const { files } = context.deps;
     const { home } = context.attempt.layout;
+    await context.announce();
     await writeFiles(files, toolSettings(plan.tool, home), home);
     await this.#helper("clone", installation, { directory });
     if (plan.scripts.length === 0) return;
 
-    await context.announce();
     await writeFiles(files, plan.scriptManifests.replaced, directory);
     try {
       await this.#runScripts(installation, directory);

@@ -1,7 +1,7 @@
 /** Finds the image's Node.js and package manager, and fetches the package manager if necessary. */
 import { satisfies } from "semver";
 import { sha256 } from "#util/hash.ts";
-import { parseJson } from "#util/json.ts";
+import { parseJson, propertiesOf } from "#util/json.ts";
 import { InstallCommands } from "../commands.ts";
 import type { InstallContext } from "../context.ts";
 import { at, parse } from "../documents.ts";
@@ -22,6 +22,8 @@ export interface Toolchain {
   /** The directory with the package manager's commands, unless it is the image's. */
   readonly path: readonly string[];
   readonly readOnlyPaths: readonly string[];
+  /** Whether the installer's variables turn off all scripts. */
+  readonly ignoresScripts: boolean;
 }
 
 const maxManifestBytes = 2 ** 20;
@@ -30,9 +32,12 @@ const imageAdvice = "use an image that has Node.js and npm, such as node:24-slim
 /** @throws InstallFailedError */
 export async function toolchainFor(context: InstallContext, plan: NodePlan): Promise<Toolchain> {
   const { command, range, release } = plan.tool;
-  const { tool: version, ...image } = await probe(context, command);
+  const { tool: version, variables, ...image } = await probe(context, command);
+  const ignoresScripts = Object.entries({ ...variables, ...context.variables.env }).some(
+    ([name, value]) => /^(p?npm_config|yarn)_ignore.scripts$/i.test(name) && (value === "true" || value === "1"),
+  );
   if (version !== undefined && satisfies(version, range, { includePrerelease: true }))
-    return { ...image, version, path: [], readOnlyPaths: [] };
+    return { ...image, version, ignoresScripts, path: [], readOnlyPaths: [] };
 
   if (release === undefined || (await probe(context, "npm")).tool === undefined) {
     const purpose = release === undefined ? "" : `, which is needed to download ${command}`;
@@ -44,6 +49,7 @@ export async function toolchainFor(context: InstallContext, plan: NodePlan): Pro
   const text = Buffer.from(await context.deps.files.readFile(manifest, maxManifestBytes)).toString();
   return {
     ...image,
+    ignoresScripts,
     version: String(at(parse(`the package.json of ${command}`, text, parseJson), "version")),
     path: [`${directory}/node_modules/.bin`],
     readOnlyPaths: [directory],
@@ -74,6 +80,7 @@ function probe(context: InstallContext, command: string) {
     return {
       node: String(at(found, "node")),
       platform: String(at(found, "platform")),
+      variables: propertiesOf(at(found, "variables")),
       tool: typeof tool === "string" ? tool : undefined,
     };
   });

@@ -67,7 +67,9 @@ function versionOf(command) {
 function probe({ command }) {
   const libc = process.report.getReport().header.glibcVersionRuntime ?? "musl";
   const platform = `${process.platform}-${process.arch}-${libc}`;
-  console.log(JSON.stringify({ node: process.versions.node, platform, tool: versionOf(command) }));
+  const settings = Object.entries(process.env).filter(([name]) => /ignore.scripts$/i.test(name));
+  const variables = Object.fromEntries(settings);
+  console.log(JSON.stringify({ node: process.versions.node, platform, variables, tool: versionOf(command) }));
 }
 
 /** Removes the files that came from the source, which can have credentials, and the folders that only they needed. */
