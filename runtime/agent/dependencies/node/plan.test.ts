@@ -30,6 +30,10 @@ describe("a function", () => {
     [declares("other@1"), "npm install"],
     [{ "pnpm-lock.yaml": "" }, "pnpm install --frozen-lockfile --prod"],
     [{ "bun.lockb": "" }, "bun install --frozen-lockfile --production"],
+    [
+      { "bun.lockb": "", "package.json": { ...manifest, scripts: { prepare: "a" } } },
+      "bun install --no-save --omit=dev",
+    ],
     [{ "bunfig.toml": "[install]\nregistry = 'x'" }, "bun install --production"],
     [{ "yarn.lock": "", ".yarnrc": "registry x" }, "yarn install --non-interactive --frozen-lockfile --production"],
     [{ "yarn.lock": "__metadata:\n" }, "yarn workspaces focus"],

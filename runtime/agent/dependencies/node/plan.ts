@@ -7,7 +7,7 @@ import { InstallFailedError } from "../errors.ts";
 import { type Project, textOf } from "../project.ts";
 import { type Inputs, inputsOf, registrySettings } from "./inputs.ts";
 import { dependenciesFirst, inFolder, type LocalPackage, parentsOf, rootIn, workspaceRootOf } from "./packages.ts";
-import { manifestForScripts, type OwnScript, scriptsOf } from "./scripts.ts";
+import { manifestForScripts, needsBuild, type OwnScript, scriptsOf } from "./scripts.ts";
 import { chooseTool, locksIn, type Tool } from "./tools.ts";
 
 export interface NodePlan extends Omit<Inputs, "built"> {
@@ -85,7 +85,10 @@ export function planNode(project: Project, { file = "package.json", isFunction }
     ...inputs,
     root: root.folder,
     folder,
-    tool,
+    tool: {
+      ...tool,
+      locksScripts: tool.lock === "bun.lockb" && [root, ...built].some((one) => needsBuild(project, one)),
+    },
     description: `the dependencies in ${inFolder(root.folder, tool.lock ?? "package.json")}`,
     scripts,
     scriptManifests: {

@@ -17,6 +17,8 @@ export interface Tool {
   readonly release?: { readonly name: string; readonly range: string };
   /** The name of the lock file that the tool reads. */
   readonly lock?: string;
+  /** The lock file has a hash of the project's scripts. The installer does not see them, so it cannot check the file. */
+  readonly locksScripts?: boolean;
 }
 
 const lockOwners = {
@@ -138,7 +140,7 @@ function functionCommand(project: Project, root: LocalPackage): Command {
 /** `default` is what the tool's ordinary command installs. `development` adds those packages whatever NODE_ENV is. */
 export type Selection = "default" | "production" | "development";
 
-export function installArguments({ kind, lock }: Tool, version: string, selection: Selection): string[] {
+export function installArguments({ kind, lock, locksScripts }: Tool, version: string, selection: Selection): string[] {
   const frozen = (flag: string) => (lock === undefined ? [] : [flag]);
   const flags = (production: string, ...development: string[]) =>
     ({ default: [], production: [production], development })[selection];
@@ -163,6 +165,8 @@ export function installArguments({ kind, lock }: Tool, version: string, selectio
         ? ["workspaces", "focus", "--all", "--production"]
         : ["install", ...frozen("--immutable")];
     case "bun":
+      // `--production` implies `--frozen-lockfile`.
+      if (locksScripts) return ["install", "--no-save", ...flags("--omit=dev")];
       return ["install", ...frozen("--frozen-lockfile"), ...flags("--production")];
   }
 }
