@@ -2,6 +2,7 @@
  * A deliberately buggy implementation for each target. A target that misses this bug would not find real bugs either.
  */
 
+import { parse as parseToml } from "smol-toml";
 import { parseFieldSelector } from "#api/kubernetes/field-selector.ts";
 import { parseLabelSelector } from "#api/kubernetes/label-selector.ts";
 import { wholeNumber } from "#api/kubernetes/quantity.ts";
@@ -17,6 +18,7 @@ import { loadClusterAccess } from "#kube/kubeconfig.ts";
 import { lifecycle } from "#machines/index.ts";
 import { readResults } from "#runtime/agent/batches/read-results.ts";
 import { planNode } from "#runtime/agent/dependencies/node/plan.ts";
+import { planOf } from "#runtime/agent/dependencies/python/testing/plans.ts";
 import { unpackTarGz } from "#runtime/artifacts/unpack.ts";
 import { parseOutputs } from "#runtime/outputs/parse.ts";
 import { createCodec } from "#runtime/proto/codec.ts";
@@ -39,6 +41,7 @@ import { batchResults } from "./targets/batch-results.ts";
 import { bodies } from "./targets/bodies.ts";
 import { cursors, logQueries } from "./targets/cursors.ts";
 import { deliveries } from "./targets/deliveries.ts";
+import { dependencyFiles } from "./targets/dependency-files.ts";
 import { e2bRequests } from "./targets/e2b.ts";
 import { expressions } from "./targets/expressions.ts";
 import { gatewayRequests } from "./targets/gateway.ts";
@@ -114,6 +117,10 @@ export const injectedBugs: Readonly<Record<string, Target>> = {
     if (!parsed.ok) return parsed;
     const trimmed = Object.entries(parsed.outputs).map(([key, value]) => [key, `${value} `] as const);
     return { ok: true, outputs: Object.fromEntries(trimmed) };
+  }),
+  "pyproject.toml is assumed to be valid": dependencyFiles((files) => {
+    parseToml(files["pyproject.toml"] ?? "");
+    return planOf(files);
   }),
   "package.json is assumed to be valid": nodeDependencyFiles((project, options) => {
     JSON.parse(project.texts.get("package.json") ?? "{}");

@@ -6,6 +6,7 @@ import { sourceFile } from "./facts.ts";
 import type { Scenario } from "./scenario.ts";
 
 const dependencyFiles = [
+  { path: "package.json", content: '{"dependencies": {"greeting": "1"}}' },
   { path: "requirements.txt", content: "greeting==1" },
   {
     path: "app/pyproject.toml",

@@ -34,8 +34,15 @@ test.each([
   expect(compile(install)).toMatchObject({ errors: [{ path: `spec.source.install.${field}` }] });
 });
 
-test("only a job without the packages can set up another Python", () => {
-  const steps = [{ uses: "actions/setup-python@v5" }, { run: "pass" }];
-  expect(compile({}, { steps })).toMatchObject({ errors: [{ message: expect.stringContaining("would hide") }] });
-  expect(compile({}, { steps, source: "files" }).ok).toBe(true);
+test.each([
+  ["actions/setup-python@v5", "python", "node"],
+  ["actions/setup-node@v4", "node", "python"],
+] as const)("%s is rejected only in a job that has packages for %s", (uses, language, other) => {
+  const steps = [{ uses }, { run: "pass" }];
+
+  expect(compile({ language }, { steps })).toMatchObject({
+    errors: [{ message: expect.stringContaining("would hide") }],
+  });
+  expect(compile({ language }, { steps, source: "files" }).ok).toBe(true);
+  expect(compile({ language: other }, { steps }).ok).toBe(true);
 });

@@ -41,16 +41,23 @@ export const installReferences = (plan: WithSource, job: JobPlan): Reference[] =
     valueFrom ? referencesIn(valueFrom, `spec.source.install.env[${name}].valueFrom`) : [],
   );
 
+/** These actions put another interpreter or package manager first on the PATH. */
+const hidingActions = { python: ["actions/setup-python"], node: ["actions/setup-node", "pnpm/action-setup"] };
+
 export function jobInstallErrors(plan: WithSource, job: JobPlan): FieldError[] {
-  if (installOf(plan, job) === undefined) return [];
-  const message = "actions/setup-python would hide the packages of source.install";
-  const advice = "Remove the step to use the Runtime's Python, or set `source: files` on the job.";
-  return stepsOf(job)
-    .filter(replacesPython)
-    .map((step) => forbidden(under(step.path, "uses"), message, advice));
+  const language = installOf(plan, job)?.language;
+  if (language === undefined) return [];
+
+  const interpreter = language === "python" ? "Python" : "Node.js";
+  const advice = `Remove the step to use the Runtime's ${interpreter}, or set \`source: files\` on the job.`;
+  return stepsOf(job).flatMap((step) => {
+    const action = hidingActions[language].find((name) => name === builtInActionOf(step));
+    const message = `${action} would hide the packages of source.install`;
+    return action === undefined ? [] : [forbidden(under(step.path, "uses"), message, advice)];
+  });
 }
 
-function replacesPython({ work }: StepPlan): boolean {
-  if (work.kind !== "builtIn" || work.task.phase !== "main") return false;
-  return builtinInfo(work.task.step.uses ?? "")?.name === "actions/setup-python";
+function builtInActionOf({ work }: StepPlan): string | undefined {
+  if (work.kind !== "builtIn" || work.task.phase !== "main") return undefined;
+  return builtinInfo(work.task.step.uses ?? "")?.name;
 }

@@ -24,7 +24,7 @@ const tokens = [
 ];
 const text = (example: string) => fc.oneof(fc.constant(example), mutatedText([example], tokens));
 
-export const dependencyFiles = () =>
+export const dependencyFiles = (planFiles: typeof planOf = planOf) =>
   defineTarget<Readonly<Record<string, string>>>({
     name: "dependency-files",
     holds:
@@ -33,7 +33,7 @@ export const dependencyFiles = () =>
     inputs: fc.record({ "pyproject.toml": text(project), "uv.lock": text(lock) }),
     check(files) {
       try {
-        const plan = planOf(files);
+        const plan = planFiles(files);
         const written = Object.entries({ ...plan.files.written, ...plan.fallback?.files.written });
 
         // These are the line breaks at which pip splits a file.

@@ -9,6 +9,7 @@ const selections: readonly Partial<WorkflowInstall>[] = [
   {},
   { file: "app/pyproject.toml" },
   { file: "app/pyproject.toml", groups: ["dev"], extras: ["plots"] },
+  { language: "node" },
 ];
 
 /**

@@ -95,6 +95,7 @@ function fetchTool(
   const { files } = context.deps;
   const request = {
     description: `${tool.command} ${range}`,
+    isQuiet: true,
     inputs: ["node-tool", name, range, image, sha256(registryLines)],
     tool,
   };

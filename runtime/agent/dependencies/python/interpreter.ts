@@ -37,8 +37,12 @@ const InterpreterSchema = Type.Object({
 });
 export type Interpreter = Static<typeof InterpreterSchema>;
 
+/** Increase it when the content of an installation changes, because stores keep installations between releases. */
+const format = 1;
+
 /** Returns what distinguishes the installations of one interpreter from those of another. */
 export const identityOf = ({ path, build, pip, imagePackages, imageScripts, tools }: Interpreter): unknown => [
+  format,
   [path, build, pip, imageScripts],
   imagePackages,
   tools,

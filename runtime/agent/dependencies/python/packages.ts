@@ -60,6 +60,7 @@ async function tryTool(context: PythonContext, python: PythonInstaller, tool: To
     const command = await obtainTool(context, tool);
     tolerated = ["lock", "python"];
     await stageFiles(deps.files, source, plan.files, python.project);
+    if (plan.steps.length === 0) await python.createEnvironment(subject);
     for (const step of plan.steps) await python.step(step, { subject, tool: command });
     return undefined;
   } catch (error) {

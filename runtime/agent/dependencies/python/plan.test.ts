@@ -112,6 +112,13 @@ test("a member of a uv workspace is installed from the workspace's lock file", (
   expect(plan.steps[0]?.args).toContain("--package=api");
 });
 
+test("Poetry is not asked for a main group that the project does not have", () => {
+  const files = { "pyproject.toml": '[project]\nname = "a"\n[dependency-groups]\ndev = ["a"]', "poetry.lock": locked };
+
+  expect(planOf(files, { install: { groups: ["dev"] } }).steps[0]?.args).toContain("--only=dev");
+  expect(planOf(files).steps).toEqual([]);
+});
+
 test("a function's folder is not built, but the packages that it lists are", () => {
   const files = { "pyproject.toml": `${project}[build-system]`, "lib/setup.py": "" };
 

@@ -1,10 +1,12 @@
 /** The commands with which each tool installs third-party packages. This module is pure. */
+import { at } from "../documents.ts";
 import type { LocalEntry } from "./lock.ts";
 import type { Manager } from "./managers.ts";
 import { pipInstall } from "./plan-pip.ts";
 import { generatedFiles, type Step, type Target } from "./plan-types.ts";
+import { extrasOf } from "./pyproject.ts";
 
-export interface Selection extends Pick<Target, "groups" | "extras"> {
+export interface Selection extends Pick<Target, "groups" | "extras" | "pyproject"> {
   /** The member of a uv workspace whose dependencies are installed. The default is the root. */
   readonly member?: string | undefined;
 }
@@ -25,14 +27,21 @@ export const uvSync = (selection: Selection, omitted: readonly string[]): Step =
   args: ["sync", ...uvSelection(selection), ...repeat("--no-install-package", [...new Set(omitted)])],
 });
 
-export const uvPipInstall = ({ groups, extras }: Selection, file: string): Step => ({
+export const uvPipInstall = ({ groups, extras }: Pick<Selection, "groups" | "extras">, file: string): Step => ({
   tool: "uv",
   args: ["pip", "install", "-r", file, ...repeat("--group", groups), ...repeat("--extra", extras)],
 });
 
-const poetrySelection = ({ groups, extras }: Selection): string[] => [
-  `--only=${["main", ...groups].join(",")}`,
-  ...repeat("--extras", extras),
+/** Poetry has no main group if the project lists no dependencies. */
+export function poetryGroups({ pyproject, groups }: Selection): string[] {
+  const tables = [at(pyproject, "project", "dependencies"), at(pyproject, "tool", "poetry", "dependencies")];
+  const hasMain = tables.some((table) => table !== undefined) || extrasOf(pyproject).size > 0;
+  return [...(hasMain ? ["main"] : []), ...groups];
+}
+
+const poetrySelection = (selection: Selection): string[] => [
+  `--only=${poetryGroups(selection).join(",")}`,
+  ...repeat("--extras", selection.extras),
   "--no-interaction",
 ];
 
