@@ -125,7 +125,11 @@ index = [{url = "${index.url.replace("127.0.0.1", "localhost")}/simple", default
   });
   const files = { "pyproject.toml": pyproject, "uv.lock": lock, "backend.py": backend("own"), "code/own.py": "" };
 
-  const first = await run(files, ["uv run greet", "uv run python -m own", "test ! -e .venv"], { groups: ["old"] });
+  const first = await run(
+    files,
+    ["uv -q run greet", "uv run python -m own --project other --group-by day", "test ! -e .venv"],
+    { groups: ["old"] },
+  );
   expect(first).toContain("greeting 1.0.0");
 
   index.requests.length = 0;
@@ -137,6 +141,19 @@ index = [{url = "${index.url.replace("127.0.0.1", "localhost")}/simple", default
   );
   expect(second).toContain("not installed: dev (install.groups)");
   expect(index.requests).toEqual([]);
+}, 120_000);
+
+test("a project whose build requirements are unavailable still runs, and is built once they are available", async () => {
+  const pyproject = `${buildSystem.replace("[]", '["greeting"]')}[project]\nname = "own"\nversion = "1"`;
+  const files = { "pyproject.toml": pyproject, "backend.py": backend("own"), "code/own.py": "", "top.py": "" };
+
+  index.isDown = true;
+  const during = await run(files, ["cd / && python -m top"]).finally(() => {
+    index.isDown = false;
+  });
+  expect(during).toMatch(/Warning: .* without a build.*build requirements/);
+
+  expect(await run(files, ["python -m own"])).not.toContain("without a build");
 }, 120_000);
 
 test("a failed build is not blamed on the package index", async () => {

@@ -54,6 +54,8 @@ const projectWith = (backend: keyof typeof backends, library: string, settings =
 name = "demo"
 version = "1.2"
 description = "A project"
+license = {file = "LICENSE"}
+readme = "README.md"
 requires-python = ">=3.10,<4"
 dependencies = ["tabulate==0.9.0", "markupsafe==3.0.2"${library && `, "${library}"`}]
 optional-dependencies = {colors = ["colorama==0.4.6"], unused = ["idna==3.10"]}
@@ -65,6 +67,8 @@ dev = ["mdurl==0.1.2"]
 ${settings}`;
 
 const code = {
+  LICENSE: "A license",
+  "README.md": "A project",
   "inspect_environment.py": inspect,
   "src/demo/__init__.py": "def main():\n    import markupsafe._speedups\n    print('first')\n",
 };

@@ -48,6 +48,7 @@ export async function startPackageIndex(label = "") {
     requests.push(url);
     if (headers.authorization?.startsWith("Basic ")) logins.add(atob(headers.authorization.slice("Basic ".length)));
     if (url.includes("slow")) return;
+    if (index.isDown) return void response.writeHead(502).end();
     const [path = ""] = url.split("?");
     const [type, body] = pages.get(path) ?? ["text/plain", ""];
     response.writeHead(pages.has(path) ? 200 : 404, { "content-type": type }).end(body);
@@ -80,7 +81,8 @@ export async function startPackageIndex(label = "") {
     no_proxy: "127.0.0.1",
     NO_PROXY: "127.0.0.1",
   };
-  return {
+  const index = {
+    isDown: false,
     url,
     requests,
     logins,
@@ -89,4 +91,5 @@ export async function startPackageIndex(label = "") {
     env: Object.entries(variables).map(([name, value]) => ({ name, value })),
     close: () => server.close().closeAllConnections(),
   };
+  return index;
 }

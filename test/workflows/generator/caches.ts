@@ -6,7 +6,9 @@ import { embed, generateCondition, runScope } from "./scope.ts";
 /** Inserts built-in actions with caches into some jobs. The simulated step runner always succeeds. */
 export function addCaches(random: RandomStream, { run, workflows }: Program): void {
   if (!random.chance(0.3)) return;
-  for (const { steps } of [run, ...Object.values(workflows)].flatMap(({ jobs = {} }) => Object.values(jobs))) {
+  // setup-node is not allowed in a job that gets Node.js packages.
+  const allowed = Object.values(workflows).filter(({ source }) => source?.install?.language !== "node");
+  for (const { steps } of [run, ...allowed].flatMap(({ jobs = {} }) => Object.values(jobs))) {
     for (const id of random.some(["cache1", "cache2"], 0.4)) {
       const condition = random.chance(0.3) && { if: generateCondition(random, runScope) };
       steps?.splice(random.int(0, steps.length), 0, { id, ...condition, ...generateAction(random) });

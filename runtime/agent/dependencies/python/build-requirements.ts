@@ -4,10 +4,11 @@ import { listOf } from "../documents.ts";
 import { obtain } from "../obtain.ts";
 import { stageFiles } from "../source.ts";
 import type { BuildSystem } from "./build-system.ts";
+import type { Cause } from "./failures.ts";
 import { programs } from "./gen/programs.gen.ts";
 import { identityOf } from "./interpreter.ts";
 import { generatedFiles, type LocalProject } from "./plan-types.ts";
-import { type PythonContext, PythonInstaller, type ToolCommand } from "./python-installer.ts";
+import { type PythonContext, PythonInstaller, StepFailedError, type ToolCommand } from "./python-installer.ts";
 import { isRequirement } from "./requirements.ts";
 
 export interface Build extends LocalProject, BuildSystem {}
@@ -64,6 +65,7 @@ async function fetchFor(context: PythonContext, python: PythonInstaller, request
     const pipArgs = [
       "wheel",
       "--quiet",
+      "--retries=2",
       `--wheel-dir=${wheels}`,
       ...context.plan.pipOptions,
       "-r",
@@ -85,8 +87,17 @@ async function fetchFor(context: PythonContext, python: PythonInstaller, request
     const interpreter = requires.length > 0 ? `${environment}/bin/python` : context.interpreter.path;
     for (const line of await askBackend(python, build, interpreter, environment, request.env)) dynamic.add(line);
   }
-  if (dynamic.size > 0) await download([...requires, ...dynamic]);
+
+  // The key does not cover these, so none of them may run code here. The build downloads those that have no wheel.
+  if (dynamic.size > 0) await download(["--only-binary=:all:", ...dynamic]).catch(ignoring("missing"));
 }
+
+/** The build reports these failures, or overcomes them. */
+const ignoring =
+  (...kinds: Cause[]) =>
+  (error: unknown): undefined => {
+    if (!(error instanceof StepFailedError && kinds.includes(error.kind))) throw error;
+  };
 
 /**
  * Other sources use this installation, but the backend runs this source's code. It therefore cannot write to the
@@ -100,17 +111,19 @@ async function askBackend(
   env: BuildRequest["env"],
 ): Promise<string[]> {
   const hooks = `${python.scratch}/hooks`;
-  const { stdout } = await python.run("the build backend", "the project's own packages", {
-    args: [interpreter, "-c", programs["ask_backend.py"], JSON.stringify({ backend, backendPath, isEditable })],
-    workingDir: `${hooks}/project/${path}`,
-    allowedPaths: [hooks],
-    readOnlyPaths: [python.scratch],
-    pathPrefix: `${environment}/bin`,
-    env,
-    platformEnv: { HOME: hooks, TMPDIR: hooks },
-    captures: true,
-  });
+  const answer = await python
+    .run("the build backend", "the project's own packages", {
+      args: [interpreter, "-c", programs["ask_backend.py"], JSON.stringify({ backend, backendPath, isEditable })],
+      workingDir: `${hooks}/project/${path}`,
+      allowedPaths: [hooks],
+      readOnlyPaths: [python.scratch],
+      pathPrefix: `${environment}/bin`,
+      env,
+      platformEnv: { HOME: hooks, TMPDIR: hooks },
+      captures: true,
+    })
+    .catch(ignoring("build", "version", "unknown"));
 
-  const lines = listOf(tryOrUndefined(() => JSON.parse(stdout))).filter(isRequirement);
+  const lines = listOf(tryOrUndefined(() => JSON.parse(answer?.stdout ?? ""))).filter(isRequirement);
   return lines.filter((line) => !/[@/]|\.(whl|zip|gz)\b/.test(line)).slice(0, maxDynamicRequirements);
 }

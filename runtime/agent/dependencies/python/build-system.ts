@@ -34,6 +34,11 @@ const versionVariables = {
   "uv-dynamic-versioning": "UV_DYNAMIC_VERSIONING_BYPASS",
 };
 
+export const allVersionVariables: readonly string[] = [
+  ...new Set(Object.values(versionVariables)),
+  "PDM_BUILD_SCM_VERSION",
+];
+
 /** Returns the variable that sets the project's version, if the build would need Git data, which no source has. */
 export function gitVersionVariable(project: Project, directory: string): string | undefined {
   const pyproject = pyprojectIn(project, directory);

@@ -16,6 +16,8 @@ test.each([
   ["version", `LookupError: setuptools-scm was unable to detect version for /project.\n${inSubprocess}`],
   ["build", `error: command 'gcc' failed: No such file or directory\n${inSubprocess}`],
   ["conflict", "ERROR: ResolutionImpossible: for help visit"],
+  ["conflict", "No solution found: Because you require a==1 and a==2, your requirements are unsatisfiable."],
+  ["missing", "No solution found: Because a was not found in the package registry and you require a, ..."],
   ["lock", "pyproject.toml changed significantly since poetry.lock was last generated."],
   ["python", "ERROR: Package 'app' requires a different Python: 3.11.2 not in '>=3.12'"],
   ["disk", `OSError: [Errno 28] No space left on device\n${inSubprocess}`],

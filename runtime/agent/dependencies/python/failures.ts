@@ -2,6 +2,9 @@
 
 export type Cause = (typeof causes)[number][0] | "unknown";
 
+const conflictAdvice =
+  "the requirements conflict with each other; change one of the versions, groups or extras that the output names";
+
 /** The first match counts. For example, pip also reports a missing package after a network error. */
 const causes = [
   [
@@ -22,7 +25,7 @@ const causes = [
   [
     "version",
     /unable to detect version|PRETEND_VERSION|PDM_BUILD_SCM_VERSION|not a git repository|Unable to detect version control|not .{0,20}a Git project/i,
-    "the build takes the project's version from Git, but a source has no Git data; set the version in install.env, for example with SETUPTOOLS_SCM_PRETEND_VERSION",
+    "the build takes the project's version from Git, but has no Git data; set the version in install.env or the function's env, for example with SETUPTOOLS_SCM_PRETEND_VERSION",
   ],
   [
     "credentials",
@@ -52,13 +55,20 @@ const causes = [
   [
     "conflict",
     /ResolutionImpossible|conflicting dependencies|incompatible with the declared conflicts|version solving failed/,
-    "the requirements conflict with each other; change one of the versions, groups or extras that the output names",
+    conflictAdvice,
+  ],
+  // pip says the same if the index answers with an error.
+  [
+    "missing",
+    /\(from versions: none\)/,
+    "the index has no such package, or refused the request; check the name, and the credentials if the index is private",
   ],
   [
     "missing",
-    /No matching distribution|No solution found|Unable to find (installation )?candidates|not found in the cache|network connectivity is disabled|doesn't have a source distribution or wheel|404 (Client Error|Not Found)|HTTP error 404/i,
+    /No matching distribution|(was|were) not found in|there is no version of|there are no versions of|has no (usable )?wheels|Unable to find (installation )?candidates|not found in the cache|network connectivity is disabled|doesn't have a source distribution or wheel|404 (Client Error|Not Found)|HTTP error 404/i,
     "the index has no such package for this Python and platform; check the name and the version",
   ],
+  ["conflict", /No solution found/, conflictAdvice],
   [
     "build",
     /subprocess-exited-with-error|originates from a subprocess|Failed (to build|building)|build (failure|environment|backend)|Backend(Unavailable| subprocess)|BuildError|Traceback \(most recent|project could not be installed/i,

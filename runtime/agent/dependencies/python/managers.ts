@@ -5,7 +5,7 @@ import { at, listOf, parse } from "../documents.ts";
 import { textOf } from "../project.ts";
 import { withoutPyPI } from "./indexes.ts";
 import type { Target, Tool } from "./plan-types.ts";
-import { readToml } from "./pyproject.ts";
+import { groupOfOtherTool, readToml } from "./pyproject.ts";
 
 export type LockName = "uv.lock" | "pylock.toml" | "poetry.lock" | "pdm.lock" | "Pipfile.lock";
 
@@ -23,7 +23,8 @@ export interface Manager extends Tool {
 type Read = (file: string) => unknown;
 
 /** Prefers a tool that has its own sources, and then a tool that has a lock file. The default is uv. */
-export function managerOf({ project, directory, pyproject }: Target): Manager {
+export function managerOf(target: Target): Manager {
+  const { project, directory, pyproject } = target;
   function read(file: string): unknown {
     const path = posix.join(directory, file);
     if (file === "pyproject.toml") return pyproject;
@@ -36,7 +37,7 @@ export function managerOf({ project, directory, pyproject }: Target): Manager {
   const rank = ({ indexes, isRequired, lock }: Manager) =>
     (indexes.length > 0 ? 4 : 0) + (lock === undefined ? 0 : 2) + Number(isRequired);
   return [uv, poetry, pdm, pipenv]
-    .map((find) => find(read))
+    .map((find) => find(read, target))
     .reduce((best, next) => (rank(next) > rank(best) ? next : best));
 }
 
@@ -93,7 +94,7 @@ function uv(read: Read): Manager {
   };
 }
 
-function poetry(read: Read): Manager {
+function poetry(read: Read, target: Target): Manager {
   const locked = read("poetry.lock");
   const settings = at(read("pyproject.toml"), "tool", "poetry");
   const sources = pluck(at(locked, "package"), "source");
@@ -107,12 +108,13 @@ function poetry(read: Read): Manager {
     indexes: withoutPyPI(pluck([...listOf(at(settings, "source")), ...indexes], "url")),
     isRequired:
       indexes.length < sources.length ||
+      groupOfOtherTool(target, "poetry") !== undefined ||
       Object.keys(at(settings, "dependencies") ?? {}).some((name) => name !== "python"),
     mirrorVariable: undefined,
   };
 }
 
-function pdm(read: Read): Manager {
+function pdm(read: Read, target: Target): Manager {
   const locked = read("pdm.lock");
   const pypi = at(read("pdm.toml"), "pypi");
   const sources = listOf(at(read("pyproject.toml"), "tool", "pdm", "source"));
@@ -125,7 +127,7 @@ function pdm(read: Read): Manager {
     entries: listOf(at(locked, "package")),
     indexes: withoutPyPI(pluck([...sources, pypi, ...Object.values(pypi ?? {})], "url")),
     // The lock file does not name the index of a package, so only its hashes identify a private package.
-    isRequired: locked !== undefined,
+    isRequired: locked !== undefined || groupOfOtherTool(target, "pdm") !== undefined,
     mirrorVariable: at(pypi, "url") ? undefined : "PDM_PYPI_URL",
   };
 }

@@ -7,7 +7,7 @@ import type { Cause } from "./failures.ts";
 import { programs } from "./gen/programs.gen.ts";
 import { identityOf } from "./interpreter.ts";
 import type { Recipe, Tool } from "./plan-types.ts";
-import { type PythonContext, PythonInstaller, StepFailedError } from "./python-installer.ts";
+import { firstLineOf, type PythonContext, PythonInstaller, StepFailedError } from "./python-installer.ts";
 import { packageName } from "./requirements.ts";
 import { type LocalPackage, readSealed, type Sealed } from "./summary.ts";
 import { obtainTool } from "./tool.ts";
@@ -68,7 +68,7 @@ async function tryTool(context: PythonContext, python: PythonInstaller, tool: To
 
     await deps.files.remove(python.project);
     await deps.files.remove(python.environment);
-    return error.message.split("\n", 1)[0];
+    return firstLineOf(error);
   }
 }
 
@@ -84,7 +84,7 @@ async function installWithPip(
   { files, steps }: Recipe,
   locals: readonly LocalPackage[],
 ): Promise<string[]> {
-  const { deps, source, plan, interpreter } = context;
+  const { deps, source, plan } = context;
   const subject = `the dependencies in ${plan.from}`;
   await stageFiles(deps.files, source, files, python.project);
   await python.createEnvironment(subject);
@@ -95,9 +95,10 @@ async function installWithPip(
 
   const named = locals.map(({ name, version, extras }) => `${name}[${extras.join(",")}]===${version}`);
   const isEmpty = files.copied.length + named.length === 0 && Object.values(files.written).every((text) => text === "");
-  const flags = interpreter.satisfies ? [] : ["--no-warn-conflicts"];
-  for (const step of isEmpty ? [] : steps)
-    await python.step({ ...step, args: [...step.args, ...flags, ...named] }, { subject });
+  for (const { tool, args } of isEmpty ? [] : steps)
+    await python.orWithImagePackages({ subject }, (more, options) =>
+      python.step({ tool, args: [...args, ...more, ...named] }, options),
+    );
 
   return [...stubs.keys()];
 }

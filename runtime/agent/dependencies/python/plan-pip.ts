@@ -1,8 +1,10 @@
 /** Plans an installation with pip. This module is pure. */
 import { posix } from "node:path";
+import { at } from "../documents.ts";
+import { InstallFailedError } from "../errors.ts";
 import { type PipConfig, readPipConfig } from "./pip-config.ts";
 import { generatedFiles, type PythonPlan, type Recipe, type Step, type Target } from "./plan-types.ts";
-import { declaredRequirements, isDynamic, isInstallable, pyprojectIn } from "./pyproject.ts";
+import { declaredRequirements, groupOfOtherTool, isDynamic, isInstallable, pyprojectIn } from "./pyproject.ts";
 import { packageName, type Requirements, unpinnedNames } from "./requirements.ts";
 import { needsWholeSource, visibleFiles, wholeSourceNote } from "./visible-files.ts";
 
@@ -27,6 +29,11 @@ export function planRequirementsFile(
   const isWhole = needsWholeSource(target, paths);
 
   // The groups and extras of pyproject.toml add to the file.
+  const foreign = groupOfOtherTool(target, "poetry") ?? groupOfOtherTool(target, "pdm");
+  if (foreign !== undefined)
+    throw new InstallFailedError(
+      `install.groups: pip cannot add the group "${foreign}" to ${listed.file}; set install.file to pyproject.toml`,
+    );
   const selected = groups.length + extras.length > 0 ? declaredRequirements(target) : [];
   const written = { ...(!isWhole && listed.withoutLocals), ...generated(directory, "requirements", selected) };
   const files = ["-r", posix.relative(directory, listed.file), "-r", generatedFiles.requirements];
@@ -60,7 +67,11 @@ export function planPyproject(target: Target): PythonPlan {
   const config = readPipConfig(target);
   const requirements = declaredRequirements(target);
   const self = { path: directory, isEditable: true, extras };
-  const needsBuild = needsBuildForDependencies(target);
+  // Beside a pyproject.toml, setup.py or setup.cfg may not describe a package at all.
+  const needsBuild =
+    pyproject === undefined
+      ? !isFunction && isInstallable(target)
+      : at(pyproject, "project") !== undefined && needsBuildForDependencies(target);
   const isWhole = needsWholeSource(target, pathsOf(config, requirements));
 
   return {

@@ -71,6 +71,47 @@ test("a lock file that lacks a requirement becomes constraints, with a warning",
   expect(planWith(files).notes).toEqual([expect.stringContaining("uv.lock does not match pyproject.toml for a")]);
 });
 
+test.each([
+  ['"a>=01.0.0, <2"', undefined],
+  ['"a>=1.5,<2"', "a"],
+  ['"a[fast]>=1,<2"', "a"],
+  ['"a>=1,<2", "t"', "t"],
+])("if the dependencies have become [%s], uv.lock is outdated for %s", (dependencies, name) => {
+  const uvLock = `${publicLock}
+[[package]]
+name = "t"
+[[package]]
+name = "app"
+version = "0.1"
+source = { virtual = "." }
+metadata.requires-dist = [{ name = "a", specifier = ">=1,<2" }, { name = "t", marker = "extra == 'test'" }]`;
+
+  const plan = planOf({
+    "pyproject.toml": `[project]\nname = "app"\ndependencies = [${dependencies}]`,
+    "uv.lock": uvLock,
+  });
+
+  expect(/pyproject.toml for (\w+)/.exec(plan.notes.join())?.[1]).toBe(name);
+  expect(JSON.stringify(plan)).not.toContain("app==");
+});
+
+test("pip never gets the names in a group of Poetry, which may stand for private packages", () => {
+  const files = { "pyproject.toml": `${project}[tool.poetry.group.dev.dependencies]\nkit = {git = "${url}"}` };
+  const install = { groups: ["dev"] };
+
+  expect(commandsOf(files, { install })).toBe("poetry install");
+  expect(() => planOf({ ...files, "requirements.txt": "a" }, { install })).toThrow(
+    "set install.file to pyproject.toml",
+  );
+});
+
+test("a stray setup.py or setup.cfg does not have to build", () => {
+  const files = { "pyproject.toml": "[tool.black]", "setup.cfg": "[flake8]", "setup.py": "" };
+
+  expect(planOf(files).own).toMatchObject({ locals: [], root: { path: "." } });
+  expect(planOf({ "setup.py": "" }, { isFunction: true }).own).toMatchObject({ locals: [], root: undefined });
+});
+
 const optional = `${project}[project.optional-dependencies]
 plots = ["p"]
 all = ["app[plots]"]

@@ -4,7 +4,7 @@ import { at, stringsOf } from "../documents.ts";
 import { InstallFailedError } from "../errors.ts";
 import { textOf } from "../project.ts";
 import { pipUsesOnly } from "./indexes.ts";
-import { localEntries, lockedVersions, missingFromLock } from "./lock.ts";
+import { changedSinceLock, localEntries, lockedVersions, missingFromLock } from "./lock.ts";
 import { type Manager, managerOf } from "./managers.ts";
 import { checkToolKnowsIndexes, readPipConfig } from "./pip-config.ts";
 import {
@@ -53,10 +53,10 @@ function planProject(target: Target): PythonPlan {
 
   // An outdated lock file would silently omit a requirement.
   const requirements = declaredRequirements(target);
-  const missing = missingFromLock(
-    manager,
-    lock === "uv.lock" ? requirements : declaredRequirements({ ...target, groups: [], extras: [] }),
-  );
+  const missing =
+    lock === "uv.lock"
+      ? (missingFromLock(manager, requirements) ?? changedSinceLock(target, manager))
+      : missingFromLock(manager, declaredRequirements({ ...target, groups: [], extras: [] }));
   const fallback =
     canUsePip && !needsBuildForDependencies(target)
       ? pipRecipe(target, requirements, lockedVersions(manager))

@@ -28,7 +28,12 @@ export function installerSettings(pyproject: unknown): string {
     Object.fromEntries(Object.entries(propertiesOf(table)).filter(([key]) => keys.includes(key)));
 
   const tool = only(at(pyproject, "tool"), ["uv", "poetry", "pdm"]);
-  return stringify({ ...only(pyproject, ["project", "dependency-groups", "build-system"]), tool });
+  // These fields name files, which Poetry would look for.
+  const fields = Object.entries(propertiesOf(at(pyproject, "project"))).filter(
+    ([key]) => !/^(license|readme)/.test(key),
+  );
+  const project = fields.length > 0 ? { project: Object.fromEntries(fields) } : {};
+  return stringify({ ...only(pyproject, ["dependency-groups", "build-system"]), ...project, tool });
 }
 
 const byName = (table: unknown): [string, unknown][] =>
@@ -54,6 +59,15 @@ export function groupsOf(pyproject: unknown): Map<string, unknown[]> {
     if (entries !== undefined) groups.set(name, [...(groups.get(name) ?? []), ...listOf(entries)]);
   }
   return groups;
+}
+
+/** Returns a selected group that has entries in the syntax of Poetry or PDM, which pip would get wrong. */
+export function groupOfOtherTool(
+  { pyproject, groups }: Pick<Target, "pyproject" | "groups">,
+  tool: "poetry" | "pdm",
+): string | undefined {
+  const own = groupsOf({ tool: { [tool]: at(pyproject, "tool", tool) } });
+  return groups.find((name) => own.get(packageName(name))?.some((entry) => tool === "poetry" || !isRequirement(entry)));
 }
 
 export const extrasOf = (pyproject: unknown): Map<string, unknown> =>
@@ -91,7 +105,7 @@ export function declaredRequirements({
   return requirements;
 }
 
-const extrasIn = (requirement: string): string[] => /\[(.*?)\]/.exec(requirement)?.[1]?.match(/[\w.-]+/g) ?? [];
+export const extrasIn = (requirement: string): string[] => /\[(.*?)\]/.exec(requirement)?.[1]?.match(/[\w.-]+/g) ?? [];
 
 /** Whether the project's tool installs the project itself. */
 export function isInstallable({ project, directory, pyproject }: Target): boolean {

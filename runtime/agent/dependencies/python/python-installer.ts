@@ -34,6 +34,8 @@ export class StepFailedError extends InstallFailedError {
   }
 }
 
+export const firstLineOf = ({ message }: Error): string => message.split("\n", 1)[0] ?? "";
+
 export interface StepOptions {
   /** For messages. */
   readonly subject: string;
@@ -91,6 +93,31 @@ export class PythonInstaller {
   async program(name: keyof typeof programs, request: unknown, options: StepOptions): Promise<void> {
     const tool = [`${this.environment}/bin/python`, "-c", programs[name]];
     await this.#inEnvironment("pip", { tool, args: [JSON.stringify(request)], output: null }, options);
+  }
+
+  /**
+   * The setup.py of an extension can import a package of the image, such as NumPy, without requiring it.
+   *
+   * @param install runs pip with further arguments
+   */
+  async orWithImagePackages(
+    options: StepOptions,
+    install: (args: string[], options: StepOptions) => Promise<void>,
+  ): Promise<void> {
+    const { interpreter, note } = this.#context;
+    try {
+      await install([], options);
+    } catch (error) {
+      const lacksModule =
+        error instanceof StepFailedError &&
+        error.kind === "build" &&
+        /No module named|Cannot import/.test(error.message);
+      if (!lacksModule || interpreter.imagePackages.length === 0) throw error;
+
+      await note("A build did not find a module, so it runs again with the packages of the image.");
+      const env = { ...options.env, PYTHONPATH: interpreter.imagePackages.join(":") };
+      await install(["--no-build-isolation"], { ...options, env });
+    }
   }
 
   async createEnvironment(subject: string): Promise<void> {

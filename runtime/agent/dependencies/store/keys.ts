@@ -28,7 +28,7 @@ const maxRemembered = 4096;
 const digestOf = (value: unknown): string => sha256(stableJson(value)).slice(0, 32);
 
 /** Returns the parts of a Pod that can change the result of an installation. A local cluster has no digests. */
-function environmentOf({ spec, status }: Pod): unknown {
+function containerOf({ spec, status }: Pod): unknown {
   const { image, env = [], envFrom = [] } = spec.containers.find(({ name }) => name === podContainers.runtime) ?? {};
   const imageId = status?.containerStatuses?.find(({ name }) => name === podContainers.runtime)?.imageID;
   // Container runtimes put different names before the digest.
@@ -90,7 +90,7 @@ export class InstallationKeys {
     const { client, self } = this.#deps;
     const ref = { namespace: self.namespace, name: self.pod };
     const pod = await readPatiently(this.#deps, signal, () => client.of(pods).get(ref, signal));
-    const value = pod?.metadata.uid === self.podUid ? environmentOf(pod) : self.podUid;
+    const value = pod?.metadata.uid === self.podUid ? containerOf(pod) : self.podUid;
     this.#environment = { bootId, value };
     return value;
   }

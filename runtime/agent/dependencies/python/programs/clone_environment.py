@@ -101,7 +101,13 @@ def remove_earlier_clone(state: dict[str, Any], site: str) -> None:
     cloned = {path for name in state.get("distributions", []) for path in files_of(".", state["site"], name)}
     others = [name for name in distributions_in(site) if name not in state.get("distributions", [])]
     kept = {path for name in others for path in files_of(".", site, name)}
-    for path in {*cloned, *state.get("templates", []), "pyvenv.cfg", f"{site}/zz-kruntimes.pth"} - kept:
+    for path in {
+        *cloned,
+        *state.get("templates", []),
+        *state.get("unfinished", []),
+        "pyvenv.cfg",
+        f"{site}/zz-kruntimes.pth",
+    } - kept:
         remove(path)
 
     for folder, folders, names in os.walk(".", topdown=False):
@@ -127,25 +133,25 @@ def clone(state: dict[str, Any]) -> None:
 
     own = {name_of(name) for name in distributions_in(site)}
     shared = [(f"{top}/venv", name) for top, _ in layers for name in distributions_in(f"{top}/venv/{site}")]
-    replaced = [(top, name) for top, name in shared if name_of(name) in own]
-    skipped = {path for top, name in replaced for path in files_of(top, site, name)}
-    # The folders of a replaced package would be namespace packages, or empty metadata.
-    skipped |= {folder for path in skipped for folder in parents_of(path) if not os.path.isdir(folder)}
-    skipped -= {folder for _, files in layers for folder in needed_folders(files["venv"], skipped)}
-    skipped |= {f"{folder}/__pycache__" for folder in skipped}
+    # The job's packages win, and then the project's own packages.
+    winners = {name_of(name): top for top, name in shared}
+    replaced = [(top, name) for top, name in shared if name_of(name) in own or winners[name_of(name)] != top]
+    skipped = [paths_to_skip(f"{top}/venv", files, replaced) for top, files in layers]
 
     # If this program is interrupted, the next one must know what to remove.
     new_state = {
         "site": site,
         "paths": PATHS,
         "distributions": [name for top, name in shared if (top, name) not in replaced],
-        "templates": [path for _, files in layers for path in files["venv"]["templates"] if path not in skipped],
+        "templates": [
+            path for (_, files), skip in zip(layers, skipped) for path in files["venv"]["templates"] if path not in skip
+        ],
         "hasGenerated": state.get("hasGenerated", False),
     }
-    write_state(new_state)
+    write_state({**new_state, "unfinished": [path for _, files in layers for path in files["venv"]["copies"]]})
 
     for index, (directory, files) in enumerate(layers):
-        place(files["venv"], f"{directory}/venv", f"kruntimes/{index}/venv", skipped)
+        place(files["venv"], f"{directory}/venv", f"kruntimes/{index}/venv", skipped[index])
 
     os.chdir(REQUEST["project"])
     for directory, files in layers:
@@ -163,10 +169,17 @@ def parents_of(path: str) -> list[str]:
     return ["/".join(parts[:end]) for end in range(1, len(parts))]
 
 
-def needed_folders(files: dict[str, Any], skipped: set[str]) -> set[str]:
-    paths = [*files["links"], *files["copies"], *files["templates"], *files["symlinks"]] if skipped else []
+def paths_to_skip(top: str, files: dict[str, Any], replaced: list[tuple[str, str]]) -> set[str]:
+    """Returns the files and folders of the replaced packages. An empty folder would be a namespace package."""
+    skipped = {path for owner, name in replaced if owner == top for path in files_of(top, files["site"], name)}
+    if not skipped:
+        return skipped
+
+    paths = [path for kind in ("links", "copies", "templates", "symlinks") for path in files["venv"][kind]]
     wanted = [path for path in paths if path not in skipped and not path.endswith("__pycache__")]
-    return {folder for path in wanted for folder in parents_of(path)}
+    folders = {folder for path in skipped for folder in parents_of(path)}
+    folders -= {folder for path in wanted for folder in parents_of(path)}
+    return {*skipped, *folders, *(f"{folder}/__pycache__" for folder in folders)}
 
 
 def relocate(state: dict[str, Any]) -> None:

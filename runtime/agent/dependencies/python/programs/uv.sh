@@ -5,22 +5,31 @@ while [ -n "$directory" ] && [ ! -f "$directory/uv.lock" ] && [ ! "$directory" -
   directory=${directory%/*}
 done
 
-previous=
+subcommand='' asks='' previous=''
 for argument; do
-  case $previous in --project | --directory) directory=$argument ;; esac
+  option=$previous
+  previous=$argument
+  case $option in
+    --project | --directory) directory=$argument && continue ;;
+    --group | --only-group | --no-group | --extra | --package | --python | -p | --with | -w | --with-editable) continue ;;
+    --with-requirements | --env-file | --index | --default-index | --cache-dir | --config-file | --color) continue ;;
+  esac
+
   case $argument in
     --project=* | --directory=*) directory=${argument#*=} ;;
-    --group* | --only-group* | --extra | --extra=* | --all-* | --dev | --only-dev | --package* | --python* | --isolated) asks=1 ;;
+    --group* | --only-* | --extra | --extra=* | --all-* | --dev | --package* | --python* | -p | --isolated) asks=1 ;;
+    -*) ;;
+    # The arguments after `uv run COMMAND` belong to that command.
+    *) if [ "$subcommand" = run ]; then break; else subcommand=${subcommand:-$argument}; fi ;;
   esac
-  previous=$argument
 done
 
 if [ "$directory" -ef "$KRUNTIME_PYTHON_PROJECT" ]; then
   export UV_PROJECT_ENVIRONMENT="${UV_PROJECT_ENVIRONMENT:-${KRUNTIME_PYTHON%/bin/python}}"
 
   # By default, `uv run` would add the development group and build the project again.
-  if [ "$1" = run ] && [ -z "$asks" ]; then export UV_NO_SYNC="${UV_NO_SYNC:-1}"; fi
-  if [ "$1" = run ]; then export UV_NO_DEFAULT_GROUPS="${UV_NO_DEFAULT_GROUPS:-1}"; fi
+  if [ "$subcommand" = run ]; then export UV_NO_DEFAULT_GROUPS="${UV_NO_DEFAULT_GROUPS:-1}"; fi
+  if [ "$subcommand" = run ] && [ -z "$asks" ]; then export UV_NO_SYNC="${UV_NO_SYNC:-1}"; fi
 fi
 
 exec "$KRUNTIME_UV" "$@"
