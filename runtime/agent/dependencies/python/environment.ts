@@ -16,7 +16,7 @@ export function environmentOf({ attempt, isFunction }: PythonContext): string {
 /**
  * Clones the installations, or points the environment to their directories on this Pod.
  *
- * @returns false if the environment already used them
+ * @returns whether the environment has received other packages
  */
 export async function ensureEnvironment(context: PythonContext, installations: readonly Sealed[]): Promise<boolean> {
   const { deps, base, interpreter, directory } = context;
@@ -47,5 +47,6 @@ export async function ensureEnvironment(context: PythonContext, installations: r
   }
 
   await replaceShared(deps.files, marker, wanted);
-  return true;
+  const earlier = current instanceof Uint8Array ? Buffer.from(current).toString() : "";
+  return !request.ids.every((id) => earlier.includes(id));
 }

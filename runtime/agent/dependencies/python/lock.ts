@@ -5,7 +5,6 @@ import { InstallFailedError } from "../errors.ts";
 import { isRelative } from "./indexes.ts";
 import type { Manager } from "./managers.ts";
 import type { LocalProject, Target } from "./plan-types.ts";
-import { extrasIn } from "./pyproject.ts";
 import { insideSource, isPackage, isRequirement, packageName } from "./requirements.ts";
 
 /** A locked package that is a file or a directory of the source. */
@@ -54,50 +53,6 @@ export function localEntries({ project, directory }: Target, { lock = "uv.lock",
       },
     ];
   });
-}
-
-/** Returns the name of a requirement that the lock file lacks, or has in another version. */
-export function missingFromLock({ entries }: Manager, requirements: readonly string[]): string | undefined {
-  const locked = Map.groupBy(entries, nameOf);
-  const short = (text: string) => text.replace(/^==|\+.*/g, "").replace(/(\.0){1,4}$/, "");
-
-  function isLocked(line: string): boolean {
-    const wanted = /^[^=]*== *([\w.+!-]*\w)(?:\s|$)/.exec(line)?.[1];
-    const versions = locked.get(packageName(line))?.map((entry) => firstString(at(entry, "version"))) ?? [];
-    return versions.some((version) => !wanted || !version || short(version) === short(wanted));
-  }
-
-  // A lock file need not contain the packages for other platforms.
-  const missing = requirements.find((line) => !line.includes(";") && !isLocked(line));
-  return missing && packageName(missing).slice(0, 100);
-}
-
-/** uv.lock records what the project required. Returns the name of a dependency that has changed since then. */
-export function changedSinceLock({ pyproject }: Target, { entries }: Manager): string | undefined {
-  const root = entries.find((entry) => (at(entry, "source", "editable") ?? at(entry, "source", "virtual")) === ".");
-  // Old versions of uv recorded nothing.
-  if (root === undefined || (at(root, "dependencies") && !at(root, "metadata"))) return undefined;
-
-  const isOptional = (entry: unknown) => /\bextra ==/.test(firstString(at(entry, "marker")) ?? "");
-  const recorded = listOf(at(root, "metadata", "requires-dist")).filter((entry) => !isOptional(entry));
-  // uv normalizes the spelling of versions, so only their numbers and the operators are compared.
-  const clausesOf = (text: string) =>
-    text.match(/[<>=!~]+ *[\d.]*\d/g)?.map((clause) => clause.replaceAll(/ |(\.0+)+$|(?<!\d)0+(?=\d)/g, "")) ?? [];
-
-  function isRecorded(line: string): boolean {
-    const [requirement = ""] = line.split(/[;@]/);
-    return recorded.some((entry) => {
-      const extras = stringsOf(at(entry, "extras")).map(packageName);
-      const specifier = firstString(at(entry, "specifier"));
-      const hasExtras = extrasIn(requirement).every((extra) => extras.includes(packageName(extra)));
-      const hasVersions =
-        specifier === undefined || clausesOf(requirement).every((one) => clausesOf(specifier).includes(one));
-      return nameOf(entry) === packageName(line) && hasExtras && hasVersions;
-    });
-  }
-
-  const changed = stringsOf(at(pyproject, "project", "dependencies")).find((line) => !isRecorded(line));
-  return changed && packageName(changed).slice(0, 100);
 }
 
 /** Converts a lock file to constraints, which make pip choose the locked version of each package that it installs. */

@@ -24,13 +24,15 @@ export async function obtainOwnPackages(context: OwnContext): Promise<Sealed | u
   try {
     if (memory.failure === undefined) return await obtainWith(context, "built", (python) => install(context, python));
   } catch (error) {
-    if (!(error instanceof StepFailedError && isAboutDownload(error)) || plan.own.root === undefined) throw error;
+    if (!(error instanceof StepFailedError && isAboutDownload(error)) || !mayStayUnbuilt(context)) throw error;
     memory.failure = firstLineOf(error);
   }
 
   const unbuilt = await obtainWith(context, "unbuilt", (python) => installUnbuilt(context, python).then(() => []));
   return { ...unbuilt, notes: [unbuiltNote(memory.failure ?? "")] };
 }
+
+const mayStayUnbuilt = ({ plan }: OwnContext): boolean => plan.own.root !== undefined && !plan.own.mustBuild;
 
 const isAboutDownload = ({ kind }: StepFailedError): boolean => ["network", "credentials", "missing"].includes(kind);
 
@@ -71,7 +73,7 @@ async function install(
     // A setup.py can also ask Git for the version.
     if (error.kind === "version" && variables !== allVersionVariables)
       return install(context, python, allVersionVariables);
-    if (root === undefined || isAboutDownload(error) || error.kind === "disk") throw error;
+    if (!mayStayUnbuilt(context) || isAboutDownload(error) || error.kind === "disk") throw error;
 
     await installUnbuilt(context, python);
     return [unbuiltNote(firstLineOf(error))];
@@ -83,7 +85,7 @@ function versionNotes({ variables, isFunction }: OwnContext, [name]: readonly st
 
   const field = isFunction ? "the function's env" : "install.env";
   return [
-    `Warning: the project takes its version from Git, but the build has no Git data, so the version is ${unknownVersion}. To choose it, set ${name} in ${field}.`,
+    `Warning: the project takes its version from Git, but the build has no Git data, so the version is ${unknownVersion}. If other packages require this project, set ${name} in ${field}.`,
   ];
 }
 

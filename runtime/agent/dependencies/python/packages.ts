@@ -45,9 +45,32 @@ async function fill(context: PythonContext, python: PythonInstaller, locals: rea
   await deps.files.makeDirectory(`${python.directory}/uv`);
   await deps.files.writeFile(`${python.directory}/uv/uv`, Buffer.from(programs["uv.sh"]), 0o755);
 
-  const warning = `Warning: pip installed the versions in ${plan.from} as constraints, which can give other packages than ${plan.tool?.name}. To try again, refresh the Runtime's installations. The reason: ${obstacle}`;
-  await python.seal({ usesTool, notes: obstacle === undefined ? [] : [warning] }, stubs);
+  const notes = usesTool ? await outdatedLockNotes(context, python) : [];
+  if (obstacle !== undefined)
+    notes.push(
+      `Warning: ${obstacle}. pip installed the locked versions as constraints instead, and can have chosen other packages.`,
+    );
+  await python.seal({ usesTool, notes }, stubs);
   await checkExpected(context, python.directory);
+}
+
+/** `pdm sync` installs an outdated lock file as it is. */
+async function outdatedLockNotes(context: PythonContext, python: PythonInstaller): Promise<string[]> {
+  const { tool } = context.plan;
+  if (tool?.name !== "pdm") return [];
+
+  try {
+    await python.step(
+      { tool: "pdm", args: ["lock", "--check", "--quiet"] },
+      { subject: "pdm.lock", tool: await obtainTool(context, tool) },
+    );
+    return [];
+  } catch (error) {
+    if (!(error instanceof StepFailedError)) throw error;
+    return [
+      "Warning: pyproject.toml has changed since pdm.lock was written, and the change is not installed. Run `pdm lock`.",
+    ];
+  }
 }
 
 /** @returns why pip must take over, or undefined if the tool has installed the packages */
@@ -68,7 +91,8 @@ async function tryTool(context: PythonContext, python: PythonInstaller, tool: To
 
     await deps.files.remove(python.project);
     await deps.files.remove(python.environment);
-    return firstLineOf(error);
+    const advice = tolerated.includes("lock") ? "" : `. To try ${tool.name} again, refresh the Runtime's installations`;
+    return firstLineOf(error) + advice;
   }
 }
 

@@ -63,8 +63,10 @@ export interface LocalProject {
 /** The project's own packages. */
 export interface OwnPackages {
   readonly locals: readonly LocalProject[];
-  /** The project itself, if nothing lists it as a requirement. It may then fail to build. */
+  /** The project itself, if nothing lists it as a requirement. */
   readonly root: LocalProject | undefined;
+  /** Whether a failed build of {@link root} fails the installation. By default, it causes a warning. */
+  readonly mustBuild?: boolean;
   /** Installs {@link root}, or all of the packages. By default, pip does. */
   readonly byTool?: { readonly step: Step; readonly withoutRoot?: Step };
   /** The files that determine where build requirements come from. */

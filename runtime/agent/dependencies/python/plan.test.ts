@@ -112,6 +112,25 @@ test("a stray setup.py or setup.cfg does not have to build", () => {
   expect(planOf({ "setup.py": "" }, { isFunction: true }).own).toMatchObject({ locals: [], root: undefined });
 });
 
+test("a change to a workspace member is not silently ignored", () => {
+  const uvLock = `[[package]]
+name = "lib"
+source = { editable = "lib" }
+metadata = { requires-dist = [{ name = "a", specifier = ">=1" }], requires-dev = { dev = [{ name = "t" }] } }`;
+  const notesWith = (text: string) =>
+    planOf({ "pyproject.toml": "", "uv.lock": uvLock, "lib/pyproject.toml": `[project]\n${text}` }).notes;
+
+  expect(notesWith('dependencies = ["a>=1"]')).toEqual([]);
+  expect(notesWith('dependencies = ["a>=2"]')).toEqual([expect.stringContaining("the requirement for a has changed")]);
+});
+
+test("a project that uses groups must build, because no earlier release has run it", () => {
+  const files = { "pyproject.toml": `${project}[build-system]\n[dependency-groups]\ndev = []` };
+
+  expect(planOf(files).own.mustBuild).toBe(false);
+  expect(planOf(files, { install: { groups: ["dev"] } }).own.mustBuild).toBe(true);
+});
+
 const optional = `${project}[project.optional-dependencies]
 plots = ["p"]
 all = ["app[plots]"]
@@ -189,7 +208,7 @@ test.each<[Tree, PlanOptions["install"], string]>([
   [
     { "pyproject.toml": optional },
     { groups: ["docs"] },
-    'install.groups: "docs" is not one of the project\'s groups; use one of unit-tests, dev',
+    'install.groups: "docs" is not one of the groups in pyproject.toml; use one of unit-tests, dev',
   ],
   [{ "pyproject.toml": optional }, { extras: ["dev"] }, "move it to install.groups"],
 ])("%j with %j is rejected", (files, install = {}, why) => {

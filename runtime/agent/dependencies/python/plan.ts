@@ -4,8 +4,9 @@ import { at, stringsOf } from "../documents.ts";
 import { InstallFailedError } from "../errors.ts";
 import { textOf } from "../project.ts";
 import { pipUsesOnly } from "./indexes.ts";
-import { changedSinceLock, localEntries, lockedVersions, missingFromLock } from "./lock.ts";
+import { localEntries, lockedVersions } from "./lock.ts";
 import { type Manager, managerOf } from "./managers.ts";
+import { changedSinceLock, missingFromLock } from "./outdated-lock.ts";
 import { checkToolKnowsIndexes, readPipConfig } from "./pip-config.ts";
 import {
   needsBuildForDependencies,
@@ -39,34 +40,50 @@ export function planPython(request: PlanRequest, { directory, requirements }: Lo
   checkSelection(target);
 
   const plan = requirements === undefined ? planProject(target) : planRequirements(target, requirements);
-  return { ...plan, leftOut: leftOutAdvice(target) };
+
+  // Projects without these fields must keep running even if they have never built. Poetry also used to only warn.
+  const hasNewFields = groups.length + extras.length > 0 || install.file !== undefined;
+  const mustBuild = hasNewFields && at(pyproject, "build-system") !== undefined && plan.tool?.name !== "poetry";
+  return { ...plan, own: { ...plan.own, mustBuild }, leftOut: leftOutAdvice(target) };
 }
 
 function planProject(target: Target): PythonPlan {
   const manager = managerOf(target);
   const { lock, isRequired, indexes } = manager;
   const workspace = lock === undefined ? enclosingWorkspace(target) : undefined;
-  if (workspace !== undefined) return planWithTool(workspace, managerOf(workspace), target.directory);
+  if (workspace !== undefined) return planAsLocked(workspace, managerOf(workspace), target.directory);
 
   const canUsePip = !isRequired && pipUsesOnly(target.container, indexes);
   if (lock === undefined) return canUsePip ? planPyproject(target) : planWithTool(target, manager);
 
   // An outdated lock file would silently omit a requirement.
   const requirements = declaredRequirements(target);
-  const missing =
-    lock === "uv.lock"
-      ? (missingFromLock(manager, requirements) ?? changedSinceLock(target, manager))
-      : missingFromLock(manager, declaredRequirements({ ...target, groups: [], extras: [] }));
-  const fallback =
-    canUsePip && !needsBuildForDependencies(target)
-      ? pipRecipe(target, requirements, lockedVersions(manager))
-      : undefined;
-  if (missing === undefined) return { ...planWithTool(target, manager), fallback };
+  const mustBeLocked = lock === "uv.lock" ? requirements : declaredRequirements({ ...target, groups: [], extras: [] });
+  const missing = missingFromLock(manager, mustBeLocked);
+  const problem = (name: string) => `${lock} does not match pyproject.toml for ${name}`;
+  if (!canUsePip || needsBuildForDependencies(target)) {
+    if (missing !== undefined)
+      throw new InstallFailedError(`${problem(missing)}; lock the project again with ${manager.name}`);
+    return planAsLocked(target, manager);
+  }
 
-  const problem = `${lock} does not match pyproject.toml for ${missing}`;
-  if (fallback === undefined) throw new InstallFailedError(`${problem}; update the file that is outdated`);
-  const note = `Warning: ${problem}, so pip installed the project with the locked versions as constraints. Update ${lock}.`;
+  const outdated = missing ?? changedSinceLock(target, manager);
+  const constraints = lockedVersions(manager).filter((line) => packageName(line) !== outdated);
+  const fallback = pipRecipe(target, requirements, constraints);
+  if (outdated === undefined) return { ...planWithTool(target, manager), fallback };
+
+  const note = `Warning: ${problem(outdated)}, so pip installed the project with the other locked versions as constraints. Lock the project again with ${manager.name}.`;
   return { ...planPyproject(target), ...fallback, notes: [note] };
+}
+
+/** Plans a project that only its own tool can install. */
+function planAsLocked(target: Target, manager: Manager, member?: string): PythonPlan {
+  const plan = planWithTool(target, manager, member);
+  const changed = changedSinceLock(target, manager);
+  if (changed === undefined) return plan;
+
+  const note = `Warning: the requirement for ${changed} has changed since uv.lock was written, and the change is not installed. Run \`uv lock\`.`;
+  return { ...plan, notes: [...plan.notes, note] };
 }
 
 /** Returns the uv workspace whose lock file has the target as a member. */

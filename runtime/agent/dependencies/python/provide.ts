@@ -7,7 +7,7 @@ import { InstallFailedError } from "../errors.ts";
 import { ensureEnvironment, environmentOf } from "./environment.ts";
 import { chooseInterpreter, mismatchOf } from "./interpreter.ts";
 import { obtainOwnPackages } from "./own-packages.ts";
-import { type OwnDetails, ownDetails } from "./own-plan.ts";
+import { type OwnDetails, ownDetails, unknownVersion } from "./own-plan.ts";
 import { obtainPackages } from "./packages.ts";
 import { planPython } from "./plan.ts";
 import { wantedPython } from "./pyproject.ts";
@@ -92,7 +92,14 @@ async function describe(
   for (const warning of warnings) await note(warning);
 }
 
-function providedBy(context: PythonContext, { packages, own, tool }: Installed): Provided {
+/** Returns the versions that the build got in place of Git data, as `NAME=VALUE` words. */
+function versionAssignments({ details, install }: PythonContext & Prepared): string {
+  const given = (name: string) =>
+    install.env?.find((variable) => variable.name === name)?.value?.match(/^[\w.+!-]+$/)?.[0];
+  return details.versionVariables.map((name) => `${name}=${given(name) ?? unknownVersion}`).join(" ");
+}
+
+function providedBy(context: PythonContext & Prepared, { packages, own, tool }: Installed): Provided {
   const { plan, interpreter, directory } = context;
   const environment = environmentOf(context);
   const uv = plan.tool?.name === "uv" && tool !== undefined ? tool.path : interpreter.tools.uv;
@@ -108,7 +115,11 @@ function providedBy(context: PythonContext, { packages, own, tool }: Installed):
     env: { VIRTUAL_ENV: environment },
     platformEnv: {
       KRUNTIME_PYTHON: `${environment}/bin/python`,
-      ...(uv !== undefined && { KRUNTIME_UV: uv, KRUNTIME_PYTHON_PROJECT: posix.join(directory, plan.directory) }),
+      ...(uv !== undefined && {
+        KRUNTIME_UV: uv,
+        KRUNTIME_PYTHON_VERSIONS: versionAssignments(context),
+        KRUNTIME_PYTHON_PROJECT: posix.join(directory, plan.directory),
+      }),
     },
     missingCommandAdvice: plan.leftOut,
   };

@@ -96,7 +96,9 @@ export function checkSelection(target: Target): void {
       : names[field].length > 0
         ? `use one of ${show(names[field])}`
         : "remove the field";
-    throw new InstallFailedError(`install.${field}: "${unknown}" is not one of the project's ${field}; ${advice}`);
+    throw new InstallFailedError(
+      `install.${field}: "${unknown}" is not one of the ${field} in ${posix.join(target.directory, "pyproject.toml")}; ${advice}`,
+    );
   }
 }
 

@@ -22,10 +22,12 @@ export async function obtainTool(context: PythonContext, { name, requirements }:
       await python.run(name, name, { args: [interpreter.path, "-m", "compileall", "-qq", "venv/lib"] }).catch(() => {});
 
       // A console script names the directory in which it was installed, which differs between Pods.
-      const program = name === "uv" ? 'uv"' : `python" -I -m ${name}`;
-      const script = `#!/bin/sh\nexec "\${0%/*}/../venv/bin/${program} "$@"\n`;
+      const programs = name === "uv" ? { uv: 'uv"', uvx: 'uvx"' } : { [name]: `python" -I -m ${name}` };
       await deps.files.makeDirectory(`${installer.directory}/commands`);
-      await deps.files.writeFile(`${installer.directory}/commands/${name}`, Buffer.from(script), 0o755);
+      for (const [command, program] of Object.entries(programs)) {
+        const script = `#!/bin/sh\nexec "\${0%/*}/../venv/bin/${program} "$@"\n`;
+        await deps.files.writeFile(`${installer.directory}/commands/${command}`, Buffer.from(script), 0o755);
+      }
     },
   });
 

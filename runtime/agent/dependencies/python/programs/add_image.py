@@ -68,9 +68,9 @@ def wrap_commands(folder: Path, *, is_local: bool) -> None:
 
         command = shlex.quote(str(script))
         if is_local:
-            warning = f"Warning: {script.name} is a command of this machine's Python, and does not see the project's "
-            warning += "packages. Add it to the dependencies, or select its group in install.groups."
-            body = f'echo {shlex.quote(warning)} >&2\nexec {command} "$@"'
+            message = f"{script.name}: command not found. It is not among the project's packages, "
+            message += "and a local cluster hides those of this machine."
+            body = f"echo {shlex.quote(message)} >&2\nexit 127"
         elif interpreter.parent == Path(sys.executable).parent:
             body = f'exec "${{KRUNTIME_PYTHON:-python3}}" {command} "$@"'
         else:
