@@ -375,3 +375,7 @@ export const hasGate = (job: Pick<JobPlan, "work">): boolean => callOf(job)?.has
 
 /** Returns a job's `runs-on` as written, which is the Runtime's name unless it contains an expression. */
 export const runsOnOf = (job: Pick<JobPlan, "work">): string => chainOf(job)?.runsOn.text ?? "";
+
+/** Whether a step only saves a cache, so that its job can succeed without it. */
+export const isCacheSave = ({ work, continueOnError }: StepPlan): boolean =>
+  work.kind === "builtIn" && work.task.phase === "post" && continueOnError === true;

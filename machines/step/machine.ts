@@ -35,7 +35,7 @@ export type StepEvent =
   /** The Run was never claimed, and its workspace was replaced. `runName` is the name of the replacement Run. */
   | { type: "EMPTY_WORKSPACE_LOST"; runName: string; message: string; now: number }
   /** The job's files were lost while the Run was waiting for its first or next attempt. */
-  | { type: "WORKSPACE_LOST"; message: string; now: number }
+  | { type: "WORKSPACE_LOST"; message: string; continued?: boolean; now: number }
   /** The Run has no `spec.termination`. */
   | { type: "TERMINATION_MISSING" }
   /** The step's parent asks it to stop. */

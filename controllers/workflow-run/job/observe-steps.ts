@@ -8,7 +8,7 @@ import type { Observers } from "#machines/lib/observe.ts";
 import { hasStepToStart, isActive, noStepEnded } from "#machines/work/derive.ts";
 import { formatDuration } from "#util/duration.ts";
 import { checkStores, resolveArtifacts } from "#workflows/artifacts/artifacts.ts";
-import { gateOf, stepsOf } from "#workflows/plan.ts";
+import { gateOf, isCacheSave, stepsOf } from "#workflows/plan.ts";
 import { stepCount } from "#workflows/runs/run-size.ts";
 import { checkSourceStore } from "#workflows/source/source.ts";
 import { observeRejection, observeTaken, type Requested } from "../children/observe.ts";
@@ -75,7 +75,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   },
   WORKSPACE_LOST(context, job) {
     const message = hasFiles(context, job) ? whyFilesLost(context, job) : undefined;
-    if (message === undefined) return undefined;
+    if (message === undefined || onlySavesRemain(context, job)) return undefined;
     return {
       message,
       ...(hasStepToStart(job.steps ?? []) && partialResult(context, sequenceOf(context))),
@@ -181,4 +181,10 @@ function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName"
   if (!noStepEnded([step])) return true;
   const found = context.runs.get(step.runName ?? "");
   return isActive(step) && found?.kind === "owned" && !neverClaimed(found.object);
+}
+
+/** The job's work is done, so the loss of its files must neither fail it nor repeat it. Those steps are skipped. */
+function onlySavesRemain({ job }: JobContext, { steps = [] }: JobFields): boolean {
+  const waiting = stepsOf(job).filter((_, index) => steps[index]?.phase === "Waiting");
+  return hasStepToStart(steps) && waiting.every(isCacheSave);
 }

@@ -6,6 +6,7 @@ import type { StepEvent, stepMachine } from "#machines/step/machine.ts";
 import { cannotStartReasons, hasNamesLeft, type StepFields } from "#machines/step/status.ts";
 import { noStepEnded } from "#machines/work/derive.ts";
 import { timestamp } from "#util/time.ts";
+import { isCacheSave } from "#workflows/plan.ts";
 import {
   observeMissing,
   observeRejection,
@@ -52,8 +53,11 @@ export const stepObservers: Observers<typeof stepMachine, StepContext> = {
     return run && run.spec.termination === undefined ? {} : undefined;
   },
   CHILD_REFUSED: (context, status) => observeRejection(context, requested(context, status)),
-  WORKSPACE_LOST: (context, status) =>
-    lossBetweenAttempts(context, status) ?? (hasUsedFiles(context) ? lossBeforeClaim(context, status) : undefined),
+  WORKSPACE_LOST(context, status) {
+    const loss =
+      lossBetweenAttempts(context, status) ?? (hasUsedFiles(context) ? lossBeforeClaim(context, status) : undefined);
+    return loss && { ...loss, ...(isCacheSave(context.step) && { continued: true }) };
+  },
   EMPTY_WORKSPACE_LOST(context, status) {
     // A new Run is useless unless the job gets a new workspace.
     if (!ownedObject(requested(context, status)) || hasUsedFiles(context) || !hasNamesLeft(context.jobStatus))

@@ -4,12 +4,13 @@ import { requestOnceReady } from "#machines/job/cancel.ts";
 import type { StepStartFacts } from "#machines/step/start.ts";
 import { isUnsuccessful } from "#machines/work/derive.ts";
 import { clip } from "#util/text.ts";
-import type { StepPlan } from "#workflows/plan.ts";
+import { isCacheSave, type StepPlan } from "#workflows/plan.ts";
 import { stepKind } from "#workflows/steps/kinds.ts";
 import { evaluateFlag, evaluateIf, ifResult, progressOfSteps } from "../conditions.ts";
 import { jobTimeoutMs } from "../job/context.ts";
 import { actionDeadline } from "../job/observe-queue.ts";
 import { cancelFacts } from "../job/observe-stop.ts";
+import { whyFilesLost } from "../job/workspace.ts";
 import { shortMessage } from "../status/budget.ts";
 import { progressOfEnding, stopCause, stoppingAround } from "./cleanup.ts";
 import type { StepContext } from "./context.ts";
@@ -30,6 +31,8 @@ export function observeStart(context: StepContext): StepStartFacts {
   return {
     ...ifResult(step.if, result),
     ...(!result.ok && continuedAtStart(context)),
+    ...(isCacheSave(step) &&
+      whyFilesLost(context) !== undefined && { value: false, message: "the job's files were lost" }),
     ...(failed && { failedStep: quotedStepName(failed) }),
     job: { phase, ...(reason !== undefined && { reason }), message: clip(message, shortMessage) },
     stopping,

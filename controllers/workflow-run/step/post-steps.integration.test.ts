@@ -49,3 +49,16 @@ test("a job that release 0.4.0 started ends with the steps that it had", async (
   const { spec } = await fixture.child("a", "post-cache");
   expect(requestIn(spec.source?.inline ?? "").task).toMatchObject({ phase: "post", key: "cache" });
 });
+
+test.each([
+  ["before its first post step", false, "post-cache Skipped"],
+  ["before a post step has started", true, "post-cache Failed"],
+])("a job that loses its Pod %s still succeeds", async (_, hasRun, first) => {
+  const fixture = await startedFixture();
+  await fixture.claim("a", "test");
+  if (!hasRun) await fixture.loseWorkspace("a");
+  await fixture.succeed("a", "test");
+  if (hasRun) await fixture.hasChild("a", "post-cache").then(() => fixture.loseWorkspace("a"));
+
+  expect(await result(fixture)).toEqual(["Succeeded", first, "post-go Skipped"]);
+});
