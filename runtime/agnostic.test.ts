@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { sourcesOf } from "#test/support/sources.ts";
 
 /** These modules read the references in WorkflowRuns, because they sweep the store or serve referenced artifacts. */
-const referenceReaders = ["artifact-request", "artifact-server", "artifact-sweep", "expiry-sweep"].map(
-  (name) => `runtime/agent/artifacts/${name}.ts`,
-);
+const referenceReaders = ["artifact-request", "artifact-server", "artifact-sweep", "expiry-sweep"]
+  .map((name) => `runtime/agent/artifacts/${name}.ts`)
+  .concat("runtime/agent/dependencies/store/sweep.ts");
 
 test("the agent is unaware of workflows, jobs and steps, except where store code reads artifact references", async () => {
   const sources = await sourcesOf("runtime");

@@ -61,6 +61,8 @@ export const argumentKinds: Readonly<Record<string, readonly WordKind[]>> = {
   "session create-context": [session, "free"],
   "session restart-context": [session, "free"],
   "session remove-context": [session, "free"],
+  "runtime refresh-installations": [kinds.runtimes],
+  "runtime purge-installations": [kinds.runtimes],
   "function deploy": ["file"],
   "function call": [functions, "free"],
   "function scale": [functions],

@@ -271,6 +271,25 @@ describe("a function", () => {
     expect(await result("prepared", files)).toEqual([true, true, false]);
   });
 
+  test("runs its scripts once for all replicas in production mode, and can write next to its packages", async () => {
+    const files = {
+      "app.mjs": `import fs from "node:fs";
+        export function handle() {
+          fs.writeFileSync("node_modules/greeting/cache", "");
+          return fs.readFileSync("node_modules/built", "utf8");
+        }`,
+      "package.json": {
+        dependencies: { greeting: "*" },
+        scripts: { postinstall: "echo $NODE_ENV $$ > node_modules/built" },
+      },
+    };
+
+    const first = await result("replica-1", files);
+
+    expect(first).toMatch(/^production \d+/);
+    expect(await result("replica-2", files)).toBe(first);
+  });
+
   test("runs no scripts if a variable turns them off", async () => {
     const source = await sourceOf({
       ...app,

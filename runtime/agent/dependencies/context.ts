@@ -31,6 +31,8 @@ export interface Provided {
   readonly path: readonly string[];
   /** The shared installations that the program reads. */
   readonly readOnlyPaths: readonly string[];
+  /** The installations that the program can also change. */
+  readonly writablePaths?: readonly string[];
   /** Variables that the user's variables override. */
   readonly env?: Readonly<Record<string, string>>;
   readonly platformEnv?: Readonly<Record<string, string>>;
@@ -44,6 +46,7 @@ export const withPackages = (request: ExecuteRequest, provided: Provided): Execu
   // Directories that earlier Runs have added come first, such as another virtual environment.
   pathPrefix: [request.pathPrefix, ...provided.path].filter(Boolean).join(":"),
   readOnlyPaths: provided.readOnlyPaths,
+  allowedPaths: [...(request.allowedPaths ?? []), ...(provided.writablePaths ?? [])],
   env: { ...provided.env, ...request.env },
   platformEnv: { ...request.platformEnv, ...provided.platformEnv },
 });

@@ -13,6 +13,8 @@ export interface InstallationRequest {
   readonly inputs: unknown;
   /** Omits the line with the installation's age from the log of a job that finds it on the Pod. Default: false. */
   readonly isQuiet?: boolean;
+  /** Keeps the installation out of the store and the log. It can then contain its own path. Default: false. */
+  readonly staysOnPod?: boolean;
   /** Fills the empty directory. It can obtain other installations. */
   fill(installer: Installer): Promise<void>;
 }
@@ -22,14 +24,14 @@ export async function obtain(context: InstallContext, request: InstallationReque
   const { pools, attempt, signal } = context;
   const key = await keyOf(context, request.inputs);
   const user = { runUid: attempt.id.runUid, workspace: attempt.run.spec.workspace?.name };
-  pools.storedInstallations?.holdSoon(key);
+  if (!request.staysOnPod) pools.storedInstallations?.holdSoon(key);
 
   const isComplete = await pools.installations.hold(key.local, user, signal);
   const isFirstUse = pools.installationKeys.noteUse(key, user.workspace);
   if (!isComplete) {
     await context.announce();
     await installOnce(context, key, request);
-  } else if (isFirstUse) {
+  } else if (isFirstUse && !request.staysOnPod) {
     await reuse(context, key, request);
   }
 
@@ -82,7 +84,7 @@ async function installOnce(
     const cancel = deps.clock.after(timeoutMs, () => timeout.abort());
     const installer = new Installer(context, commands, pools.installations.directoryOf(key), timeout.signal);
     try {
-      await note(`Installing ${request.description}.`);
+      if (!request.staysOnPod) await note(`Installing ${request.description}.`);
       await deps.files.makeDirectory(installer.scratch);
       await request.fill(installer);
       await deps.files.remove(installer.scratch);
@@ -95,6 +97,8 @@ async function installOnce(
   }
 
   async function provide(): Promise<void> {
+    if (request.staysOnPod) return install();
+
     const origin = await restoreOrInstall(context, { key: fullKey, description: request.description, install });
     await pools.installations.setOrigin(key, origin);
   }

@@ -1,18 +1,25 @@
 /** Reads and copies the unmodified files of a project. */
 import { posix } from "node:path";
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { RunArtifactInput } from "#api/kinds/run.ts";
 import type { Files } from "#files/port.ts";
 import type { FoundEntry } from "#files/trees.ts";
 import { download } from "#runtime/artifacts/download.ts";
 import { unpackDirectory } from "#runtime/artifacts/initial-files.ts";
 import type { ArtifactStore } from "#stores/port.ts";
 import { readTarGz } from "#stores/read-tar.ts";
+import { only } from "#stores/streams.ts";
 import { sha256 } from "#util/hash.ts";
+import { isInside } from "#util/paths.ts";
 import { withStore } from "../artifacts/transfer.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { AgentDeps } from "../deps.ts";
 import { InstallFailedError } from "./errors.ts";
 import { hashesBelow, type Project, ProjectReader } from "./project.ts";
+
+type Inputs = readonly RunArtifactInput[];
+
+const maxReadInputBytes = 16 * 2 ** 20;
 
 export interface ProjectSource {
   /** Identifies all files. */
@@ -65,9 +72,13 @@ export function artifactSource(
   };
 }
 
-/** The source of a function, which has no artifact. A copy is checked, because a program could change the files. */
-export async function directorySource(deps: AgentDeps, origin: string): Promise<ProjectSource> {
-  const project = await readDirectory(deps, origin);
+/**
+ * The source of a function, which has no artifact. A copy is checked, because a program could change the files.
+ *
+ * @param inputs the artifacts that were downloaded into the directory
+ */
+export async function directorySource(deps: AgentDeps, origin: string, inputs: Inputs): Promise<ProjectSource> {
+  const project = await readDirectory(deps, origin, inputs);
   const digest = digestOf(project);
 
   async function unpack(directory: string): Promise<void> {
@@ -78,7 +89,7 @@ export async function directorySource(deps: AgentDeps, origin: string): Promise<
       await writer.close();
     }
 
-    if (digestOf(await readDirectory(deps, directory)) !== digest)
+    if (digestOf(await readDirectory(deps, directory, inputs)) !== digest)
       throw new InstallFailedError("the source changed during the installation; do not let other Runs write to it");
   }
 
@@ -87,10 +98,16 @@ export async function directorySource(deps: AgentDeps, origin: string): Promise<
 
 const digestOf = (project: Project): string => `sha256:${sha256(JSON.stringify(hashesBelow(project, ["."])))}`;
 
-async function readDirectory(deps: AgentDeps, directory: string): Promise<Project> {
+async function readDirectory(deps: AgentDeps, directory: string, inputs: Inputs): Promise<Project> {
   const reader = new ProjectReader(deps.artifactLimits.tree);
   for await (const entry of sourceEntries(deps, directory)) {
-    if (entry.kind !== "Directory") await reader.add(entry, contentOf(entry));
+    // Reading a model or a data set would delay every replica, and its artifact identifies it.
+    const input =
+      entry.sizeBytes > maxReadInputBytes
+        ? inputs.find(({ path }) => isInside({ path: entry.path, directory: path }))
+        : undefined;
+    if (input !== undefined) await reader.add(entry, only(Buffer.from(input.ref.digest)));
+    else if (entry.kind !== "Directory") await reader.add(entry, contentOf(entry));
   }
   return reader.project;
 }

@@ -6,11 +6,11 @@ import type { RunFailureReason } from "#api/status/reasons.ts";
 import { sourceDirectory } from "#runtime/agent/attempts/prepare.ts";
 import type { Service } from "#runtime/agent/services/service.ts";
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
+import { AttemptEndedError, BootIdChangedError } from "#runtime/executor-client.ts";
 import { parseDuration } from "#util/duration.ts";
-import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import type { RunMode } from "../attempts/run-mode.ts";
-import { installFailureReason } from "../dependencies/errors.ts";
+import { InstallFailedError, InstallInterruptedError } from "../dependencies/errors.ts";
 import { ServiceMode } from "../services/service-mode.ts";
 import { CallFailedError } from "./call.ts";
 import { FunctionService } from "./function.ts";
@@ -87,8 +87,11 @@ export const functionOf = (service: Service | undefined): FunctionService | unde
 
 /** Returns why a handler could not be loaded, if the error is a load failure. */
 export function loadFailure(error: unknown): { reason: RunFailureReason; message: string } | undefined {
-  const reason = installFailureReason(error);
-  if (reason !== undefined) return { reason, message: errorMessage(error) };
+  if (error instanceof BootIdChangedError || error instanceof AttemptEndedError) {
+    return { reason: "AttemptLost", message: error.message };
+  }
+  if (error instanceof InstallInterruptedError) return { reason: error.reason, message: error.message };
+  if (error instanceof InstallFailedError) return { reason: "InstallFailed", message: error.message };
   if (error instanceof HandlerNotFoundError) return { reason: "StartFailed", message: error.message };
   if (!(error instanceof CallFailedError)) return undefined;
   return { reason: "StartFailed", message: error.trace ? `${error.message}\n${error.trace}` : error.message };

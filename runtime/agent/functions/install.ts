@@ -2,9 +2,11 @@
 import type { ExecuteRequest } from "#runtime/executor-client.ts";
 import { programEnvironment } from "#runtime/references/environment.ts";
 import { Lookup } from "#runtime/references/lookup.ts";
+import { errorMessage } from "#util/error-message.ts";
 import type { Attempt, AttemptContext } from "../attempts/attempt.ts";
 import { sourceDirectory } from "../attempts/prepare.ts";
-import type { InstallContext } from "../dependencies/context.ts";
+import type { InstallContext, Provided } from "../dependencies/context.ts";
+import { InstallFailedError, InstallInterruptedError, installFailureReason } from "../dependencies/errors.ts";
 import { provideFor } from "../dependencies/languages.ts";
 import { directorySource } from "../dependencies/source.ts";
 import type { Handler } from "./handler.ts";
@@ -23,22 +25,33 @@ export const dependencyInstaller =
     const language = languages[handler.program];
     if (language === undefined) return handler;
 
-    const { deps } = context;
-    const { spec } = attempt.run;
-    const timeout = spec.mode?.function?.installTimeout;
-    const directory = sourceDirectory(spec, attempt.layout);
-    const packages = await provideFor({
-      ...context,
-      ...hooks,
-      attempt,
-      install: { language, env: spec.env ?? [], ...(timeout !== undefined && { timeout }) },
-      isFunction: true,
-      variables: await programEnvironment(spec, new Lookup(deps.references, deps.self.runtime, spec.workspace?.name)),
-      source: await directorySource(deps, directory),
-      directory,
-      base,
-      // A function is not ready until it has loaded, so it has no separate state for the installation.
-      announce: async () => {},
-    });
-    return { ...handler, packages };
+    try {
+      return { ...handler, packages: await provide({ ...context, ...hooks, attempt, base }, language) };
+    } catch (error) {
+      // Elsewhere in an attempt, errors of files and stores have other reasons.
+      const reason = installFailureReason(error);
+      const isExplained = error instanceof InstallFailedError || error instanceof InstallInterruptedError;
+      throw reason === undefined || isExplained ? error : new InstallInterruptedError(reason, errorMessage(error));
+    }
   };
+
+async function provide(
+  context: AttemptContext & Pick<InstallContext, "attempt" | "base" | "note" | "signal">,
+  language: InstallContext["install"]["language"],
+): Promise<Provided | undefined> {
+  const { deps, attempt } = context;
+  const { spec } = attempt.run;
+  const timeout = spec.mode?.function?.installTimeout;
+  const directory = sourceDirectory(spec, attempt.layout);
+
+  return provideFor({
+    ...context,
+    install: { language, env: spec.env ?? [], ...(timeout !== undefined && { timeout }) },
+    isFunction: true,
+    variables: await programEnvironment(spec, new Lookup(deps.references, deps.self.runtime, spec.workspace?.name)),
+    source: await directorySource(deps, directory, spec.artifactInputs ?? []),
+    directory,
+    // A function is not ready until it has loaded, so it has no separate state for the installation.
+    announce: async () => {},
+  });
+}

@@ -29,6 +29,12 @@ const yarnFolders = [".yarn/cache", ".yarn/patches", ".yarn/plugins", ".yarn/rel
 /** These fields change often, and no tool reads them during an installation. */
 const irrelevantFields = new Set(["scripts", "description", "keywords", "author", "contributors", "exports", "files"]);
 
+export interface InputOptions {
+  readonly isFunction: boolean;
+  /** The values of the variables that configure Node.js or the tool. They can name files of the source. */
+  readonly settings?: readonly string[];
+}
+
 export interface Inputs {
   /** The local packages whose scripts the tool would run in their own folders, without the root. */
   readonly built: readonly LocalPackage[];
@@ -42,15 +48,26 @@ export interface Inputs {
 }
 
 /** @throws InstallFailedError */
-export function inputsOf(project: Project, root: LocalPackage, tool: Tool, isFunction: boolean): Inputs {
+export function inputsOf(
+  project: Project,
+  root: LocalPackage,
+  tool: Tool,
+  { isFunction, settings = [] }: InputOptions,
+): Inputs {
   const members = membersOf(project, root, workspacePatterns(project, root, tool.command));
   // In Yarn 2, a member can have members.
   const nested =
     tool.kind === "berry" ? members.flatMap((one) => membersOf(project, one, workspacePatterns(project, one))) : [];
   const local = new Map([root, ...members, ...nested].map((one) => [one.folder, one]));
   const built = new Map(local);
-  const paths = new Set(settingsPaths(project, root, tool));
+  const paths = new Set([
+    ...settingsPaths(project, root, tool),
+    ...settings.flatMap((text) => pathsIn(text, root.folder)),
+  ]);
   const reasons = hookReasons(project, root, tool);
+  if (settings.some((text) => /(^|\s)(-r|--require|--import|--(experimental-)?loader)[\s=]+["']?\./.test(text)))
+    reasons.push("NODE_OPTIONS loads a file of the source");
+  const visited = new Map(local);
 
   function add({ protocol, path }: LocalReference): void {
     const link = [path, ...parentsOf(path)].find((part) => project.links.has(part));
@@ -58,6 +75,7 @@ export function inputsOf(project: Project, root: LocalPackage, tool: Tool, isFun
     if (protocol === "patch" || project.hashes.has(path)) paths.add(path);
 
     const found = protocol === "patch" || local.has(path) ? undefined : packageIn(project, path);
+    if (found !== undefined) visited.set(path, found);
     const isCopied = protocol === "file" && tool.kind !== "npm";
     // Yarn 2 locks the hash of a folder, and the other tools build their copy of it.
     if (isCopied && (tool.kind === "berry" || (found ? needsBuild(project, found) : !local.has(path)))) {
@@ -69,11 +87,13 @@ export function inputsOf(project: Project, root: LocalPackage, tool: Tool, isFun
   }
 
   // The loop also visits the packages that it adds.
-  for (const one of local.values()) {
+  for (const one of visited.values()) {
     for (const reference of referencesOf(project, one, root, isFunction)) add(reference);
     if (stringsIn(dependencyLists.map((list) => one.manifest[list])).some((version) => version.startsWith("exec:")))
       reasons.push("a dependency uses the exec: protocol");
     paths.add(inFolder(one.folder, ".npmrc"));
+    // The members of a workspace can have their own lock files.
+    if (tool.kind === "pnpm") paths.add(inFolder(one.folder, "pnpm-lock.yaml"));
   }
 
   built.delete(root.folder);
@@ -134,10 +154,22 @@ function referencesOf(project: Project, one: LocalPackage, root: LocalPackage, s
   const files = settings.flatMap((each) => stringsIn([at(each, "patchedDependencies"), at(each, "pnpmfile")]));
   return [
     ...within(dependencyLists.map((list) => manifest[list])),
+    // npm also accepts the path of a folder without `./`.
+    ...stringsIn(dependencyLists.map((list) => manifest[list]))
+      .map((version) => ({ protocol: "file" as const, path: inFolder(folder, version) }))
+      .filter(({ path }) => path.includes("/") && path !== folder && project.hashes.has(`${path}/package.json`)),
     ...within(settings.flatMap((each) => versions.map((key) => propertiesOf(each)[key]))),
     ...files.map((file) => ({ protocol: "patch" as const, path: inFolder(folder, file) })),
   ].filter(({ path }) => !isOutside(path));
 }
+
+/** Returns the paths for which the words of a setting could stand. */
+const pathsIn = (text: string, folder: string): string[] =>
+  text
+    .split(/[\s"'=,]+/)
+    .filter(Boolean)
+    .map((word) => inFolder(folder, word))
+    .filter((path) => path !== folder);
 
 function settingsPaths(project: Project, { folder }: LocalPackage, { kind, lock }: Tool): string[] {
   // Yarn also reads the settings in the folders above the project.
@@ -148,10 +180,8 @@ function settingsPaths(project: Project, { folder }: LocalPackage, { kind, lock 
   const named = settings.flatMap(({ each, path }) =>
     (textOf(project, path) ?? "")
       .split("\n")
-      .filter((line) => /file|path|mirror|folder|^\s*- /i.test(line) && !/^\s*[#;]/.test(line))
-      .flatMap((line) => line.split(/[\s"'=,]+/).filter(Boolean))
-      .map((word) => inFolder(each, word))
-      .filter((word) => word !== each),
+      .filter((line) => /file|path|mirror|folder|config|cache|store|^\s*- /i.test(line) && !/^\s*[#;]/.test(line))
+      .flatMap((line) => pathsIn(line, each)),
   );
   const own = [
     ...(lock === undefined ? [] : [lock]),

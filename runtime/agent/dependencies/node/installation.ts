@@ -12,6 +12,9 @@ import { installArguments, type Selection, toolSettings, toolVariables } from ".
 /** Increase it when the content of an installation changes, because stores keep installations between releases. */
 const format = 1;
 
+/** An installation with only this file tells other Pods that they need not try. */
+const needsSourceMarker = "needs-source";
+
 export interface NodeProject {
   readonly context: InstallContext;
   readonly plan: NodePlan;
@@ -21,25 +24,17 @@ export interface NodeProject {
 /** Returns the directory of the installation. */
 export async function obtainPackages(project: NodeProject, selection: Selection): Promise<string> {
   const { context, plan } = project;
-  const { files, allFiles } = plan;
-  const key = `node-needs-source ${sha256(JSON.stringify(files))}`;
-  const learned = await context.pools.packages.remember(key, async (): Promise<{ reason?: string }> => ({}));
+  const { files, allFiles, needsSource } = plan;
 
-  let reason = plan.needsSource ?? learned.reason;
+  let reason = needsSource;
   if (reason === undefined) {
-    try {
-      return await install(project, selection, files);
-    } catch (error) {
-      // An install script can read any file of the project.
-      if (!(error instanceof DependencyScriptError) || allFiles.copied.length === files.copied.length) throw error;
-      reason = "the install script of a dependency failed without the project's other files";
-    }
+    const directory = await install(project, selection, files);
+    if ((await context.deps.files.stat(`${directory}/${needsSourceMarker}`)) === undefined) return directory;
+    reason = "the install script of a dependency failed without the project's other files";
   }
 
   await context.note(`The installer needs the whole source, so every edit installs again: ${reason}.`);
-  const directory = await install(project, selection, allFiles);
-  learned.reason = reason;
-  return directory;
+  return install(project, selection, allFiles);
 }
 
 function install({ context, plan, toolchain }: NodeProject, selection: Selection, staged: InstallerFiles) {
@@ -60,7 +55,7 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
     await writeFiles(files, toolSettings(tool, scratch), scratch);
     // The hash of a `file:` package in yarn.lock covers the modes of its files, as Git checks them out.
     if (tool.kind === "berry") await run({ args: ["chmod", "-R", "a+rX", "project"] });
-    await run({
+    const command = {
       args,
       workingDir: inFolder(`${directory}/project`, root),
       pathPrefix: toolchain.path.join(":"),
@@ -70,7 +65,17 @@ function install({ context, plan, toolchain }: NodeProject, selection: Selection
         // With CI=true, Yarn would not create a missing lock file.
         ...(tool.kind === "berry" && { YARN_ENABLE_IMMUTABLE_INSTALLS: "false" }),
       },
-    });
+    };
+    // An install script can read any file of the project. It gets a second try, because it can also fail by chance.
+    const mayLackFiles = (error: unknown) =>
+      error instanceof DependencyScriptError && staged.copied.length < plan.allFiles.copied.length;
+    try {
+      await run(command).catch((error: unknown) => (mayLackFiles(error) ? run(command) : Promise.reject(error)));
+    } catch (error) {
+      if (!mayLackFiles(error)) throw error;
+      await files.remove(`${directory}/project`);
+      return files.writeFile(`${directory}/${needsSourceMarker}`, new Uint8Array());
+    }
 
     const paths = [...staged.copied.map(([path]) => path), ...Object.keys(staged.written)];
     await run(

@@ -12,6 +12,8 @@ test.each<[string[], string, boolean]>([
   [["{apps,libs/core}/*"], "libs/core/a", true],
   [["{apps,libs}/*"], "docs/a", false],
   [["packages/@(a|b)"], "packages/a", true],
+  [["packages/!(old)"], "packages/old", false],
+  [["packages/*"], "packages/.template", false],
   [["packages/**", "!**/test/**"], "packages/a/test/b", false],
   [["packages/*", "!packages/*", "packages/a"], "packages/a", true],
 ])("%j includes %s: %s", (patterns, folder, want) => {

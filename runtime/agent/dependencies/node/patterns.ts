@@ -28,9 +28,15 @@ function alternativesOf(pattern: string): string[] {
 
 const segmentsOf = (pattern: string): string[] => pattern.split("/").filter((name) => name !== "" && name !== ".");
 
-const matchesName = (pattern: string, name: string): boolean =>
-  unknownSyntax.test(pattern) ||
-  matchesSequence([...pattern], [...name], "*", (wanted, letter) => wanted === "?" || wanted === letter);
+function matchesName(pattern: string, name: string): boolean {
+  if (name.startsWith(".") && !pattern.startsWith(".")) return false;
+
+  const [, operator, list] = /^([@!])\(([\w.|-]+)\)$/.exec(pattern) ?? [];
+  if (list !== undefined) return list.split("|").includes(name) === (operator === "@");
+
+  const matchesLetter = (wanted: string, letter: string) => wanted === "?" || wanted === letter;
+  return unknownSyntax.test(pattern) || matchesSequence([...pattern], [...name], "*", matchesLetter);
+}
 
 /** @param wildcard the element of the pattern that matches any number of items */
 function matchesSequence(

@@ -16,6 +16,22 @@ function plan(files: Files, options: Partial<PlanOptions> = {}, links: string[] 
 const visible = ({ files }: NodePlan) => [...files.copied.map(([path]) => path), ...Object.keys(files.written)].sort();
 const declares = (packageManager: string) => ({ "package.json": { ...manifest, packageManager } });
 
+test.each<[Files, string[], string]>([
+  [{ ".npmrc": "userconfig=ci.npmrc", "ci.npmrc": "" }, [], "ci.npmrc"],
+  [{ "certs/ca.pem": "" }, ["certs/ca.pem"], "certs/ca.pem"],
+  [
+    { "package.json": { dependencies: { a: "libs/shared/a" } }, "libs/shared/a/package.json": {} },
+    [],
+    "libs/shared/a/package.json",
+  ],
+])("with %j and the variables %j, the installer sees %s", (files, settings, path) => {
+  expect(visible(plan(files, { settings }))).toContain(path);
+});
+
+test("a module that NODE_OPTIONS loads can import any file of the source", () => {
+  expect(plan({}, { settings: ["--require ./preload.cjs"] }).needsSource).toContain("NODE_OPTIONS");
+});
+
 describe("a function", () => {
   test.each<Files>([{}, { "package.json": { type: "module", devDependencies: { a: "1" } } }])(
     "needs no installer for %j",

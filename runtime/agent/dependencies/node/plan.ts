@@ -5,7 +5,7 @@ import { propertiesOf } from "#util/json.ts";
 import { at } from "../documents.ts";
 import { InstallFailedError } from "../errors.ts";
 import { type Project, textOf } from "../project.ts";
-import { type Inputs, inputsOf, registrySettings } from "./inputs.ts";
+import { type InputOptions, type Inputs, inputsOf, registrySettings } from "./inputs.ts";
 import { dependenciesFirst, inFolder, type LocalPackage, parentsOf, rootIn, workspaceRootOf } from "./packages.ts";
 import { manifestForScripts, needsBuild, type OwnScript, scriptsOf } from "./scripts.ts";
 import { chooseTool, locksIn, type Tool } from "./tools.ts";
@@ -33,9 +33,8 @@ export interface NodePlan extends Omit<Inputs, "built"> {
   readonly warnings: readonly string[];
 }
 
-export interface PlanOptions {
+export interface PlanOptions extends InputOptions {
   readonly file?: string | undefined;
-  readonly isFunction: boolean;
 }
 
 /** The setting for the default registry in the configuration of each tool, unless it is the public registry. */
@@ -50,14 +49,16 @@ const registryVariables = [
   "YARN_NPM_REGISTRY_SERVER",
   "BUN_CONFIG_REGISTRY",
 ];
-const registryLine = /^\s*(registry|\/\/|@yarnpkg:registry|@pnpm:registry|_auth|strict-ssl|ca\b|(https-|no)?proxy)/;
+const registryLine =
+  /^\s*(registry|\/\/|@yarnpkg:registry|@pnpm:registry|_auth|strict-ssl|ca(file)?\b|cert|key|(https-|no)?proxy)/;
 const ignoresScripts = /^[ \t]*(--install\.)?(ignore-scripts|ignoreScripts)[ \t=:]+"?true/m;
 
 /**
  * @returns undefined if a function has no dependencies
  * @throws InstallFailedError
  */
-export function planNode(project: Project, { file = "package.json", isFunction }: PlanOptions): NodePlan | undefined {
+export function planNode(project: Project, options: PlanOptions): NodePlan | undefined {
+  const { file = "package.json", isFunction } = options;
   const folder = posix.dirname(posix.normalize(file));
   const selected = posix.basename(file) === "package.json" ? rootIn(project, folder) : undefined;
   if (isFunction && !hasDependencies(selected)) return undefined;
@@ -65,7 +66,7 @@ export function planNode(project: Project, { file = "package.json", isFunction }
 
   const root = workspaceRootOf(project, selected);
   const tool = chooseTool(project, root, isFunction);
-  const { built, ...inputs } = inputsOf(project, root, tool, isFunction);
+  const { built, ...inputs } = inputsOf(project, root, tool, options);
   const settingOf = (name: string) => textOf(project, inFolder(root.folder, name)) ?? "";
   const settings = [...registrySettings, "pnpm-workspace.yaml"].map(settingOf).join("\n");
 

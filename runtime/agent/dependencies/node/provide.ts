@@ -2,6 +2,7 @@
 import { Semaphore } from "../../semaphore.ts";
 import { readShared, replaceShared } from "../../sharing/shared-files.ts";
 import type { InstallContext, Provided } from "../context.ts";
+import { obtain } from "../obtain.ts";
 import { type NodeProject, obtainPackages } from "./installation.ts";
 import { inFolder } from "./packages.ts";
 import { type NodePlan, planNode, warningsOf } from "./plan.ts";
@@ -10,7 +11,8 @@ import { toolchainFor } from "./toolchain.ts";
 
 export async function provideNode(context: InstallContext): Promise<Provided | undefined> {
   const { pools, source, install, isFunction, directory } = context;
-  const options = { file: install.file, isFunction };
+  const settings = (install.env ?? []).filter(({ name }) => /^(p?npm_config|yarn|bun|node)_/i.test(name));
+  const options = { file: install.file, isFunction, settings: settings.flatMap(({ value }) => value ?? []) };
   const plan = await pools.packages.remember(`node-plan ${source.digest} ${JSON.stringify(options)}`, async () =>
     planNode(await source.read(), options),
   );
@@ -18,12 +20,13 @@ export async function provideNode(context: InstallContext): Promise<Provided | u
 
   const toolchain = await toolchainFor(context, plan);
   const project = { context, plan: toolchain.ignoresScripts ? { ...plan, scripts: [] } : plan, toolchain };
-  const shared = isFunction ? await provideToFunction(project) : await provideToJob(project);
+  const copy = isFunction ? await provideToFunction(project) : await provideToJob(project);
 
   const folders = [...new Set([plan.folder, plan.root])];
   return {
     path: [...folders.map((folder) => `${inFolder(directory, folder)}/node_modules/.bin`), ...toolchain.path],
-    readOnlyPaths: [...toolchain.readOnlyPaths, ...shared],
+    readOnlyPaths: toolchain.readOnlyPaths,
+    writablePaths: copy === undefined ? [] : [copy],
     env: jobVariables(project),
     missingCommandAdvice: isFunction ? undefined : missingCommandAdvice(plan),
   };
@@ -34,28 +37,35 @@ const missingCommandAdvice = ({ tool, folder }: NodePlan): string =>
     ? "with Plug'n'Play, start the command of a package with \"yarn run\""
     : `PATH has the commands of the packages in ${inFolder(folder, "package.json")}; start the command of another workspace package with ${tool.command}`;
 
-/** A job with its own copy needs no installation, even on another Pod. Returns the installations that it reads. */
-async function provideToJob(project: NodeProject): Promise<string[]> {
+/** A job with its own copy needs no installation, even on another Pod. */
+async function provideToJob(project: NodeProject): Promise<undefined> {
   const { attempt, source } = project.context;
   const { workspace, attemptDirectory } = attempt.layout;
   // Without a workspace, every attempt starts with no files.
   await setUpOnce(project, workspace?.reserved ?? attemptDirectory, source.digest, () => new Setup(project).forJob());
-  return [];
 }
 
-async function provideToFunction(project: NodeProject): Promise<string[]> {
-  const { context, plan } = project;
-  const { deps, directory, attempt } = context;
+/**
+ * The replicas of one source share a copy on each Pod, so the project's scripts run only once there. Packages can write
+ * to the copy, and find the project next to their node_modules. Returns its directory.
+ */
+async function provideToFunction(project: NodeProject): Promise<string> {
+  const { context } = project;
+  const { deps, directory, attempt, source } = context;
   const installation = await obtainPackages(project, "production");
-  const isShared = plan.scripts.length === 0 && (await deps.files.stat(`${installation}/standalone`)) !== undefined;
 
-  await setUpOnce(project, attempt.layout.attemptDirectory, installation, async () => {
-    if (!isShared) return new Setup(project).forFunction(installation);
-    // ES modules are found only through a directory named node_modules.
-    await deps.files.remove(`${directory}/node_modules`);
-    await deps.files.createLink(`${directory}/node_modules`, `${installation}/project/node_modules`);
+  // A script can ask Git for the commit.
+  const head = await readShared(deps.files, `${directory}/.git/HEAD`);
+  const commit = head instanceof Uint8Array ? Buffer.from(head).toString() : undefined;
+  const copy = await obtain(context, {
+    description: "the function's packages",
+    inputs: ["node function", installation, source.digest, commit],
+    staysOnPod: true,
+    fill: (installer) => new Setup(project, installer.directory).forFunction(installation, commit !== undefined),
   });
-  return [installation];
+
+  await setUpOnce(project, attempt.layout.attemptDirectory, copy, () => new Setup(project, copy).link(installation));
+  return copy;
 }
 
 /** The Runs that wait for each directory. Several Runs can start in one workspace at the same time. */

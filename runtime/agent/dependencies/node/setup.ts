@@ -21,13 +21,23 @@ export function jobVariables({ context, plan }: NodeProject): Record<string, str
   return { ...Object.fromEntries(blanks), ...toolVariables(plan.tool, attempt.layout.home, isFunction) };
 }
 
+/** These tools tell scripts that they leave out the development packages. */
+const productionVariables = ({ tool }: NodeProject["plan"]): Record<string, string> =>
+  tool.kind === "npm" || tool.kind === "yarn" ? { NODE_ENV: "production", npm_config_omit: "dev" } : {};
+
 export class Setup {
   readonly #project: NodeProject;
+  readonly #copy: string | undefined;
   readonly #commands: InstallCommands;
 
-  constructor(project: NodeProject) {
+  /** @param copy the directory in which a function's replicas share its source and packages */
+  constructor(project: NodeProject, copy?: string) {
     this.#project = project;
-    this.#commands = new InstallCommands(project.context, `node-${sha256(project.context.directory).slice(0, 32)}`);
+    this.#copy = copy;
+    this.#commands = new InstallCommands(
+      project.context,
+      `node-${sha256(copy ?? project.context.directory).slice(0, 32)}`,
+    );
   }
 
   async forJob(): Promise<void> {
@@ -37,37 +47,49 @@ export class Setup {
   }
 
   /** @param installation has the production packages */
-  async forFunction(installation: string): Promise<void> {
+  async forFunction(installation: string, hasGit: boolean): Promise<void> {
     const { context, plan } = this.#project;
+    const directory = `${this.#copy}/project`;
     await this.#commands.endLeftovers();
-    if (plan.scripts.length === 0) return this.#build(installation, context.directory);
 
-    // The scripts run in a copy, because another installation can still need the unchanged source.
-    const directory = `${context.attempt.layout.attemptDirectory}/node-project`;
     try {
-      await this.#copySource(directory);
-      await this.#build(installation, directory);
+      await this.#copySource(directory, hasGit);
+      await this.#build(installation, directory, productionVariables(plan));
     } catch (error) {
       if (!(error instanceof OwnScriptError && plan.hasDevelopment)) throw error;
 
       await context.note("Trying again with the development dependencies, which a script in package.json may need.");
       const development = await obtainPackages(this.#project, "development");
-      await this.#copySource(directory);
+      await this.#copySource(directory, hasGit);
       await this.#build(development, directory);
-      await this.#helper("subtract", development, { directory });
+      await this.#helper("subtract", development, { directory, production: installation }, [installation]);
       await this.#helper("clone", installation, { directory, keeps: true });
     }
-    await this.#helper("link", installation, { directory, target: context.directory });
   }
 
-  async #copySource(directory: string): Promise<void> {
-    const { deps, source } = this.#project.context;
-    await deps.files.remove(directory);
-    await deps.files.makeDirectory(directory);
-    await source.unpack(directory);
+  /** Lets a replica use the result of {@link forFunction}. */
+  link(installation: string): Promise<void> {
+    return this.#helper("link", installation, {
+      directory: `${this.#copy}/project`,
+      target: this.#project.context.directory,
+    });
   }
 
-  async #build(installation: string, directory: string): Promise<void> {
+  async #copySource(directory: string, hasGit: boolean): Promise<void> {
+    const { context, plan } = this.#project;
+    await context.deps.files.remove(directory);
+    await context.deps.files.makeDirectory(directory);
+    await context.source.unpack(directory);
+    if (!hasGit || plan.scripts.length === 0) return;
+
+    const result = await this.#run("copying the source", {
+      args: ["cp", "-RP", `${context.directory}/.git`, directory],
+      workingDir: directory,
+    });
+    if (!result.isSuccess) throw commandFailure("the project", `copying .git failed with ${result.how}`, result);
+  }
+
+  async #build(installation: string, directory: string, variables: Record<string, string> = {}): Promise<void> {
     const { context, plan } = this.#project;
     const { files } = context.deps;
     const { home } = context.attempt.layout;
@@ -78,17 +100,17 @@ export class Setup {
 
     await writeFiles(files, plan.scriptManifests.replaced, directory);
     try {
-      await this.#runScripts(installation, directory);
+      await this.#runScripts(installation, directory, variables);
     } finally {
       await writeFiles(files, plan.scriptManifests.original, directory);
     }
     await this.#helper("refresh", installation, { directory });
   }
 
-  async #runScripts(installation: string, directory: string): Promise<void> {
+  async #runScripts(installation: string, directory: string, variables: Record<string, string>): Promise<void> {
     const { context, plan } = this.#project;
     // A function has only one set of variables, which its own code can read anyway.
-    const env = { ...jobVariables(this.#project), ...(context.isFunction && context.variables.env) };
+    const env = { ...jobVariables(this.#project), ...variables, ...(context.isFunction && context.variables.env) };
     for (const [index, { folder, name, args }] of plan.scripts.entries()) {
       // The script can use what the scripts of other packages have built.
       if (index > 0 && plan.scripts[index - 1]?.folder !== folder)
@@ -108,7 +130,12 @@ export class Setup {
     }
   }
 
-  async #helper(action: HelperAction, installation: string, request: object): Promise<void> {
+  async #helper(
+    action: HelperAction,
+    installation: string,
+    request: object,
+    others: readonly string[] = [],
+  ): Promise<void> {
     const { context, plan } = this.#project;
     const { attemptDirectory, home } = context.attempt.layout;
     const { PATH } = context.variables.env;
@@ -117,7 +144,7 @@ export class Setup {
       ...(await helperCommand(context.deps.files, attemptDirectory, action, complete)),
       env: PATH === undefined ? {} : { PATH },
       workingDir: attemptDirectory,
-      readOnlyPaths: [installation],
+      readOnlyPaths: [installation, ...others],
     });
     if (!result.isSuccess) throw commandFailure(plan.description, `copying them failed with ${result.how}`, result);
   }
@@ -132,7 +159,7 @@ export class Setup {
     const complete = {
       ...command,
       pathPrefix: toolchain.path.join(":"),
-      allowedPaths: base.allowedPaths ?? [],
+      allowedPaths: [...(base.allowedPaths ?? []), ...(this.#copy === undefined ? [] : [this.#copy])],
       readOnlyPaths: [...toolchain.readOnlyPaths, ...(command.readOnlyPaths ?? [])],
       platformEnv: { HOME: attempt.layout.home, TMPDIR: attempt.layout.tmp, ...command.platformEnv },
     };

@@ -3,7 +3,7 @@
  * the job. Usage: node-modules.mjs ACTION REQUEST_FILE
  *
  * An installation has `project/` with everything that the tool created, `cache/` with what install scripts downloaded
- * to ~/.cache, `contents.json`, and the file `standalone` if its node_modules can be used without a copy.
+ * to ~/.cache, and `contents.json`.
  */
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
@@ -90,17 +90,15 @@ function keepDownloads(home, installation) {
     fs.renameSync(join(home, ".cache", name), join(installation, "cache", name));
 }
 
-/** Makes a link relative if it leads into the project. Returns its target, relative to the project. */
+/** Makes a link relative if it leads into the project. */
 function relativize(project, spellings, path) {
   const link = join(project, path);
   const target = fs.readlinkSync(link);
-  if (!target.startsWith("/")) return join(dirname(path), target);
-
   const prefix = spellings.find((each) => `${target}/`.startsWith(`${each}/`));
-  if (prefix === undefined) return target;
+  if (prefix === undefined) return;
+
   fs.unlinkSync(link);
   fs.symlinkSync(relative(dirname(join(prefix, path)), target) || ".", link);
-  return relative(prefix, target);
 }
 
 /** Replaces paths with placeholders, and removes passwords. Returns the new text, or undefined for a binary file. */
@@ -130,22 +128,15 @@ function collect({ installation, home, staged }) {
   keepDownloads(home, installation);
 
   const contents = { modules: [], relocated: [], copies: [] };
-  let needsCopy = entriesOf(join(installation, "cache")).length > 0;
   for (const [path, entry] of walk(project)) {
     if (/^((?!node_modules\/).)*(^|\/)node_modules$/.test(path)) contents.modules.push(path);
-    if (entry.isSymbolicLink())
-      needsCopy = !/^(\/|node_modules\/)/.test(relativize(project, spellings, path)) || needsCopy;
+    if (entry.isSymbolicLink()) relativize(project, spellings, path);
     // node-gyp records all settings of npm there, and needs the file only during the build.
     if (path.endsWith("/build/config.gypi")) remove(join(project, path));
     else if (entry.isFile()) noteFile(contents, path, neutralize(join(project, path), moves) ?? "");
   }
 
-  needsCopy ||=
-    contents.copies.length > 0 ||
-    contents.modules.join() !== "node_modules" ||
-    contents.relocated.some((path) => !stateFile.test(basename(path)) && !path.includes("/.bin/"));
   fs.writeFileSync(join(installation, "contents.json"), JSON.stringify(contents));
-  if (!needsCopy) fs.writeFileSync(join(installation, "standalone"), "");
 }
 
 function noteFile({ relocated, copies }, path, text) {
@@ -158,7 +149,7 @@ function noteFile({ relocated, copies }, path, text) {
 /**
  * Copies the entries of a directory into another, which may exist.
  *
- * @param options.keeps whether an existing file stays
+ * @param options.keeps whether an existing file with this path stays
  * @param options.skips the names to leave out
  */
 function copyTree(from, to, options = {}) {
@@ -171,11 +162,15 @@ function copyTree(from, to, options = {}) {
       continue;
     }
 
-    if (!isNew && options.keeps && statOf(target) !== undefined) continue;
+    if (!isNew && options.keeps?.(target) && statOf(target) !== undefined) continue;
     if (!isNew) remove(target);
     if (entry.isSymbolicLink()) fs.symlinkSync(fs.readlinkSync(source), target);
     else if (entry.isFile()) fs.copyFileSync(source, target, fs.constants.COPYFILE_FICLONE);
   }
+}
+
+function copyDownloads({ installation, home }) {
+  if (entriesOf(join(installation, "cache")).length > 0) copyTree(join(installation, "cache"), join(home, ".cache"));
 }
 
 /** Gives a directory its own copy of the packages. */
@@ -183,8 +178,10 @@ function clone(request) {
   const { installation, directory, home, keeps } = request;
   const { modules, relocated } = contentsOf(installation);
   if (!keeps) for (const path of modules) remove(join(directory, path));
-  copyTree(join(installation, "project"), directory, { keeps });
-  if (entriesOf(join(installation, "cache")).length > 0) copyTree(join(installation, "cache"), join(home, ".cache"));
+  // A dependency that writes a default for a missing file has not seen the project's own file.
+  const isOwnFile = (path) => !/(^|\/)(\.yarn\/|\.pnp\.)/.test(relative(directory, path));
+  copyTree(join(installation, "project"), directory, { keeps: (path) => keeps || isOwnFile(path) });
+  copyDownloads(request);
 
   const project = asLatin1(fs.realpathSync(directory));
   for (const path of relocated) {
@@ -207,13 +204,26 @@ function refresh({ installation, directory, commandFiles }) {
     copyTree(join(directory, folder), join(directory, copy), { skips: ["node_modules", ".git"] });
 }
 
-/** Removes the files of an installation from a directory, except for those that a script has changed. */
-function subtract({ installation, directory }) {
+/** Whether a file belongs to a package that two projects both have, or to a generated folder such as .prisma. */
+function isInSharedPackage(path, projects) {
+  const [, folder, name] = /^(.*node_modules\/((?:@[^/]+\/)?[^/]+))\//.exec(path) ?? [];
+  if (folder === undefined || /^(\.bin|\.pnpm|@[^/]+)$/.test(name)) return false;
+  if (!projects.every((project) => statOf(join(project, folder))?.isDirectory())) return false;
+
+  const manifests = projects.map((project) => join(project, folder, "package.json"));
+  const [first, second] = manifests.map((file) => statOf(file) && fs.readFileSync(file, "utf8"));
+  return first === second;
+}
+
+/** Removes the development packages from a directory, except for the files that a script has changed. */
+function subtract({ installation, production, directory }) {
   const project = join(installation, "project");
+  const isKept = (path) => isInSharedPackage(path, [project, join(production, "project")]);
   const { relocated, copies } = contentsOf(installation);
-  for (const path of [...relocated, ...copies.map(([copy]) => copy)]) remove(join(directory, path));
+  for (const path of [...relocated, ...copies.map(([copy]) => copy)]) if (!isKept(path)) remove(join(directory, path));
 
   for (const [path, entry] of [...walk(project)].reverse()) {
+    if (isKept(path)) continue;
     const [original, copy] = [join(project, path), join(directory, path)];
     const stat = statOf(copy);
     const isUnchanged =
@@ -225,7 +235,9 @@ function subtract({ installation, directory }) {
 }
 
 /** Lets `target` use the node_modules directories of `directory`. */
-function link({ installation, directory, target }) {
+function link(request) {
+  const { installation, directory, target } = request;
+  copyDownloads(request);
   for (const path of new Set(["node_modules", ...contentsOf(installation).modules])) {
     if (!fs.existsSync(dirname(join(target, path)))) continue;
     remove(join(target, path));
