@@ -171,7 +171,7 @@ test("an agent has permissions only in its namespace, and cannot access Secrets 
       "functions.kruntimes.io [list]",
       "batches.kruntimes.io [list]",
       "workflows.kruntimes.io [list]",
-      "runtimes.kruntimes.io [get]",
+      `runtimes.kruntimes.io ${read}`,
       "persistentworkspaces.kruntimes.io [get list watch patch act-as-agent]",
       "runs.kruntimes.io/status [update]",
       "pods [get]",

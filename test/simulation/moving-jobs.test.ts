@@ -117,6 +117,8 @@ test("saveWorkspaces adds no API write to a job that does not move", async () =>
     simulation.cluster.addRules({ change: ({ type, resource }) => void changes.push(`${type} ${resource}`) });
     await simulation.start([write, read]);
     await simulation.expectToContinue();
+    // The workspace's last status can follow the end of the run.
+    await simulation.elapse(2000);
     expect(await simulation.store.list()).toEqual([]);
     return changes.sort();
   }

@@ -95,7 +95,7 @@ export class Installations {
    */
   async hold(key: string, { runUid, workspace }: InstallationUser, signal: AbortSignal): Promise<boolean> {
     const { files } = this.#deps;
-    await this.#exclusively(`${key}/users`, signal, async () => {
+    await this.exclusively(`${key}/users`, signal, async () => {
       await files.makeDirectory(`${this.#root}/${key}/runs/${runUid}`);
       if (workspace !== undefined) await files.makeDirectory(`${this.#root}/${key}/workspaces/${workspace}`);
     });
@@ -111,7 +111,7 @@ export class Installations {
   installOnce(key: string, hooks: InstallHooks, signal: AbortSignal): Promise<boolean> {
     const { files } = this.#deps;
     const directory = this.directoryOf(key);
-    return this.#exclusively(`${key}/files`, signal, async () => {
+    return this.exclusively(`${key}/files`, signal, async () => {
       if (await this.#isComplete(key)) return true;
       await hooks.prepare?.();
       await this.#trim();
@@ -137,7 +137,7 @@ export class Installations {
     const { files, diskUsage } = this.#deps;
     const unused: UnusedInstallation[] = [];
     for (const { name: key } of await orDamaged(files.list(this.#root, maxEntries), [])) {
-      const usedAt = await this.#exclusively(`${key}/users`, never, () => this.#unusedSince(key));
+      const usedAt = await this.exclusively(`${key}/users`, never, () => this.#unusedSince(key));
       if (usedAt === undefined) continue;
       if (!(await this.#isComplete(key))) {
         await this.evict(key);
@@ -153,7 +153,7 @@ export class Installations {
   /** @returns false if the installation has found a new user, and was therefore kept */
   evict(key: string): Promise<boolean> {
     const { files } = this.#deps;
-    return this.#exclusively(`${key}/users`, never, async () => {
+    return this.exclusively(`${key}/users`, never, async () => {
       if ((await this.#unusedSince(key)) === undefined) return false;
       if (await this.#isComplete(key)) await files.remove(`${this.#root}/${key}/complete`);
       await files.remove(`${this.#root}/${key}`);
@@ -206,7 +206,8 @@ export class Installations {
     return isDirectoryName(name) && (await files.stat(workspaceLayout(files.root, name).directory)) !== undefined;
   }
 
-  async #exclusively<T>(name: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
+  /** Runs the work while no other work on this Pod has the same name. */
+  async exclusively<T>(name: string, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     const lock = this.#locks.get(name) ?? { semaphore: new Semaphore(1), holders: 0 };
     this.#locks.set(name, lock);
     lock.holders++;

@@ -1,5 +1,4 @@
 /** Gives a job or a function the packages of its Node.js project. */
-import { Semaphore } from "../../semaphore.ts";
 import { readShared, replaceShared } from "../../sharing/shared-files.ts";
 import type { InstallContext, Provided } from "../context.ts";
 import { obtain } from "../obtain.ts";
@@ -68,9 +67,6 @@ async function provideToFunction(project: NodeProject): Promise<string> {
   return copy;
 }
 
-/** The Runs that wait for each directory. Several Runs can start in one workspace at the same time. */
-const locks = new Map<string, { readonly semaphore: Semaphore; holders: number }>();
-
 /**
  * @param records the directory for the marker, which is saved and removed together with the project's files
  * @param origin identifies the packages
@@ -99,12 +95,6 @@ async function setUpOnce(
     await note(`Using ${plan.description}, with Node.js ${node} and ${plan.tool.command} ${version}.`);
   }
 
-  const lock = locks.get(marker) ?? { semaphore: new Semaphore(1), holders: 0 };
-  locks.set(marker, lock);
-  lock.holders++;
-  try {
-    await lock.semaphore.run(setUpIfNeeded, signal);
-  } finally {
-    if (--lock.holders === 0) locks.delete(marker);
-  }
+  // Several Runs can start in one workspace at the same time.
+  await context.pools.installations.exclusively(marker, signal, setUpIfNeeded);
 }
