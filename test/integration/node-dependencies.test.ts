@@ -162,6 +162,9 @@ describe("a Workflow", { timeout: 120_000 }, () => {
     };
     for (const [name, [files, cause]] of Object.entries(cases))
       expect(await run(name, files, "true", "Failed")).toContain(cause);
+
+    const { status } = await workflows.cluster.workflowFinished("outdated");
+    expect(status?.jobs?.a?.steps?.[0]?.message).toContain("Missing: @test/extra");
   });
 });
 

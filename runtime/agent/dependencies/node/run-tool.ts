@@ -34,7 +34,10 @@ export function obtainWith(
       cause === undefined
         ? `the installer failed with ${result.how}; see its output`
         : explain(cause, tool, context.isFunction ? "the function's env" : "install.env");
-    const error = commandFailure(request.description, problem, result);
+    const error = commandFailure(request.description, problem, {
+      ...result,
+      output: beforeUsage(lines) ?? result.output,
+    });
     throw cause === "script" ? new DependencyScriptError(error.message) : error;
   }
 
@@ -42,4 +45,10 @@ export function obtainWith(
     { ...context, note },
     { ...request, fill: (installer) => fill(installer, (command) => run(installer, command)) },
   );
+}
+
+/** After an outdated lock file, `npm ci` prints its long usage, which would be all that the message shows. */
+function beforeUsage(lines: readonly string[]): string | undefined {
+  const end = lines.findIndex((line) => line.includes("Clean install a project"));
+  return end < 0 ? undefined : lines.slice(0, end).join("\n").slice(-2000);
 }
