@@ -46,6 +46,7 @@ export class SimNode {
   readonly #cluster: SimulatedCluster;
   readonly #defect: Defect;
   readonly #podStartMs: number | undefined;
+  readonly #agents: ReturnType<typeof createAgent>[] = [];
   readonly #processes = new Map<string, Map<number, Running>>();
   readonly #claims = new Map<string, MemoryFiles>();
   /** Claims cannot be used until then, on the monotonic clock. */
@@ -124,6 +125,14 @@ export class SimNode {
     return running;
   }
 
+  /**
+   * Call it after all processes have ended. Node.js keeps a combined AbortSignal that has listeners until it aborts, so
+   * an agent that was killed during a wait would keep the whole simulation in memory.
+   */
+  releaseAgents(): void {
+    for (const agent of this.#agents.splice(0)) agent.stop();
+  }
+
   /** @returns the SIGTERM handler */
   #startAgent(proc: SimulatedProcess, pod: SimPod, request: StartRequest): () => void {
     const cluster = this.#cluster;
@@ -180,6 +189,7 @@ export class SimNode {
         if (proc.alive) request.onMessage({ ready });
       },
     );
+    this.#agents.push(agent);
     agent.start().catch((error: unknown) => {
       cluster.report("an agent starts", proc.name, String(error));
       proc.end();

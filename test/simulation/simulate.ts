@@ -197,6 +197,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   }
   // End all processes, so that the trace is final.
   for (const proc of [...cluster.processes]) proc.end();
+  node.releaseAgents();
   cluster.api.close();
   return {
     seed,

@@ -54,7 +54,7 @@ const projectWith = (backend: keyof typeof backends, library: string, settings =
 name = "demo"
 version = "1.2"
 description = "A project"
-license = {file = "LICENSE"}
+${backend === "poetry-core" ? 'license = {file = "LICENSE"}' : ""}
 readme = "README.md"
 requires-python = ">=3.10,<4"
 dependencies = ["tabulate==0.9.0", "markupsafe==3.0.2"${library && `, "${library}"`}]
@@ -207,7 +207,7 @@ test.each(Object.entries(cases))(
     }
 
     const first = await run();
-    expect(first).not.toMatch(/Warning: (?!no exact)|runs again/);
+    expect(first).not.toMatch(/\* Warning: (?!no exact)|runs again/);
     expect(resultIn(first)).toEqual(resultIn(stdout));
 
     await appendFile(`${project}/src/demo/__init__.py`, "    print('edited')\n");

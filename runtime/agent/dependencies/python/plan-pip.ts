@@ -41,6 +41,10 @@ export function planRequirementsFile(
   const ofLocals = listed.locals.flatMap(({ path, extras }) =>
     declaredRequirements({ pyproject: pyprojectIn(project, path), groups: [], extras }),
   );
+  const localNames = listed.locals.map(({ path }) =>
+    packageName(String(at(pyprojectIn(project, path), "project", "name") ?? "")),
+  );
+  const unpinned = unpinnedNames([...listed.named, ...selected, ...ofLocals], listed.constraints);
   const cause = `${listed.file} or the settings of pip refer to files that kruntimes cannot determine`;
 
   return {
@@ -56,7 +60,7 @@ export function planRequirementsFile(
     pipOptions,
     notes: [
       ...(isWhole ? [wholeSourceNote(cause)] : []),
-      ...unpinnedNote(unpinnedNames([...listed.named, ...selected, ...ofLocals], listed.constraints)),
+      ...unpinnedNote(unpinned.filter((name) => !localNames.includes(name))),
     ],
   };
 }

@@ -243,6 +243,7 @@ test.each<[Tree, string | undefined]>([
   [{}, "a, b"],
   [{ "uv.lock": publicLock }, undefined],
   [requiring("-e .[dev]\nb==1"), "a"],
+  [{ ...requiring("-e .\n./lib"), "lib/pyproject.toml": '[project]\nname = "a"' }, "b"],
 ])("the unpinned requirements of %j are %s", (files, names) => {
   expect(/set for (.*), so/.exec(planWith(files).notes.join())?.[1]).toBe(names);
 });
