@@ -52,7 +52,8 @@ export async function volumeFor(
     async [Symbol.asyncDispose]() {
       await kubectl(["delete", "pv", name, "--wait=false"]);
       if (size !== "") execFileSync("umount", ["--lazy", path]);
-      await rm(path, { recursive: true, force: true });
+      // The Pods are still running, and an agent may be storing an installation or a log.
+      await rm(path, { recursive: true, force: true, maxRetries: 10 });
     },
   };
   return volume;
