@@ -1,4 +1,4 @@
-/** Finds out whether a lock file is older than the requirements. Tools that install it as it is do not check. Pure. */
+/** Detects an outdated lock file, which `uv sync --frozen` would install without a warning. This module is pure. */
 import { propertiesOf } from "#util/json.ts";
 import { at, listOf, stringsOf } from "../documents.ts";
 import { localEntries, nameOf } from "./lock.ts";

@@ -1,4 +1,4 @@
-/** What the agent remembers about the project's own packages, so that it does not read the source again. Pure. */
+/** Describes the project's own packages, so that the agent need not read the source again. This module is pure. */
 import { propertiesOf } from "#util/json.ts";
 import { at } from "../documents.ts";
 import type { Project } from "../project.ts";

@@ -28,12 +28,13 @@ export function planRequirementsFile(
   const paths = [...listed.paths, ...config.paths];
   const isWhole = needsWholeSource(target, paths);
 
-  // The groups and extras of pyproject.toml add to the file.
   const foreign = groupOfOtherTool(target, "poetry") ?? groupOfOtherTool(target, "pdm");
   if (foreign !== undefined)
     throw new InstallFailedError(
       `install.groups: pip cannot add the group "${foreign}" to ${listed.file}; set install.file to pyproject.toml`,
     );
+
+  // The groups and extras of pyproject.toml add to the file.
   const selected = groups.length + extras.length > 0 ? declaredRequirements(target) : [];
   const written = { ...(!isWhole && listed.withoutLocals), ...generated(directory, "requirements", selected) };
   const files = ["-r", posix.relative(directory, listed.file), "-r", generatedFiles.requirements];

@@ -2,7 +2,7 @@
 import { obtain } from "../obtain.ts";
 import { identityOf } from "./interpreter.ts";
 import { pipInstall } from "./plan-pip.ts";
-import type { Tool } from "./plan-types.ts";
+import type { Tool, ToolName } from "./plan-types.ts";
 import { type PythonContext, PythonInstaller, type ToolCommand } from "./python-installer.ts";
 
 export async function obtainTool(context: PythonContext, { name, requirements }: Tool): Promise<ToolCommand> {
@@ -19,17 +19,23 @@ export async function obtainTool(context: PythonContext, { name, requirements }:
     async fill(installer) {
       const python = new PythonInstaller(context, installer);
       await python.step(pipInstall(["--quiet", ...options, ...requirements]), { subject: name });
-      await python.run(name, name, { args: [interpreter.path, "-m", "compileall", "-qq", "venv/lib"] }).catch(() => {});
 
-      // A console script names the directory in which it was installed, which differs between Pods.
-      const programs = name === "uv" ? { uv: 'uv"', uvx: 'uvx"' } : { [name]: `python" -I -m ${name}` };
+      // Some packages contain files that do not compile, so the exit code does not count.
+      await installer.run({ args: [interpreter.path, "-m", "compileall", "-qq", "venv/lib"] });
+
       await deps.files.makeDirectory(`${installer.directory}/commands`);
-      for (const [command, program] of Object.entries(programs)) {
-        const script = `#!/bin/sh\nexec "\${0%/*}/../venv/bin/${program} "$@"\n`;
-        await deps.files.writeFile(`${installer.directory}/commands/${command}`, Buffer.from(script), 0o755);
+      for (const command of name === "uv" ? ["uv", "uvx"] : [name]) {
+        const script = Buffer.from(launcherOf(name, command));
+        await deps.files.writeFile(`${installer.directory}/commands/${command}`, script, 0o755);
       }
     },
   });
 
   return { path: `${installation}/commands/${name}`, installation };
+}
+
+/** The tool's own console script names the directory in which it was installed, which differs between Pods. */
+function launcherOf(tool: ToolName, command: string): string {
+  const [program, ...args] = tool === "uv" ? [command] : ["python", "-I", "-m", tool];
+  return `#!/bin/sh\nexec "\${0%/*}/../venv/bin/${program}" ${[...args, '"$@"'].join(" ")}\n`;
 }
