@@ -22,7 +22,7 @@ function driversOf({ files }: SourceTree, statechart: string): string[] {
 }
 
 /** Returns the tables that are annotated as `Observers` of a statechart, and the tables that they spread. */
-function observerTables(tree: SourceTree, statechart: string): Declaration[] {
+export function observerTables(tree: SourceTree, statechart: string): Declaration[] {
   const annotation = new RegExp(`Observers<\\s*typeof ${camelCase(statechart)}Machine\\b`);
   const tables = [...tree.files]
     .flatMap(([file, text]) => (annotation.test(text) ? tree.declarationsOf(file) : []))

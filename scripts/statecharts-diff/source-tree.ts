@@ -61,14 +61,19 @@ export class SourceTree {
     }));
   }
 
+  /** Returns the source file that an import in `file` refers to, or undefined for an installed package. */
+  resolve(file: string, path: string): string | undefined {
+    const alias = this.#aliases.find(([pattern]) => path.startsWith(pattern.slice(0, -1)));
+    const imported = alias ? join(alias[1].slice(0, -1), path.slice(alias[0].length - 1)) : join(dirname(file), path);
+    return this.files.has(imported) ? imported : undefined;
+  }
+
   #importsOf(file: string): readonly string[] {
     const known = this.#imports.get(file);
     if (known !== undefined) return known;
     const text = (this.files.get(file) ?? "").replace(/^import type [^"]*"[^"]*"/gm, "");
-    const imports = Array.from(text.matchAll(/(?:from|import|new URL)[\s(]+"([.#][^"]+)"/g), ([, path = ""]) => {
-      const alias = this.#aliases.find(([pattern]) => path.startsWith(pattern.slice(0, -1)));
-      return alias ? join(alias[1].slice(0, -1), path.slice(alias[0].length - 1)) : join(dirname(file), path);
-    }).filter((imported) => this.files.has(imported));
+    const paths = Array.from(text.matchAll(/(?:from|import|new URL)[\s(]+"([.#][^"]+)"/g), ([, path = ""]) => path);
+    const imports = paths.flatMap((path) => this.resolve(file, path) ?? []);
     this.#imports.set(file, imports);
     return imports;
   }

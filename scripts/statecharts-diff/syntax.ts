@@ -41,12 +41,16 @@ export function withoutNames(normalized: string, outerVariables: readonly string
   return errors.length > 0 ? normalized : code;
 }
 
-function referencesIn(node: ESTree.Node, outerNames: ReadonlySet<string>): Reference[] {
+const typeFields = ["typeAnnotation", "typeArguments", "typeParameters", "returnType"];
+
+/** Returns the outer variables that a node reads at run time. */
+export function referencesIn(node: ESTree.Node, outerNames: ReadonlySet<string>): Reference[] {
   const path = pathOf(node);
   if (path !== undefined) return outerNames.has(path[0]) ? [] : [path];
   const names = new Set([...outerNames, ...declaredBy(node)]);
   const isComputed = "computed" in node && node.computed;
   return Object.entries(node)
+    .filter(([field]) => !typeFields.includes(field))
     .filter(([field]) => isComputed || !["key", "property", "label"].includes(field))
     .flatMap(([, child]): unknown[] => [child].flat())
     .filter(isNode)
