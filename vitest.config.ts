@@ -20,6 +20,9 @@ const nativeModules: TestUserConfig = {
 /** These tests replace the exports of a module, which requires Vite's module runner. */
 const moduleMocks = ["test/integration/local/workspace-removal.test.ts", "test/simulation/cordoned-jobs.test.ts"];
 
+/** `.ci/run` runs these tests only once, with coverage, through `npm run test:observers`. */
+const measuredSituations = "test/model/situations/{persistent-workspace,run,workflow-action,job}*.test.ts";
+
 /** Tests wait for conditions, so a timeout only ends a test that hangs. It must be long enough for a busy machine. */
 const timeout = (seconds: number): TestUserConfig => ({ testTimeout: seconds * 1000, hookTimeout: seconds * 1000 });
 const expect = { poll: { timeout: 60_000, interval: 20 } };
@@ -70,8 +73,9 @@ const unitAndIntegration = [
       exclude: ["test/{integration,e2e,extended,fuzz,model,simulation}/**"],
     }),
     ...["fuzz", "model", "simulation"].map((name) =>
-      project(`integration:${name}`, [`test/${name}/**/*.test.ts`], shared),
+      project(`integration:${name}`, [`test/${name}/**/*.test.ts`], { ...shared, exclude: [measuredSituations] }),
     ),
+    project("integration:observers", [measuredSituations], shared),
     project("integration:components", ["test/integration/*.test.ts"], compiled),
   ],
   [folder("integration/local", scenarios), { name: "integration:mocks", include: moduleMocks, ...scenarios }],

@@ -37,7 +37,7 @@ function measure(name: string, files: readonly string[]): Measurement {
   const directory = mkdtempSync(join(tmpdir(), "kruntimes-observers-"));
   const read = (file: string) => JSON.parse(readFileSync(join(directory, file), "utf8"));
   const options = [
-    "--project=integration:model",
+    "--project=integration:observers",
     "--maxWorkers=1",
     "--reporter=default",
     "--reporter=json",
@@ -112,7 +112,7 @@ function check(tree: SourceTree, name: string, lifecycle: MeasuredLifecycle, isS
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { scope: { type: "boolean", default: false }, "list-tests": { type: "boolean", default: false } },
+  options: { scope: { type: "boolean", default: false } },
 });
 const selected = Object.entries(lifecycles).filter(([name]) => positionals.length === 0 || positionals.includes(name));
 const unknown = positionals.find((name) => !Object.hasOwn(lifecycles, name));
@@ -120,8 +120,6 @@ const unknown = positionals.find((name) => !Object.hasOwn(lifecycles, name));
 if (unknown !== undefined) {
   console.error(`Unknown lifecycle "${unknown}". Choose from: ${Object.keys(lifecycles).join(", ")}.`);
   process.exitCode = 2;
-} else if (values["list-tests"]) {
-  console.log(selected.flatMap(([name]) => testsOf(name)).join("\n"));
 } else {
   const tree = SourceTree.read(process.cwd());
   const results = selected.map(([name, lifecycle]) => check(tree, name, lifecycle, values.scope));
