@@ -4,7 +4,15 @@ import { hasEnded } from "#api/workflows/phases.ts";
 import { parseTime, timestamp } from "#util/time.ts";
 import type { StopRequest } from "../job/cancel.ts";
 import { newJob } from "../job/machine.ts";
-import { awaitsNeeds, type CommonJobEvent, failsByIf, finished, needsGuards, skipsByIf } from "../job/start.ts";
+import {
+  awaitsNeeds,
+  type CommonJobEvent,
+  failsByIf,
+  failsWithoutSource,
+  finished,
+  needsGuards,
+  skipsByIf,
+} from "../job/start.ts";
 import * as updates from "../job/status.ts";
 import { withParent } from "../lib/flatten.ts";
 import type { StoredTypes } from "../lib/meta.ts";
@@ -129,6 +137,7 @@ export const jobMatrixMachine = setup({
       on: {
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
+        SOURCE_FAILED: failsWithoutSource(updates.close),
         CANNOT_START: failsToStart(updates.close),
         MATRIX_RESOLVED: [
           {

@@ -10,6 +10,8 @@ import {
   awaitsSlot,
   type CommonJobEvent,
   failsByIf,
+  failsInGroup,
+  failsWithoutSource,
   finished,
   hasAttemptsLeft,
   type JoinGroup,
@@ -147,6 +149,8 @@ export const jobWorkflowMachine = setup({
         ...awaitsNeeds,
         IF_EVALUATED: [...skipsByIf, failsByIf],
         GROUP_NOT_HELD: awaitsGroup,
+        GROUP_REJECTED: failsInGroup(updates.close),
+        SOURCE_FAILED: failsWithoutSource(updates.close),
         CANNOT_START: failsToStart(updates.close),
         INPUTS_RESOLVED: {
           target: "Queued",

@@ -12,7 +12,16 @@ import { atGate, staysOnPod, whileStepsRun } from "./move.ts";
 import { joinsQueue, leavesQueue } from "./queue.ts";
 import { repeat, repeatStopped } from "./retry.ts";
 import { jobSetup } from "./setup.ts";
-import { awaitsGroup, awaitsNeeds, awaitsSlot, failsByIf, finished, skipsByIf } from "./start.ts";
+import {
+  awaitsGroup,
+  awaitsNeeds,
+  awaitsSlot,
+  failsByIf,
+  failsInGroup,
+  failsWithoutSource,
+  finished,
+  skipsByIf,
+} from "./start.ts";
 import * as updates from "./status.ts";
 import { whileQueued, whileRunning } from "./workspace.ts";
 
@@ -52,6 +61,8 @@ export const jobMachine = jobSetup.createMachine({
           description: "The job lets the started jobs finish first. It has no workspace yet.",
           meta: { writer: "controller" },
         },
+        GROUP_REJECTED: failsInGroup(updates.end),
+        SOURCE_FAILED: failsWithoutSource(updates.end),
         CANNOT_START: failsToStart(updates.end),
         INPUTS_RESOLVED: [
           {

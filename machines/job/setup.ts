@@ -3,9 +3,17 @@ import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
 import type { StepStatus } from "#api/kinds/workflow-run.ts";
 import type { StoredTypes } from "../lib/meta.ts";
 import { hasNamesLeft } from "../step/status.ts";
-import { type ChainEvent, chainGuards, hasFailed, hasStopped, type StepsFinished } from "../work/chain.ts";
+import {
+  type ChainEvent,
+  chainGuards,
+  type FilesLost,
+  hasFailed,
+  hasStopped,
+  needsFiles,
+  type StepsFinished,
+} from "../work/chain.ts";
 import { type CleanupFacts, cleanupGuards, type SuspensionEvent } from "../work/cleanup.ts";
-import { hasStepToStart, isActive, noStepEnded } from "../work/derive.ts";
+import { isActive, noStepEnded } from "../work/derive.ts";
 import { type MoveEvent, moveGuards } from "./move.ts";
 import { type QueueFacts, queueTimeGuards } from "./queue.ts";
 import {
@@ -117,9 +125,8 @@ export const jobSetup = setup({
      * The next step needs the lost files, `retry` allows another attempt for this cause, and nobody rejected or stopped
      * the work.
      */
-    blockedWithAttemptsLeft: ({ context }, end: updates.RetryFacts) =>
-      hasStepToStart(context.status.steps ?? []) &&
-      hasAttemptsLeft({ ...context.status, reason: "WorkspaceLost" }, end),
+    blockedWithAttemptsLeft: ({ context }, end: FilesLost & updates.RetryFacts) =>
+      needsFiles(context.status, end) && hasAttemptsLeft({ ...context.status, reason: "WorkspaceLost" }, end),
     /**
      * No step is active or may still clean up, `retry` allows another attempt for this cause, and nobody rejected or
      * stopped the work.

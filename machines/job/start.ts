@@ -7,7 +7,7 @@ import { stay } from "../lib/observe.ts";
 import { write } from "../lib/write.ts";
 import type { CannotStartReason } from "../step/status.ts";
 import { firstFailure, wasInterrupted } from "../work/derive.ts";
-import { facts, type IfResult, ifGuards } from "../work/start.ts";
+import { type Cause, facts, type IfResult, ifGuards, type Update } from "../work/start.ts";
 import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
 import * as updates from "./status.ts";
 
@@ -32,6 +32,27 @@ export interface JobIf extends IfResult {
   readonly isSuspended: boolean;
 }
 
+/** How a job depends on the Workflow's Git source. */
+export interface CommitUse {
+  /** The job starts with the files of the source. */
+  readonly receivesFiles: boolean;
+  /** An expression of the job reads `run.commit`. */
+  readonly readsCommit: boolean;
+  /** The job's `if` has a status function, or reads `run.commit`. */
+  readonly expectsFailure: boolean;
+  /** A step uses `actions/checkout`. With an empty ref, the step would fetch the default branch. */
+  readonly hasCheckout: boolean;
+}
+
+/** The cause of a failure before the job starts. */
+interface StartFailure {
+  readonly message: string;
+  readonly continued?: boolean;
+  readonly now: number;
+}
+
+const groupRejectionReasons = ["Superseded", "ConcurrencyDeadlock", "ExpressionFailed"] as const;
+
 /** The capacity for starting another job. A limit is absent if it is not set. */
 export interface Slots {
   readonly jobs: { readonly running: number; readonly limit?: number | undefined };
@@ -51,8 +72,10 @@ export type CommonJobEvent =
   | ({ type: "NEEDS_SEEN" } & Needs)
   /** The value of `if`, and the results of the job's dependencies. */
   | ({ type: "IF_EVALUATED" } & JobIf)
-  /** An expression or artifact that the job needs has no value, or the job was displaced in its concurrency group. */
-  | { type: "CANNOT_START"; reason: CannotStartReason; message: string; continued?: boolean; now: number }
+  /** The run will not get its Git source. */
+  | ({ type: "SOURCE_FAILED" } & CommitUse & StartFailure)
+  /** An expression or artifact that the job needs has no value, or the job does not fit into the status. */
+  | ({ type: "CANNOT_START"; reason: CannotStartReason } & StartFailure)
   /** A Skip WorkflowAction has selected the job, and has reopened it in the same status write. */
   | ({ type: "SKIP_REQUESTED" } & updates.Skipping)
   /** A Retry or Skip WorkflowAction has selected the job. */
@@ -62,6 +85,8 @@ export type CommonJobEvent =
 export type QueueEvent =
   /** The job has a concurrency group, and does not hold it. */
   | { type: "GROUP_NOT_HELD" }
+  /** The job will never get its turn in its concurrency group. */
+  | ({ type: "GROUP_REJECTED"; reason: (typeof groupRejectionReasons)[number] } & StartFailure)
   /** The number of running jobs and instances, and their limits. */
   | ({ type: "SLOTS_SEEN" } & SlotFacts);
 
@@ -102,6 +127,9 @@ export const needsGuards = {
   unhandledFailureInNeeds: (_: unknown, event: JobIf) => !event.checksStatus && firstUnsuccessful(event) !== undefined,
   /** The run excludes the job's platform or matrix values, or already has the source that the job would fetch. */
   isLeftOut: (_: unknown, { leftOut }: JobIf) => leftOut !== undefined,
+  /** The job gets the source's files, or reads `run.commit` and either checks it out or does not expect a failure. */
+  needsSource: (_: unknown, use: CommitUse) =>
+    use.receivesFiles || (use.readsCommit && (use.hasCheckout || !use.expectsFailure)),
 };
 
 export const queueGuards = {
@@ -189,6 +217,27 @@ export const awaitsGroup = {
   description: "The job waits for its turn in its concurrency group.",
   meta: { writer: "controller" },
 } as const;
+
+export function failsInGroup(fail: Update<updates.JobFields, Cause<CannotStartReason>>) {
+  return {
+    target: "Failed",
+    actions: write(fail),
+    description:
+      "A newer member of the job's concurrency group has displaced it, the job would wait forever, or the group's settings are invalid.",
+    meta: { writer: "controller", reason: groupRejectionReasons },
+  } as const;
+}
+
+/** The job fails as if it had a failed checkout step, so the author's conditions see a failure. */
+export function failsWithoutSource(fail: Update<updates.JobFields, Cause<"SourceFailed">>) {
+  return {
+    guard: { type: "needsSource", params: facts<CommitUse> },
+    target: "Failed",
+    actions: write(fail, { reason: "SourceFailed" }),
+    description: "The Git source could not be fetched, and the job needs its files or its commit.",
+    meta: { writer: "controller", reason: "SourceFailed" },
+  } as const;
+}
 
 export const awaitsSlot = {
   guard: { type: "noSlotOrBackingOff", params: facts<SlotFacts> },

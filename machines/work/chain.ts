@@ -19,11 +19,17 @@ type End = { outputs?: Record<string, string>; continued?: boolean; now: number 
 /** `reason` and `message` are present if an output has no value or is too large. */
 export type StepsFinished = End & { reason?: OutputsFailedReason; message?: string };
 
+export interface FilesLost {
+  readonly message: string;
+  /** Every step that has yet to start only saves a cache. */
+  readonly onlySavesRemain?: boolean;
+}
+
 export type ChainEvent =
   /** Every step has finished. */
   | ({ type: "STEPS_FINISHED" } & StepsFinished)
   /** The job's files were lost after a step had used them. */
-  | ({ type: "WORKSPACE_LOST"; message: string } & End)
+  | ({ type: "WORKSPACE_LOST" } & FilesLost & End)
   /** The sequence is stopping, and no step is active. */
   | ({ type: "STEPS_ENDED" } & End & CleanupFacts);
 
@@ -35,6 +41,10 @@ export function hasFailed({ steps = [] }: WithSteps, { reason }: StepsFinished):
   const sum = sumOfSteps(steps);
   return sum === "Failed" || (sum === "Succeeded" && reason !== undefined);
 }
+
+/** A cache that cannot be saved is skipped. It must neither fail nor repeat work that is done. */
+export const needsFiles = ({ steps = [] }: WithSteps, { onlySavesRemain }: FilesLost): boolean =>
+  hasStepToStart(steps) && !onlySavesRemain;
 
 /** Whether a stopping sequence has finished. A cleanup step may still be waiting for a Runtime, or for a Resume. */
 export const hasStopped = ({ steps = [] }: WithSteps, event: CleanupFacts): boolean =>
@@ -57,8 +67,8 @@ export const chainGuards = {
   aStepIsActive: ({ context }: GuardArgs) => (context.status.steps ?? []).some(isActive),
   /** No step is running, suspended or stopping, and no waiting step may still clean up. */
   noStepIsActive: ({ context }: GuardArgs, event: CleanupFacts) => hasStopped(context.status, event),
-  /** No step is active, and another step that needs the files has yet to start. */
-  hasStepToStart: ({ context }: GuardArgs) => hasStepToStart(context.status.steps ?? []),
+  /** No step is active, and another step has yet to start that does more than save a cache. */
+  nextStepNeedsFiles: ({ context }: GuardArgs, loss: FilesLost) => needsFiles(context.status, loss),
 };
 
 /** Returns the transitions that leave Running when the steps end. */
@@ -92,7 +102,7 @@ export function followsSteps<Fields extends WithSteps>({
       },
     ],
     WORKSPACE_LOST: {
-      guard: "hasStepToStart",
+      guard: { type: "nextStepNeedsFiles", params: facts<FilesLost> },
       target: "Failed",
       actions: write(failAsLost, { reason: "WorkspaceLost" }),
       description:

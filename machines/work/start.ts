@@ -41,7 +41,7 @@ export function failsToStart<Fields extends object>(fail: Update<Fields, Cause<(
     target: "Failed",
     actions: write(fail),
     description:
-      "The job or step cannot start, because a required value or artifact is missing, a newer job has displaced it, or the WorkflowRun's status is too large.",
+      "The job or step cannot start, because a required value or artifact is missing, or the WorkflowRun's status is too large.",
     meta: { writer: "controller", reason: cannotStartReasons },
   } as const;
 }

@@ -82,7 +82,9 @@ function blocksOf(source: string, { branchMap, fnMap, statementMap, b, f, s }: F
   const firstLine = ({ start }: Range) => textOf(start, { line: start.line ?? 1 });
   const span = ({ start, end }: Range) => ({ start: offsetOf(start), end: offsetOf(end) });
 
-  const branches = Object.entries(branchMap).flatMap(([id, { type, loc, locations }]) =>
+  // V8 does not count how often a default value is used.
+  const counted = Object.entries(branchMap).filter(([, { type }]) => type !== "default-arg");
+  const branches = counted.flatMap(([id, { type, loc, locations }]) =>
     locations.map((arm, index): Block => {
       const count = b[id]?.[index] ?? 0;
       if (type === "switch") return { ...span(arm), count, text: firstLine(arm) };

@@ -24,12 +24,11 @@ import { continuedMarker, retryFacts } from "./observe-stop.ts";
 export const jobWorkflowObservers: Observers<typeof jobWorkflowMachine, JobContext> = {
   ...needsObservers,
   ...queueObservers,
-  CANNOT_START: (context) =>
-    observeStartError(context, () => {
-      const built = kindOf(context).build(context, context.job.work, {});
-      if (built.ok || built.waitsForRuntime) return undefined;
-      return { reason: built.reason ?? "ExpressionFailed", message: built.message };
-    }),
+  CANNOT_START(context) {
+    const built = kindOf(context).build(context, context.job.work, {});
+    if (built.ok || built.waitsForRuntime) return undefined;
+    return observeStartError(context, { reason: built.reason ?? "ExpressionFailed", message: built.message });
+  },
   INPUTS_RESOLVED: ({ now }) => ({ now }),
   RUNTIME_MISSING(context, job) {
     const built = kindOf(context).build(context, context.job.work, job);

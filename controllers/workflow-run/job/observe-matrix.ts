@@ -22,7 +22,7 @@ export function matrixOf(context: JobContext): ReturnType<typeof instancesOf> {
 export const jobMatrixObservers: Observers<typeof jobMatrixMachine, JobContext> = {
   ...needsObservers,
   IF_EVALUATED: (context) => observeIf(context, () => whyAllLeftOut(context)),
-  CANNOT_START: (context) => observeStartError(context, () => matrixError(context)),
+  CANNOT_START: (context) => observeStartError(context, matrixError(context)),
   MATRIX_RESOLVED(context, { former }) {
     const { now } = context;
     const known = matrixOf(context);

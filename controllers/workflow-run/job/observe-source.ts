@@ -3,8 +3,8 @@
 import { maxGitSources, sourceJobId } from "#api/sources/git.ts";
 import { hasEnded } from "#api/workflows/phases.ts";
 import { notSucceeded } from "#machines/lib/text.ts";
+import { commitUseOf } from "#workflows/git/commit-use.ts";
 import { evaluateGit, fetchedFor } from "#workflows/git/fetched.ts";
-import { requiresCommit } from "#workflows/git/requires-commit.ts";
 import { fetchOf } from "#workflows/plan.ts";
 import { memberOf } from "#workflows/values/values.ts";
 import { decidedSources, fetchResult, providesSource, whyCommitIsRejected } from "../run/git-sources.ts";
@@ -17,14 +17,14 @@ export function isSourcePending(context: JobContext): boolean {
   return whyUnavailable(context) === undefined;
 }
 
-/** A job that needs the source fails as if it had a failed checkout step, so the author's conditions see a failure. */
-export function sourceError(context: JobContext) {
+/** Reports that the run will not get its Git source, and how the job depends on the source. */
+export function sourceFailure(context: JobContext) {
   const { plan, job, gitArtifact } = context;
   if (plan.source?.fetch === undefined || gitArtifact !== undefined) return undefined;
-  const message = requiresCommit(plan, job)
-    ? `the source is not available: ${whyUnavailable(context)}`
-    : whyCannotFetch(context);
-  return message === undefined ? undefined : { reason: "SourceFailed" as const, message };
+  const cause = whyUnavailable(context);
+  return cause === undefined
+    ? undefined
+    : { ...commitUseOf(plan, job), message: `the source is not available: ${cause}` };
 }
 
 /** Returns why the source job has nothing to do. */
@@ -33,7 +33,8 @@ export function whyAlreadyFetched(context: JobContext): string | undefined {
   return fetched && `the run has already fetched commit ${fetched.commit}`;
 }
 
-function whyCannotFetch({ job, values, runtimeOf }: JobContext): string | undefined {
+/** Returns why the source job cannot start. */
+export function whyCannotFetch({ job, values, runtimeOf }: JobContext): string | undefined {
   const fetch = fetchOf(job);
   if (fetch === undefined) return undefined;
   const declared = evaluateGit(fetch, values);

@@ -9,7 +9,7 @@ import { memberOf, progressOfNeeds } from "#workflows/values/values.ts";
 import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
-import { isSourcePending, sourceError, whyAlreadyFetched } from "./observe-source.ts";
+import { isSourcePending, sourceFailure, whyAlreadyFetched } from "./observe-source.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
 
 /** The observers that every kind of job has. */
@@ -31,12 +31,24 @@ export const needsObservers = {
     };
   },
   IF_EVALUATED: (context: JobContext) => observeIf(context, () => whyLeftOut(context)),
+  SOURCE_FAILED(context: JobContext) {
+    const failure = sourceFailure(context);
+    return failure && { ...failure, ...continuedMarker(context), now: context.now };
+  },
 } satisfies Observers<typeof jobMachine, JobContext>;
 
 /** The observers of a job that occupies a slot. */
 export const queueObservers = {
   GROUP_NOT_HELD: ({ job, membership }: JobContext) =>
     job.concurrency === undefined || holdsGroup(membership) || whySuperseded(membership) !== undefined ? undefined : {},
+  GROUP_REJECTED(context: JobContext) {
+    const { membership, now } = context;
+    const message = whySuperseded(membership);
+    if (message === undefined) return undefined;
+    // A group without a name has an invalid expression.
+    const reason = membership?.group ? (membership.reason ?? "Superseded") : "ExpressionFailed";
+    return { reason, message, ...continuedMarker(context), now };
+  },
   SLOTS_SEEN: (context: JobContext, { nextAttemptTime }: JobFields) => ({
     ...slotFacts(context),
     isBackingOff: !context.hasPassed(parseTime(nextAttemptTime) ?? 0),
@@ -78,15 +90,9 @@ export interface StartError {
   readonly message: string;
 }
 
-/** Reports the error of the job's concurrency group, or else the error in its inputs. */
-export function observeStartError(context: JobContext, findError: () => StartError | undefined) {
-  const { membership, now } = context;
-  const message = whySuperseded(membership);
-  const error: StartError | undefined =
-    message === undefined
-      ? (sourceError(context) ?? findError())
-      : { reason: membership?.group ? (membership.reason ?? "Superseded") : "ExpressionFailed", message };
-  return error && { ...error, ...continuedMarker(context), now };
+/** Reports an error in the job's inputs. */
+export function observeStartError(context: JobContext, error: StartError | undefined) {
+  return error && { ...error, ...continuedMarker(context), now: context.now };
 }
 
 /** Returns why a job or a matrix instance that is ready to run is left out. */

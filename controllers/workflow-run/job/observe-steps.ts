@@ -22,6 +22,7 @@ import { queueKey } from "./backlog.ts";
 import { budgetOf, type JobContext, jobTimeoutMs, jobValuesOf, storedJob } from "./context.ts";
 import { moveObservers } from "./observe-move.ts";
 import { observeQueue } from "./observe-queue.ts";
+import { whyCannotFetch } from "./observe-source.ts";
 import { needsObservers, observeStartError, queueObservers, type StartError } from "./observe-start.ts";
 import { continuedMarker, retryFacts } from "./observe-stop.ts";
 import { podOf } from "./pod.ts";
@@ -53,7 +54,7 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
     const backlog = inTransit + (waitingForSlot.get(key ?? "") ?? 0);
     return backlog > 0 ? { backlog, inGroup: context.membership !== undefined } : undefined;
   },
-  CANNOT_START: (context) => observeStartError(context, () => missingPart(context) ?? exceededBudget(context)),
+  CANNOT_START: (context) => observeStartError(context, missingPart(context) ?? exceededBudget(context)),
   INPUTS_RESOLVED: ({ job, now }) => ({ steps: stepsOf(job).map(({ name }) => name), now }),
   DUE: ({ now }) => ({ now }),
   QUEUE_SEEN: observeQueue,
@@ -75,9 +76,10 @@ export const jobObservers: Observers<typeof jobMachine, JobContext> = {
   },
   WORKSPACE_LOST(context, job) {
     const message = hasFiles(context, job) ? whyFilesLost(context, job) : undefined;
-    if (message === undefined || onlySavesRemain(context, job)) return undefined;
+    if (message === undefined) return undefined;
     return {
       message,
+      ...(onlySavesRemain(context, job) && { onlySavesRemain: true }),
       ...(hasStepToStart(job.steps ?? []) && partialResult(context, sequenceOf(context))),
       ...retryFacts(context),
       now: context.now,
@@ -122,6 +124,8 @@ function queueKeyOf(context: JobContext): string | undefined {
  */
 function missingPart(context: JobContext): StartError | undefined {
   const { plan, job, jobs } = context;
+  const cannotFetch = whyCannotFetch(context);
+  if (cannotFetch !== undefined) return { reason: "SourceFailed", message: cannotFetch };
   const runtime = runtimeNameOf(context);
   if (!runtime.ok) return { reason: "ExpressionFailed", message: `runs-on: ${runtime.message}` };
   const pod = podOf(context, runtime.value);
@@ -183,7 +187,7 @@ function wasUsed(context: JobContext, step: Pick<StepStatus, "phase" | "runName"
   return isActive(step) && found?.kind === "owned" && !neverClaimed(found.object);
 }
 
-/** The job's work is done, so the loss of its files must neither fail it nor repeat it. Those steps are skipped. */
+/** Whether the steps that have yet to start only save caches. */
 function onlySavesRemain({ job }: JobContext, { steps = [] }: JobFields): boolean {
   const waiting = stepsOf(job).filter((_, index) => steps[index]?.phase === "Waiting");
   return hasStepToStart(steps) && waiting.every(isCacheSave);

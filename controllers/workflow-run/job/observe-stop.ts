@@ -49,7 +49,7 @@ export function cancelFacts(context: JobContext): CancelFacts | undefined {
   };
 }
 
-/** A job that is still waiting for its group fails with CANNOT_START instead. */
+/** A job that is still waiting for its group fails with GROUP_REJECTED instead. */
 function groupStop({ membership, jobStatus }: JobContext): StopRequest | undefined {
   const message = whySuperseded(membership);
   return message !== undefined && jobStatus.phase !== "Waiting" ? { reason: "Superseded", message } : undefined;

@@ -122,3 +122,13 @@ test("if two fetches end at once with different commits, one call fails, and a R
   await fixture.requestAction("ci", "Retry");
   expect(await requestedRef(server)).toBe(oldCommit);
 });
+
+test("the source is fetched if the env of the Workflow reads run.commit", async () => {
+  await start({ source: { git }, env: { TAG: "${{ run.commit }}" }, jobs: { build: job(["one"]) } });
+  expect(await jobsOf("ci")).toMatchObject({ source: { phase: "Running" } });
+
+  await finishFetch("ci", oldCommit);
+
+  const run = await fixture.child("ci", "build", "one");
+  expect(run?.spec.env).toContainEqual({ name: "TAG", value: oldCommit });
+});

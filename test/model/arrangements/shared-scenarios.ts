@@ -14,6 +14,7 @@ import type { SuspensionEvent } from "#machines/work/cleanup.ts";
 import {
   cleanupTurn,
   failedNeed,
+  groupRejected,
   invalidIf,
   invalidTurn,
   lateCleanupStep,
@@ -22,6 +23,7 @@ import {
   resumedRun,
   retryRequested,
   skipRequested,
+  sourceFailed,
   suspendedRun,
   trueIf,
   turn,
@@ -104,6 +106,12 @@ export function jobScenarios<S extends WorkflowFixture>(
   const from = (github: WorkflowSpec) => ({ spec: { workflowRef: { name: "github" } }, workflows: { github } });
   const needing = run({ needs: ["first"] }, { timeout: "1m" });
   const { bySelection, byFilter, id } = leavingOut(build);
+  const commit = "${{ run.commit }}";
+  const withInvalidRef: WorkflowSpec = {
+    inputs: { ref: { default: "" } },
+    source: { git: { repoURL: "https://git.example.com/team/app", commitSHA: "${{ inputs.ref }}", "runs-on": "bash" } },
+    jobs: { build: { ...build, ...(build.uses && { with: { x: commit } }) } },
+  };
   const cancel = { type: "CANCEL", reason: "TimedOut", message: "too late", now: 0 } as const;
   const needs: Scenario<S, CommonJobEvent>[] = [
     scenario("a job whose dependency is running", { ...needsSeen, needs: ["Running"] }, needing),
@@ -114,6 +122,7 @@ export function jobScenarios<S extends WorkflowFixture>(
     scenario("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
     scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
     scenario("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
+    scenario("a job whose source cannot be fetched", sourceFailed, from(withInvalidRef)),
     ...(["Succeeded", "Failed", "Cancelled", "Skipped"] as const).map((endedAs) =>
       scenario("a job of a retried run", { ...retryRequested, endedAs }, needing, endedAs),
     ),
@@ -124,6 +133,7 @@ export function jobScenarios<S extends WorkflowFixture>(
       { type: "GROUP_NOT_HELD" },
       run({ concurrency: { group: "deploy" } }, { parallelism: 1 }),
     ),
+    scenario("a job with an invalid group", groupRejected, run({ concurrency: { group: "${{ fromJSON('{') }}" } })),
     scenario("a job without a slot", noSlot, run({}, { parallelism: 1 }), "Queued"),
   ];
   const suspended = scenario("a job of a suspended run", { ...trueIf, isSuspended: true }, run({}, { suspend: true }));
@@ -147,11 +157,12 @@ export const suspensionEvents = ({ context }: AnyMachineSnapshot): SuspensionEve
 export const arrangeSuspension = (fixture: WorkflowFixture, { isSuspended }: SuspensionEvent): Promise<void> =>
   fixture.requestAction(isSuspended ? "Suspend" : "Resume");
 
-export const arrangeQueue = { GROUP_NOT_HELD: exists, SLOTS_SEEN: exists };
+export const arrangeQueue = { GROUP_NOT_HELD: exists, GROUP_REJECTED: exists, SLOTS_SEEN: exists };
 
 export const arrangeNeeds: Omit<Arrangements<WorkflowFixture, CommonJobEvent>["arrange"], "CANNOT_START"> = {
   CANCEL: exists, // the run times out
   NEEDS_SEEN: exists,
+  SOURCE_FAILED: exists,
   async IF_EVALUATED(fixture, { dependencies }) {
     await fixture.exists();
     if (dependencies.length > 0) await fixture.fail("first", "test");

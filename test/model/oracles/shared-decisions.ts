@@ -118,6 +118,16 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     return value ? undefined : ["Failed", "ExpressionFailed", message];
   },
   GROUP_NOT_HELD: () => ["stays"],
+  GROUP_REJECTED(_, event) {
+    const { reason, message } = event as EventOf<"GROUP_REJECTED">;
+    return ["Failed", reason, message];
+  },
+  SOURCE_FAILED(_, event) {
+    const { receivesFiles, readsCommit, expectsFailure, hasCheckout, message } = event as EventOf<"SOURCE_FAILED">;
+    const reportsFailure = expectsFailure && !hasCheckout;
+    const runs = !receivesFiles && (!readsCommit || reportsFailure);
+    return runs ? undefined : ["Failed", "SourceFailed", message];
+  },
   BACKLOG_SEEN: (_, event) =>
     number(field(event, "backlog")) >= 56 && !field(event, "inGroup") ? ["stays"] : undefined,
   SLOTS_SEEN(_, event) {

@@ -70,7 +70,15 @@ const jobMatrixRules: Oracle = {
   terminal: ends,
   handles: {
     ...reopenable,
-    Waiting: always("SKIP_REQUESTED", "CANCEL", "NEEDS_SEEN", "IF_EVALUATED", "CANNOT_START", "MATRIX_RESOLVED"),
+    Waiting: always(
+      "SKIP_REQUESTED",
+      "CANCEL",
+      "NEEDS_SEEN",
+      "IF_EVALUATED",
+      "SOURCE_FAILED",
+      "CANNOT_START",
+      "MATRIX_RESOLVED",
+    ),
     Running: always("INSTANCES_SEEN"),
   },
   leadsTo: {
@@ -108,6 +116,8 @@ const jobWorkflowRules: Oracle = {
       "NEEDS_SEEN",
       "IF_EVALUATED",
       "GROUP_NOT_HELD",
+      "GROUP_REJECTED",
+      "SOURCE_FAILED",
       "CANNOT_START",
       "INPUTS_RESOLVED",
     ),

@@ -158,6 +158,8 @@ const jobRules: Oracle = {
       "IF_EVALUATED",
       "GROUP_NOT_HELD",
       "BACKLOG_SEEN",
+      "GROUP_REJECTED",
+      "SOURCE_FAILED",
       "CANNOT_START",
       "INPUTS_RESOLVED",
     ),
@@ -273,7 +275,9 @@ export const jobOracle = deciding(
     },
     WORKSPACE_LOST(before, event) {
       if (before.phase === "Running")
-        return isBetweenSteps(before) ? retriedOrFailed(before, event, "WorkspaceLost") : undefined;
+        return isBetweenSteps(before) && !field(event, "onlySavesRemain")
+          ? retriedOrFailed(before, event, "WorkspaceLost")
+          : undefined;
       return stepsOf(before).some(({ phase }) => phase === "Waiting") ? ["Stopping", "WorkspaceLost"] : undefined;
     },
   },

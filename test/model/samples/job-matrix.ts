@@ -60,7 +60,7 @@ const samples: Samples<JobMatrixEvent> = {
 
 export const jobMatrixWalk: Walk = {
   samples,
-  minimumPaths: 21,
+  minimumPaths: 27,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobMatrixSnapshot;
     return [value, context.status.continued, context.status.outputs, context.status.former?.length];

@@ -74,6 +74,7 @@ export const jobSamples: Samples<JobEvent> = {
   WORKSPACE_LOST: [
     { type: "WORKSPACE_LOST", outputs: { tests: "failed" }, message, now: at(15) },
     { type: "WORKSPACE_LOST", retry, message, now: at(15) },
+    { type: "WORKSPACE_LOST", retry, onlySavesRemain: true, message, now: at(15) },
     { type: "WORKSPACE_LOST", retry: { ...retry, reasons: ["WorkspaceLost"] }, message, now: at(15) },
   ],
   EMPTY_WORKSPACE_LOST: [{ type: "EMPTY_WORKSPACE_LOST", message, now: at(3) }],
@@ -111,7 +112,7 @@ export const jobWalk: Walk = {
       steps: [step("test", "Waiting"), step("package", "Waiting")],
     }),
   ],
-  minimumPaths: 1713,
+  minimumPaths: 1885,
   essence: (snapshot: AnyMachineSnapshot) => {
     const { value, context } = snapshot as JobSnapshot;
     const { steps, reason, collision, artifacts, continued, pauseTime, attempt = 1, opened } = context.status;

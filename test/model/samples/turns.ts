@@ -17,6 +17,16 @@ export const invalidIf = {
 } as const;
 export const trueIf = { ...invalidIf, value: true };
 export const failedNeed = { ...invalidIf, value: false, dependencies: [{ id: "first", phase: "Failed" }] } as const;
+export const sourceFailed = {
+  type: "SOURCE_FAILED",
+  receivesFiles: false,
+  readsCommit: true,
+  expectsFailure: false,
+  hasCheckout: false,
+  message,
+  now,
+} as const;
+export const groupRejected = { type: "GROUP_REJECTED", reason: "ExpressionFailed", message, now } as const;
 export const retryRequested = { type: "RETRY_REQUESTED", endedAs: "Failed", runAttempt: 2 } as const;
 export const skipRequested = { type: "SKIP_REQUESTED", user: "ann", outputs: { version: "1" }, message, now } as const;
 
@@ -53,6 +63,13 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...invalidIf, continued: true },
     { ...invalidIf, isSuspended: true },
   ],
+  SOURCE_FAILED: [
+    sourceFailed,
+    { ...sourceFailed, readsCommit: false, hasCheckout: true },
+    { ...sourceFailed, readsCommit: false, receivesFiles: true, expectsFailure: true },
+    { ...sourceFailed, expectsFailure: true },
+    { ...sourceFailed, expectsFailure: true, hasCheckout: true },
+  ],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ArtifactMissing", message, now }],
   SKIP_REQUESTED: [skipRequested],
   RETRY_REQUESTED: [retryRequested, { ...retryRequested, endedAs: "Cancelled", matrixAttempt: 5 }],
@@ -69,6 +86,7 @@ export const noSlot = { ...freeSlot, jobs: { running: 1, limit: 1 } };
 
 export const queueSamples: Samples<QueueEvent> = {
   GROUP_NOT_HELD: [{ type: "GROUP_NOT_HELD" }],
+  GROUP_REJECTED: [groupRejected],
   SLOTS_SEEN: [
     freeSlot,
     noSlot,

@@ -83,6 +83,27 @@ export function waitingCases<Event extends { readonly type: string }>(
     ],
     "the run is suspended": [{ plan, ...suspendedRun }, needsDone, { ...ifTrue, isSuspended: true }, resolved],
     "the run is ending": [{ plan, ...terminatedRun }, cancel, ...satisfied, resolved],
+    "the source could not be fetched": [
+      {
+        plan: compiled({
+          source: { git: { repoURL: "https://git.example.com/team/app", "runs-on": "bash" } },
+          jobs: { build: { ...build, ...(build.uses && { with: { x: "${{ run.commit }}" } }) } },
+        }),
+        jobs: { source: { phase: "Failed" } },
+      },
+      noNeeds,
+      alone,
+      {
+        type: "SOURCE_FAILED",
+        receivesFiles: build.uses === undefined,
+        readsCommit: build.uses !== undefined,
+        expectsFailure: false,
+        hasCheckout: false,
+        message: containing("the source is not available: job source"),
+        now,
+      },
+      resolved,
+    ],
     "the job is not selected": [
       { plan: compiled(bySelection) },
       { ...noNeeds, notSelected: "--job does not select this job" },
@@ -137,19 +158,19 @@ export function groupCases<Event>(
       member("Cancelled"),
       ...satisfied,
       resolved,
-      { type: "CANNOT_START", reason: "Superseded", message, now },
+      { type: "GROUP_REJECTED", reason: "Superseded", message, now },
     ],
     "the job would wait forever": [
       member("Cancelled", { reason: "ConcurrencyDeadlock" }),
       ...satisfied,
       resolved,
-      { type: "CANNOT_START", reason: "ConcurrencyDeadlock", message, now },
+      { type: "GROUP_REJECTED", reason: "ConcurrencyDeadlock", message, now },
     ],
     "the group has no name": [
       member("Cancelled", { group: "" }),
       ...satisfied,
       resolved,
-      { type: "CANNOT_START", reason: "ExpressionFailed", message, now },
+      { type: "GROUP_REJECTED", reason: "ExpressionFailed", message, now },
     ],
   };
 }
