@@ -109,6 +109,11 @@ export interface FetchWork {
   readonly ref: Template;
 }
 
+/** The step that compares the source with the source of a reused run. */
+export interface CompareWork {
+  readonly kind: "compare";
+}
+
 /** A step of a job or an Action. In an Action, it is always a script and downloads no artifacts. */
 export interface StepPlan {
   readonly name: string;
@@ -128,7 +133,7 @@ export interface StepPlan {
   readonly continueOnError: Flag;
   readonly retry?: RetryPlan;
   readonly artifacts: readonly ArtifactSource[];
-  readonly work: ScriptWork | GateWork | ActionWork | BuiltInWork | GithubWork | FetchWork;
+  readonly work: ScriptWork | GateWork | ActionWork | BuiltInWork | GithubWork | FetchWork | CompareWork;
 }
 
 /** One combination of the values of a matrix. */
@@ -351,6 +356,12 @@ export function fetchOf(job: Pick<JobPlan, "work">): FetchWork | undefined {
   const work = stepsOf(job)[0]?.work;
   return work?.kind === "fetch" ? work : undefined;
 }
+
+/** Whether a job compares the source with the source of a reused run. */
+export const isComparison = (job: Pick<JobPlan, "work">): boolean => stepsOf(job)[0]?.work.kind === "compare";
+
+/** Whether kruntimes has added a job to the jobs that the author has written. */
+export const isImplicitJob = (job: Pick<JobPlan, "work">): boolean => fetchOf(job) !== undefined || isComparison(job);
 
 /** An empty script. */
 export const noScript: ScriptWork = { kind: "run", run: { text: "", expressions: [] } };

@@ -124,6 +124,12 @@ export const Mode = Type.Object(
               },
             ),
           ),
+          compareInputs: Type.Optional(
+            Type.Boolean({
+              description:
+                "If true, compares the two directories in `artifactInputs`, instead of running a program. The output `count` has the number of files that differ. If there are at most 100, the output `paths` lists them as JSON.",
+            }),
+          ),
           cache: Type.Optional(
             Type.Object(
               {

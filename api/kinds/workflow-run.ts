@@ -23,6 +23,7 @@ import { GithubCaller, WorkflowRunGithub } from "./github.ts";
 import { HistoryFields } from "./history.ts";
 import { Jobs } from "./job.ts";
 import { SaveReason, WorkspaceArchive } from "./persistent-workspace.ts";
+import { JobIds, JobOrigin, ReuseSpec, ReuseStatus } from "./workflow-reuse.ts";
 import { RunSources } from "./workflow-source.ts";
 
 export type { JobPhase, StepPhase, WorkflowRunPhase } from "../workflows/phases.ts";
@@ -66,6 +67,12 @@ export const WorkflowRunSpec = Type.Object(
     ),
     jobs: Type.Optional(withoutStepRules(Jobs("Jobs to run, by ID. This is an alternative to `workflowRef`."))),
     trial: Type.Optional(Trial),
+    reuse: Type.Optional(ReuseSpec),
+    onlyJobs: Type.Optional(
+      JobIds(
+        "Runs only these jobs and the jobs that they need. The other jobs are left out, unless `reuse` adopts their results. The run must be a trial. This field cannot be changed.",
+      ),
+    ),
     github: Type.Optional(WorkflowRunGithub),
     caller: Type.Optional(GithubCaller),
     parallelism: Type.Optional(
@@ -109,7 +116,7 @@ export const WorkflowRunSpec = Type.Object(
         message: "inputs requires workflowRef",
         fieldPath: ".inputs",
       },
-      ...immutable("workflowRef", "inputs", "github", "caller", "parallelism", "timeout"),
+      ...immutable("workflowRef", "inputs", "github", "caller", "parallelism", "timeout", "reuse", "onlyJobs"),
     ],
   },
 );
@@ -364,6 +371,7 @@ export const JobStatus = Type.Object({
       description: "True if the job failed, but continue-on-error or a Skip action prevents it from failing the run.",
     }),
   ),
+  origin: Type.Optional(JobOrigin),
   skippedBy: verifiedUser("skipped the job with a Skip action"),
   noRetry: Type.Optional(
     Type.Boolean({
@@ -586,10 +594,11 @@ export const WorkflowRunStatus = Type.Object(
     inputsChangedBy: Type.Optional(
       AtomicList(Type.String({ maxLength: maxIdentityLength }), {
         description:
-          "Users who have changed an input with a Retry, or supplied outputs with a Skip. `<unknown>` represents users who were not recorded.",
+          "Users who have changed an input with a Retry or supplied outputs with a Skip, and the authors of a reused run. `<unknown>` represents users who were not recorded.",
         maxItems: maxInputAuthors + 1,
       }),
     ),
+    reuse: Type.Optional(ReuseStatus),
     restoredFrom: Type.Optional(
       Type.Object(
         {

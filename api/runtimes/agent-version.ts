@@ -56,6 +56,8 @@ export const agentVersions = {
   initialFiles: 8,
   /** Adds `file`, `groups`, `extras` and Node.js to `install`, and keeps installations in the artifact store. */
   installations: 9,
+  /** Adds `compareInputs`. */
+  comparisons: 9,
   current: 9,
 } as const;
 
@@ -101,6 +103,7 @@ export function requiredAgentVersion({ spec, status }: Pick<Run, "spec" | "statu
   const isAnySet = (...fields: readonly unknown[]) => fields.some((field) => field !== undefined && field !== false);
   if (isAnySet(install?.file, install?.groups, install?.extras, install?.language === "node"))
     return agentVersions.installations;
+  if (task?.compareInputs) return agentVersions.comparisons;
   if (initialInputOf(spec) !== undefined) return agentVersions.initialFiles;
   if (task?.retentionDays !== undefined && task.shared === undefined) return agentVersions.artifactRetention;
   if (task?.storeSource !== undefined) return agentVersions.gitSources;

@@ -246,6 +246,10 @@ const workflow = {
     "Correct the field that is mentioned in the status message.",
   ],
   WorkflowNotFound: ["No workflow with the specified name and UID exists.", "Check the name and the namespace."],
+  CannotReuse: [
+    "The run could not adopt the results of the run in `spec.reuse`, so it started none of your jobs.",
+    "The message says why. Preview the plan with `krt workflow run --reuse RUN --dry-run`, or start a run without `--reuse`.",
+  ],
   ArtifactMissing: [
     "An artifact that a job needs does not exist.",
     "Write the artifact to KRUNTIME_ARTIFACTS_DIR in the job that produces it. The message lists the available artifacts.",
@@ -275,7 +279,7 @@ const workflow = {
     "If you expected instances, check the value from which the matrix is computed.",
   ],
   LeftOut: [
-    "A job of a GitHub workflow was skipped because no machine matches its `runs-on` labels, or because `--job` or `--matrix` did not select it. The job `source` is skipped if the run has already fetched the same Git source.",
+    "A job was skipped because `--job` did not select it. A job of a GitHub workflow is also skipped if `--matrix` did not select it, or if no machine matches its `runs-on` labels. The jobs `source` and `compare-source` are skipped if they have nothing to do.",
     "To run a GitHub job on this machine anyway, add `--platform LABEL=this-machine`.",
   ],
   SkippedByUser: [

@@ -1,3 +1,4 @@
+import { withoutUndefined } from "#util/json.ts";
 import type { Run } from "../kinds/run.ts";
 import type { FieldError } from "../kubernetes/field-error.ts";
 import { forbidden, invalid, type Rule, required } from "./rule.ts";
@@ -14,7 +15,20 @@ const ref = /^(?!-)(?!.*\.\.)[^\u0000-\u0020\u007f~^:?*[\\]+$/;
 export const runSource: Rule<Run> = ({ spec }) => [
   ...repositoryErrors(spec.source ?? {}, "spec.source"),
   ...storeSourceErrors(spec),
+  ...comparisonErrors(spec),
 ];
+
+function comparisonErrors({ source, install, mode, artifactInputs = [] }: Run["spec"]): FieldError[] {
+  const { compareInputs, ...others } = mode?.task ?? {};
+  if (!compareInputs) return [];
+  if (artifactInputs.length !== 2 || artifactInputs.some(({ ref }) => ref.type !== "Directory"))
+    return [invalid("spec.artifactInputs", "compareInputs requires two directories", "List exactly two.")];
+
+  const taskFields = Object.keys(others).map((field) => `mode.task.${field}`);
+  return [...Object.keys(withoutUndefined({ source, install })), ...taskFields].map((field) =>
+    forbidden(`spec.${field}`, `a task with compareInputs cannot have ${field}`, "Remove it."),
+  );
+}
 
 function storeSourceErrors({ source, mode }: Run["spec"]): FieldError[] {
   const { storeSource, ...others } = mode?.task ?? {};

@@ -27,6 +27,7 @@ import { namedBatches, namedChildren, namedRuns, namedWorkspaces } from "./child
 import { createGroups } from "./concurrency/groups.ts";
 import { moveEvents } from "./job/move-events.ts";
 import { debounceMs, idlesSlot, isRoutine, isWide } from "./pace.ts";
+import { withEarlierRun } from "./reuse/with-earlier-run.ts";
 import { advancing } from "./run/advance.ts";
 import { type EarlierWork, type ObservedState, planIn, type Source } from "./run/context.ts";
 import { deprecatedUse } from "./run/deprecated-fields.ts";
@@ -266,7 +267,8 @@ export function createWorkflowRunController(
     const inbox = await actionInbox.read(run);
     const isRetried = isContinued || inbox.pending.some(({ spec }) => reopensRun(spec.action));
     const isFinal = hasEnded(run.status?.phase) && !isRetried;
-    const source: Source = isFinal ? { kind: "ended" } : await sources.of(run);
+    const definition: Source = isFinal ? { kind: "ended" } : await sources.of(run);
+    const { source, earlier } = await withEarlierRun(deps, run, definition);
     const mayReopen = isRetried && parent === undefined && hasEnded(run.status?.phase) && source.kind === "plan";
     const changedTemplates = mayReopen ? await readChangedTemplates(client, run, await readRevision(client, run)) : [];
     // A run can have very many finished Runs, and only a Retry needs all of them.
@@ -274,6 +276,7 @@ export function createWorkflowRunController(
     return {
       run,
       source,
+      ...(earlier && { earlier }),
       honorsDeprecated: settings.deprecatedFields !== "ignore",
       inbox,
       runs: await findChildren(run, neededRuns, namedRuns(run), informers.runs, runClient),
@@ -320,6 +323,8 @@ export function createWorkflowRunController(
     // Actions have still been processed, so a run whose templates cannot be read can be stopped.
     if (observed.source.kind === "unavailable") return retry(observed.source.error);
     if (hasEnded(observed.run.status?.phase) && !hasEnded(status.phase)) return after(0, "the next attempt begins");
+    if (observed.run.status?.reuse?.jobs === undefined && status.reuse?.jobs !== undefined)
+      return after(0, "confirm that the reused run still has the adopted artifacts");
     if (actionInbox.hasReportedResults(effects.stored(observed)))
       return after(0, "remove the records of completed actions");
     return !hasEnded(status.phase) && isCacheStale(observed, informers)

@@ -8,6 +8,7 @@ import { write } from "../lib/write.ts";
 import type { CannotStartReason } from "../step/status.ts";
 import { firstFailure, wasInterrupted } from "../work/derive.ts";
 import { type Cause, facts, type IfResult, ifGuards, type Update } from "../work/start.ts";
+import { type Adopting, adoptGuards, adoptsResult } from "./adopt.ts";
 import { type CancelFacts, cancelGuards, queuedCancelGuards, skipsWaiting } from "./cancel.ts";
 import * as updates from "./status.ts";
 
@@ -16,6 +17,8 @@ export interface Needs {
   readonly needs: readonly JobStatus["phase"][];
   /** The Workflow has a Git source, and the run does not know its commit yet. */
   readonly isSourcePending?: boolean;
+  /** The run reuses an earlier run, and its plan is not confirmed yet. */
+  readonly isReusePending?: boolean;
   /** Explains that the run was started for other jobs only. */
   readonly notSelected?: string;
   readonly now: number;
@@ -78,6 +81,8 @@ export type CommonJobEvent =
   | ({ type: "CANNOT_START"; reason: CannotStartReason } & StartFailure)
   /** A Skip WorkflowAction has selected the job, and has reopened it in the same status write. */
   | ({ type: "SKIP_REQUESTED" } & updates.Skipping)
+  /** The plan of a run with `spec.reuse` keeps the job's earlier result. */
+  | ({ type: "ADOPT" } & Adopting)
   /** A Retry or Skip WorkflowAction has selected the job. */
   | ({ type: "RETRY_REQUESTED" } & updates.Reopening);
 
@@ -118,6 +123,9 @@ export function hasAttemptsLeft(status: updates.JobFields, end: updates.RetryFac
 export const needsGuards = {
   ...ifGuards,
   ...cancelGuards,
+  ...adoptGuards,
+  /** The run reuses an earlier run, and its plan is not confirmed yet. */
+  reuseIsPending: (_: unknown, { isReusePending = false }: Needs) => isReusePending,
   /** The run was started for other jobs only. */
   isNotSelected: (_: unknown, { notSelected }: Needs) => notSelected !== undefined,
   /** A direct or indirect dependency has not finished, or the Git source is still being fetched. */
@@ -193,8 +201,15 @@ export const awaitsNeeds = {
     description: "A user skipped the job after it had failed. Its dependents continue as if it had succeeded.",
     meta: { writer: "controller", reason: "SkippedByUser" },
   },
+  ADOPT: adoptsResult,
   CANCEL: skipsWaiting,
   NEEDS_SEEN: [
+    {
+      guard: { type: "reuseIsPending", params: facts<Needs> },
+      actions: stay,
+      description: "The job waits for the plan that decides whether it runs, or adopts its result from an earlier run.",
+      meta: { writer: "controller" },
+    },
     {
       guard: { type: "isNotSelected", params: facts<Needs> },
       target: "Skipped",

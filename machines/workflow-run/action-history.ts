@@ -25,7 +25,7 @@ const isPause = ({ action, gates }: ActionHistoryEntry): boolean =>
   action === "Suspend" || (action === "Resume" && gates === undefined);
 
 /** Never removes a user, who could otherwise approve a gate again. */
-function withAuthor(authors: readonly string[], user: string = unknownUser): string[] {
+export function withAuthor(authors: readonly string[], user: string = unknownUser): string[] {
   const fits = authors.length < maxInputAuthors || authors.includes(user);
   return [...new Set([...authors, fits ? user : unknownUser])];
 }

@@ -2,6 +2,7 @@ import type { ActionHistoryEntry, AppliedAction, JobStatus, Trigger } from "#api
 import type { RunSources } from "#api/kinds/workflow-source.ts";
 import type { OutputsFailedReason } from "../job/status.ts";
 import type { ParentEnding } from "./parent.ts";
+import type { ReuseFacts } from "./reuse.ts";
 import type * as updates from "./status.ts";
 
 /** The workflow-run controller sends every event. `now` is milliseconds since the epoch. */
@@ -17,8 +18,11 @@ export type WorkflowRunEvent =
       ttlSecondsAfterFinished?: number;
       displayName?: string;
       trigger?: Trigger;
+      reused?: updates.ReuseStart;
       now: number;
     }
+  /** What a run with `spec.reuse` has found out about the earlier run. */
+  | ({ type: "REUSE_SEEN" } & ReuseFacts)
   /** The workflow is invalid, or refers to something that does not exist. */
   | { type: "INVALID"; reason: updates.InvalidReason; message: string; now: number }
   /** The updated jobs and concurrency group entries, as computed by their statecharts. */

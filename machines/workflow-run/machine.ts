@@ -10,6 +10,7 @@ import { cannotStartReasons } from "../step/status.ts";
 import { hasCleanupJobs, hasUnlimitedCleanup, isActive, sumOfJobs } from "../work/derive.ts";
 import type { WorkflowRunEffect, WorkflowRunEvent } from "./events.ts";
 import { endsCleanup, inheritedReason, type ParentEnding, stopWithParent } from "./parent.ts";
+import { followsReuse, reuseGuards } from "./reuse.ts";
 import * as updates from "./status.ts";
 
 export type { WorkflowRunEffect, WorkflowRunEvent };
@@ -23,6 +24,7 @@ const base = setup({
     createSnapshot: emit((_, { name }: { name: string }) => ({ type: "createSnapshot" as const, name })),
   },
   guards: {
+    ...reuseGuards,
     /** A job differs from the stored status. */
     jobsChanged: ({ context }, members: updates.Members) => updates.jobsChanged(context.status, members),
     /** Every job has ended, and none was cancelled, was skipped by a stop, or failed without continue-on-error. */
@@ -148,7 +150,8 @@ const statechart = base.createStateConfig({
         INVALID: {
           target: "Failed",
           actions: write(updates.fail),
-          description: "The workflow is invalid, or refers to an object that does not exist.",
+          description:
+            "The workflow is invalid, refers to an object that does not exist, or cannot reuse the earlier run.",
           meta: { writer: "controller", reason: updates.invalidReasons },
         },
       },
@@ -288,6 +291,7 @@ const statechart = base.createStateConfig({
                 meta: { writer: "controller", reason: "Terminated" },
               },
             ],
+            REUSE_SEEN: followsReuse,
           },
         },
         Stopping: {

@@ -1,5 +1,6 @@
 /** The status updates of a WorkflowRun's transitions, as pure functions from the old fields to the new fields. */
 
+import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type {
   ActionHistoryEntry,
   AppliedAction,
@@ -23,7 +24,7 @@ import { step } from "../lib/settle.ts";
 import { clip, notSucceeded } from "../lib/text.ts";
 import { cannotStartReasons } from "../step/status.ts";
 import { failsRun, isUnsuccessful, progressOf } from "../work/derive.ts";
-import { addToActionHistory } from "./action-history.ts";
+import { addToActionHistory, withAuthor } from "./action-history.ts";
 
 export { conditionChanged } from "../lib/conditions.ts";
 
@@ -37,6 +38,7 @@ export const invalidReasons = [
   "InvalidWorkflow",
   "WorkflowNotFound",
   "NameCollision",
+  "CannotReuse",
 ] as const satisfies readonly Reason[];
 export type InvalidReason = (typeof invalidReasons)[number];
 
@@ -53,6 +55,13 @@ interface Cause extends End {
   readonly message: string;
 }
 
+/** What a run with `spec.reuse` takes from the earlier run when it starts. */
+export interface ReuseStart {
+  readonly reuse: ReuseStatus;
+  /** The users who chose the inputs of the earlier run. A gate with `excludeSubmitter` excludes them too. */
+  readonly authors: readonly string[];
+}
+
 /** Lists the jobs and begins the first attempt. */
 export function start(
   fields: WorkflowRunFields,
@@ -63,10 +72,11 @@ export function start(
     ttlSecondsAfterFinished?: number;
     displayName?: string;
     trigger?: Trigger;
+    reused?: ReuseStart;
     now: number;
   },
 ): WorkflowRunFields {
-  const { snapshotRef, sources, ttlSecondsAfterFinished, displayName, trigger, now } = begin;
+  const { snapshotRef, sources, ttlSecondsAfterFinished, displayName, trigger, reused, now } = begin;
   const jobs = Object.fromEntries(begin.jobs.map((id) => [id, newJob()]));
   return {
     ...fields,
@@ -74,6 +84,7 @@ export function start(
     ...(displayName && { displayName: clip(displayName, 256) }),
     ...(trigger && { trigger }),
     ...(sources && { sources }),
+    ...(reused && { reuse: reused.reuse, inputsChangedBy: reused.authors.reduce<string[]>(withAuthor, []) }),
     ...(snapshotRef !== undefined && { snapshotRef: { name: snapshotRef } }),
     ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
     startTime: timestamp(now),

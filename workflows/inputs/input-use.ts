@@ -37,6 +37,14 @@ export function usesInputs(
 export const usesCommit = (plan: Pick<WorkflowPlan, "env">, job: JobPlan): boolean =>
   anyUses(withInherited(plan, job), new Set(["commit"]), "run");
 
+/** Whether a job reads a member of the `run` context, also in its matrix. For `attempt`, `job.attempt` counts too. */
+export function usesRunValue(plan: Pick<WorkflowPlan, "env">, job: JobPlan, name: string): boolean {
+  const matrix = job.strategy?.matrix;
+  const expressions = [...withInherited(plan, job), ...(matrix?.kind === "dynamic" ? inValue(matrix.value) : [])];
+  const names = new Set([name]);
+  return anyUses(expressions, names, "run") || (name === "attempt" && anyUses(expressions, names, "job"));
+}
+
 export const conditionUsesCommit = (job: JobPlan): boolean => anyUses(inCondition(job.if), new Set(["commit"]), "run");
 
 function withInherited(plan: Pick<WorkflowPlan, "env">, job: JobPlan): Expression[] {

@@ -28,8 +28,9 @@ export function* neededArtifacts(
       const keptInstances = rerun?.flatMap(({ from, runs }) => (from === undefined || runs ? [] : [from]));
       const keptIds = keptInstances ?? [producer, ...instanceKeys(jobs, producer)];
       const refs = keptIds.flatMap((id) => memberOf(memberOf(jobs, id)?.artifacts, name) ?? []);
-      // The Runs of a called Workflow belong to another WorkflowRun. The calling job's status keeps the artifacts.
-      const holders = plan.jobs.get(producer)?.work.kind === "workflow" ? undefined : runUids;
+      // The Runs of a called Workflow or an adopted job belong to another WorkflowRun. The status keeps the artifacts.
+      const isAdopted = keptIds.some((id) => memberOf(jobs, id)?.origin !== undefined);
+      const holders = isAdopted || plan.jobs.get(producer)?.work.kind === "workflow" ? undefined : runUids;
       yield {
         name,
         consumer: job.id,

@@ -23,6 +23,8 @@ export interface RetryChoice {
   readonly restartSuccessful: boolean;
   /** The names of the inputs that get a different value. */
   readonly changed: ReadonlySet<string>;
+  /** The jobs whose matrix is written differently than in the last attempt. */
+  readonly editedMatrices?: ReadonlySet<string>;
   /** The values that expressions see in the new attempt. */
   readonly values: RunValues;
 }
@@ -162,7 +164,7 @@ export function stoppedWorkOf(
   return stopped;
 }
 
-const hasApprovers = (job: JobPlan): boolean =>
+export const hasApprovers = (job: JobPlan): boolean =>
   callOf(job)?.plan?.jobs.values().some(hasApprovers) ?? stepsOf(job).some((step) => gateOf(step)?.approvers);
 
 const isUndecided = (status: JobStatus | undefined): boolean => status?.phase === "Cancelled" || neverRan(status);
@@ -215,7 +217,7 @@ function chosenOf(
   if (usesInputs(plan, job, choice.changed)) return "all";
   // Even `restartSuccessful` keeps the commit.
   if (fetchOf(job) !== undefined && !hasWorkLeft(memberOf(jobs, job.id))) return undefined;
-  const hasOther = matrixUsesInputs(job, choice.changed);
+  const hasOther = matrixUsesInputs(job, choice.changed) || choice.editedMatrices?.has(job.id) === true;
   const keys = instanceKeys(jobs, job.id);
   if (keys.length === 0) {
     return hasOther || isChosen(job, job.id, jobs, choice) ? "all" : undefined;

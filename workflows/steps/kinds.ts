@@ -32,6 +32,7 @@ const byWork: { readonly [Kind in Work["kind"]]: CompiledKind<Extract<Work, { ki
   github: githubStep,
   builtIn: builtInStep,
   fetch: { node: "Step", templates: ({ ref }) => [ref], steps: () => [] },
+  compare: { node: "Step", templates: () => [], steps: () => [] },
 };
 
 /** Returns the kind of a compiled step. */

@@ -1,4 +1,5 @@
 import type { ArtifactRef } from "#api/kinds/artifact-ref.ts";
+import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
 import type { ConcurrencyStatus, JobStatus, WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
 import type { StopRequest } from "#machines/job/cancel.ts";
 import { newJob } from "#machines/job/machine.ts";
@@ -7,6 +8,7 @@ import type { ContextValues } from "#workflows/expressions/evaluate.ts";
 import { fetchedFor } from "#workflows/git/fetched.ts";
 import { planOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan, RunValues, WorkflowPlan } from "#workflows/plan.ts";
+import { type StoredSource, sourceOf } from "#workflows/reuse/compare-job.ts";
 import { type EnvResult, evaluateEnv } from "#workflows/values/env.ts";
 import { headValues, type Instance, memberOf } from "#workflows/values/values.ts";
 import { planIn, type RunContext, valuesOf } from "../run/context.ts";
@@ -29,6 +31,10 @@ export interface JobContext extends RunContext {
   readonly values: RunValues;
   /** The files of the Git source, once the run has a commit. */
   readonly gitArtifact?: ArtifactRef | undefined;
+  /** The plan of a run that reuses an earlier run, with the changes of this reconcile. */
+  readonly reuse?: ReuseStatus | undefined;
+  /** The files with which such a run compares the earlier run's files, once they are known. */
+  readonly currentSource?: StoredSource | undefined;
   /** All jobs, before this job advances. Producers advance before consumers. */
   readonly jobs: Jobs;
   /** The space in the status before this job advances. {@link budgetOf} also counts the job's own changes. */
@@ -63,6 +69,8 @@ export function sharedContext(context: RunContext, plan: WorkflowPlan, status: W
     plan,
     values,
     gitArtifact: status.commit ? fetchedFor(status.gitSources, fetch, values)?.artifact : undefined,
+    reuse: status.reuse,
+    currentSource: status.reuse && sourceOf({ run: { ...run, status }, plan, inputs: values.inputs }),
     jobs: status.jobs ?? {},
     runBudget: statusBudget(run),
     runStop,

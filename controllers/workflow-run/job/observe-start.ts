@@ -5,10 +5,12 @@ import type { Observers } from "#machines/lib/observe.ts";
 import type { CannotStartReason } from "#machines/step/status.ts";
 import { parseTime } from "#util/time.ts";
 import type { ConditionResult } from "#workflows/expressions/evaluate.ts";
+import { whyNotSelected } from "#workflows/reuse/selection.ts";
 import { memberOf, progressOfNeeds } from "#workflows/values/values.ts";
 import { holdsGroup, whySuperseded } from "../concurrency/memberships.ts";
 import { evaluateIf, ifResult } from "../conditions.ts";
 import { type JobContext, jobValuesOf } from "./context.ts";
+import { isReusePending, whyNotCompared } from "./observe-reuse.ts";
 import { isSourcePending, sourceFailure, whyAlreadyFetched } from "./observe-source.ts";
 import { cancelFacts, continuedMarker } from "./observe-stop.ts";
 
@@ -19,13 +21,15 @@ export const needsObservers = {
     return facts && { ...facts, now: context.now };
   },
   NEEDS_SEEN(context: JobContext) {
-    const { job, jobs, instance, values, now } = context;
-    const notSelected = values.dialect?.whyNotSelected(instance?.job ?? job.id);
+    const { run, plan, job, jobs, instance, values, now } = context;
+    const id = instance?.job ?? job.id;
+    const notSelected = values.dialect?.whyNotSelected(id) ?? whyNotSelected(plan, run.spec, { ...job, id });
     // A Stop skips a waiting job at once, so a dependency can end before its own dependencies have.
     const needs = job.ancestors.map((id) => (memberOf(jobs, id) ?? newJob()).phase);
     return {
       needs,
       ...(isSourcePending(context) && { isSourcePending: true }),
+      ...(isReusePending(context) && { isReusePending: true }),
       ...(notSelected !== undefined && { notSelected }),
       now,
     };
@@ -97,5 +101,9 @@ export function observeStartError(context: JobContext, error: StartError | undef
 
 /** Returns why a job or a matrix instance that is ready to run is left out. */
 export function whyLeftOut(context: JobContext): string | undefined {
-  return context.values.dialect?.whyLeftOut(context.job, jobValuesOf(context)) ?? whyAlreadyFetched(context);
+  return (
+    context.values.dialect?.whyLeftOut(context.job, jobValuesOf(context)) ??
+    whyAlreadyFetched(context) ??
+    whyNotCompared(context)
+  );
 }

@@ -13,6 +13,7 @@ import {
   workflowRunStatus,
 } from "#machines/workflow-run/machine.ts";
 import { finish, type Work } from "#util/work.ts";
+import { withCompareJob } from "#workflows/reuse/compare-job.ts";
 import { type AppliedActions, applyActions, recordActions } from "../actions/apply.ts";
 import { actionTarget } from "../actions/request.ts";
 import { retryWithCaller } from "../actions/retry.ts";
@@ -73,7 +74,8 @@ function* advanceRun(context: RunContext, initial: WorkflowRunSnapshot): Work<Se
     snapshot: initial,
     *observe(snapshot): Work<WorkflowRunEvent | undefined> {
       if (plan !== undefined && workflowRunMachine.states[snapshot.value]?.transitions.has("JOBS")) {
-        const update = yield* advanceJobs(context, plan, workflowRunStatus(snapshot));
+        const status = workflowRunStatus(snapshot);
+        const update = yield* advanceJobs(context, withCompareJob(plan, status.reuse), status);
         effects.push(...update.effects);
         if (update.event !== undefined) return update.event;
       }

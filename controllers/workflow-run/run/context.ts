@@ -9,8 +9,10 @@ import type { KubeObject } from "#api/meta.ts";
 import type { ReconcileTime } from "#kube/reconcile-time.ts";
 import type { InputValue } from "#workflows/inputs/inputs.ts";
 import type { Compiled, RunValues, WorkflowPlan } from "#workflows/plan.ts";
+import type { Definition } from "#workflows/reuse/compiled-run.ts";
 import { runValues } from "#workflows/values/values.ts";
 import type { GroupEvents } from "../concurrency/groups.ts";
+import type { EarlierRun } from "../reuse/read-earlier.ts";
 
 /**
  * The result of looking up a child by name: it belongs to this run, it has a different owner, or a live read confirmed
@@ -30,6 +32,8 @@ export type Source =
       /** The `inputs` context, with types and defaults applied. */
       readonly inputs: Readonly<Record<string, InputValue>>;
       readonly snapshotRef?: string;
+      /** What `compiled` was made from. Only a run with `spec.reuse` needs it. */
+      readonly definition?: Definition;
     }
   /** The Workflow exists and compiles, but has no snapshot yet. */
   | { readonly kind: "unfrozen"; readonly name: string }
@@ -90,6 +94,8 @@ export interface ObservedState {
   readonly batches?: ReadonlyMap<string, Found<Batch>>;
   /** The other runs that belong to the current attempt of the same top-level run. */
   relatives?(): readonly WorkflowRun[];
+  /** The run that `spec.reuse` names, until the plan is confirmed. */
+  readonly earlier?: EarlierRun;
   /** Present if the run may begin another attempt in this reconcile. */
   readonly earlierWork?: EarlierWork;
   runtimeOf(name: string): Runtime | undefined;

@@ -1,5 +1,4 @@
 import type { WorkflowRunStatus } from "#api/kinds/workflow-run.ts";
-import { sourceJobId } from "#api/sources/git.ts";
 import { deadlineOf } from "#api/workflows/job-times.ts";
 import { replacedAt } from "#api/workflows/replaced-run.ts";
 import { nextEvent, type Observers } from "#machines/lib/observe.ts";
@@ -10,10 +9,13 @@ import { parseDuration } from "#util/duration.ts";
 import { resolveArtifactOutputs } from "#workflows/artifacts/passed-artifacts.ts";
 import { formatErrors } from "#workflows/compile/field-error.ts";
 import { evaluateTemplate } from "#workflows/expressions/evaluate.ts";
+import { withCompareJob } from "#workflows/reuse/compare-job.ts";
+import { writtenJobs } from "#workflows/reuse/selection.ts";
 import { storedSources } from "#workflows/source/source.ts";
 import { evaluateOutputs, knownOutputs } from "#workflows/values/outputs.ts";
 import { jobValues } from "#workflows/values/values.ts";
 import { whySuperseded } from "../concurrency/memberships.ts";
+import { observeReuse, reuseStart, runsOf } from "../reuse/observe.ts";
 import { allOwned, planIn, type RunContext, valuesOf } from "./context.ts";
 import { isNeededBy, jobIn, ownerOf } from "./family.ts";
 
@@ -61,13 +63,18 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     const { source, now } = context;
     const name = displayNameOf(context);
     if (source.kind !== "plan" || !source.compiled.ok || name?.ok === false) return undefined;
+    const runs = runsOf(context, {});
+    if (typeof runs === "string") return undefined;
+
     const { compiled, snapshotRef } = source;
+    const reused = runs && reuseStart(runs);
     const trigger = valuesOf(context).dialect?.trigger();
     const sources = storedSources(context.run.spec.workflowRef?.name ?? "", compiled.plan);
     // A called run is deleted with its caller, which still needs its results.
     const ttlSecondsAfterFinished = ownerOf(context.run) ? undefined : compiled.plan.ttlSecondsAfterFinished;
     return {
-      jobs: compiled.plan.order,
+      jobs: withCompareJob(compiled.plan, reused?.reuse).order,
+      ...(reused && { reused }),
       ...(name && { displayName: name.value }),
       ...(snapshotRef && { snapshotRef }),
       ...(ttlSecondsAfterFinished !== undefined && { ttlSecondsAfterFinished }),
@@ -86,6 +93,8 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     }
     if (source.kind === "plan" && !source.compiled.ok)
       return { reason: "InvalidWorkflow", message: formatErrors(source.compiled.errors), now };
+    const runs = runsOf(context, {});
+    if (typeof runs === "string") return { reason: "CannotReuse", message: runs, now };
     const name = displayNameOf(context);
     return name?.ok === false ? { reason: "InvalidWorkflow", message: `run-name: ${name.message}`, now } : undefined;
   },
@@ -93,19 +102,22 @@ export const workflowRunObservers: Observers<typeof workflowRunMachine, RunConte
     const message = whyDefinitionIsLost(context, status);
     return message === undefined ? undefined : { message, now: context.now };
   },
+  REUSE_SEEN: observeReuse,
   SUPERSEDED({ now }, { concurrency }) {
     const message = whySuperseded(concurrency?.find(({ job }) => job === undefined));
     return message === undefined ? undefined : { message, now };
   },
   JOBS_SUCCEEDED(context, status) {
     if (sumOf(status) !== "Succeeded") return undefined;
+    // The outputs of the jobs that the user has left out have no value.
+    if (context.run.spec.onlyJobs) return { ...outputsSoFar(context, status), now: context.now };
     const { values, artifacts, failure } = readOutputs(evaluateOutputs, context, status);
     return values?.ok && !failure
       ? { outputs: values.outputs, ...(artifacts && { artifacts }), now: context.now }
       : undefined;
   },
   OUTPUTS_FAILED(context, status) {
-    if (sumOf(status) !== "Succeeded") return undefined;
+    if (sumOf(status) !== "Succeeded" || context.run.spec.onlyJobs) return undefined;
     const { values, failure: result = values } = readOutputs(evaluateOutputs, context, status);
     if (result?.ok !== false) return undefined;
     return { reason: result.reason, message: result.message, ...outputsSoFar(context, status), now: context.now };
@@ -155,7 +167,7 @@ function readOutputs<Result>(
   const plan = planIn(context.source);
   if (plan === undefined || jobs === undefined) return {};
   const values = valuesOf(context);
-  const written = plan.source?.fetch ? plan.order.filter((id) => id !== sourceJobId) : plan.order;
+  const written = writtenJobs(plan).map(({ id }) => id);
   // This reconcile may have set the commit.
   const run = commit === undefined ? values.run : { ...values.run, commit };
   const contexts = { ...values, run, jobs: jobValues(written, jobs, values) };

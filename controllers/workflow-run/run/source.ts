@@ -17,6 +17,8 @@ import { hasRunNumbers, withRootContext, withRunNumbers } from "#workflows/compi
 import { compilingWorkflow } from "#workflows/compile/workflow.ts";
 import { inputsOfRun } from "#workflows/inputs/run-inputs.ts";
 import type { Templates, WorkflowPlan } from "#workflows/plan.ts";
+import { withCompareJob } from "#workflows/reuse/compare-job.ts";
+import { selectionErrors } from "#workflows/reuse/selection.ts";
 import { withSizeLimits } from "#workflows/runs/run-size.ts";
 import { runtimeLanguage } from "#workflows/script/language.ts";
 import {
@@ -99,8 +101,11 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
     });
     const result = await inSlices(work, deps.clock);
     if (!result.ok) return { kind: "plan", compiled: result, inputs: {} };
-    const source = withInputs({ kind: "plan", compiled: result, inputs: {} }, run);
+    const source = withInputs({ kind: "plan", compiled: result, inputs: {}, definition: { spec, templates } }, run);
     if ((run.status?.phase ?? "Pending") !== "Pending") return source;
+
+    const errors = selectionErrors(result.plan, run.spec);
+    if (errors.length > 0) return { ...source, compiled: { ok: false, errors } };
     const values = { ...runValues(run, source.inputs) };
     return { ...source, compiled: withSizeLimits(source.compiled, "spec.inputs", values) };
   }
@@ -155,11 +160,11 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       const uid = run.metadata.uid;
       const known = compiled.get(uid);
       // A Retry may have changed its inputs since then.
-      if (known !== undefined) return withInputs(known, run);
+      if (known !== undefined) return withComparison(withInputs(known, run), run);
       const source = await find(run).catch((error: unknown): Source => ({ kind: "unavailable", error }));
       // Any other result may change in the next reconcile.
       if (source.kind === "plan" && source.compiled.ok) compiled.set(uid, source);
-      return source;
+      return withComparison(source, run);
     },
     async freeze(run, name) {
       const { workflow, spec, used } = await gather(run);
@@ -184,7 +189,7 @@ export function createSources(deps: ControllerDeps, informers: Informers): Sourc
       const source = await (snapshot
         ? frozen(run, run, snapshot)
         : jobs && compile(run, { jobs }, templatesIn(noTemplates)));
-      return source && planIn(source);
+      return source && planIn(withComparison(source, run));
     },
     forget(uid) {
       compiled.delete(uid);
@@ -201,6 +206,12 @@ function withInputs(source: PlanSource, run: WorkflowRun): PlanSource {
   if (!compiled.ok) return source;
   const inputs = inputsOfRun(compiled.plan.inputs, run);
   return inputs.ok ? { ...source, inputs: inputs.values } : { ...source, compiled: inputs, inputs: {} };
+}
+
+/** A Retry of a run that has no plan yet must be able to reopen the job that compares the sources. */
+function withComparison(source: Source, { status }: WorkflowRun): Source {
+  if (source.kind !== "plan" || !source.compiled.ok || status?.reuse === undefined) return source;
+  return { ...source, compiled: { ok: true, plan: withCompareJob(source.compiled.plan, status.reuse) } };
 }
 
 const noTemplates = { workflows: [], actions: [] } satisfies CollectedTemplates;

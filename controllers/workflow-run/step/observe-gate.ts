@@ -1,3 +1,4 @@
+import { outdatedWarning } from "#api/workflows/reuse.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { stepGateMachine } from "#machines/step-gate/machine.ts";
 import { parseTime, timestamp } from "#util/time.ts";
@@ -24,10 +25,10 @@ export const stepGateObservers: Observers<typeof stepGateMachine, StepContext<Ga
       excludesSubmitter: approvers.excludeSubmitter === true,
       authorsAreKnown: authorsOf(run, root) !== undefined,
     };
-    const message = messageOf(context);
+    const message = withWarning(messageOf(context), outdatedWarning((root ?? run).status));
     return {
       ...(durationMs !== undefined && { deadline: timestamp(now + durationMs) }),
-      ...(message?.ok && { message: message.value }),
+      ...(message !== undefined && { message }),
       ...(restriction && { restriction }),
       now,
     };
@@ -40,6 +41,12 @@ export const stepGateObservers: Observers<typeof stepGateMachine, StepContext<Ga
     return result.ok ? { outputs: result.outputs, message, now } : { message: `${message}; ${result.message}`, now };
   },
 };
+
+/** The warning comes first, so that a long message cannot hide it from the approver. */
+function withWarning(message: ReturnType<typeof messageOf>, warning: string | undefined): string | undefined {
+  const written = message?.ok ? message.value : undefined;
+  return warning === undefined ? written : `Warning: ${warning}. ${written ?? ""}`.trimEnd();
+}
 
 function messageOf({ scope, step }: StepContext<GateWork>) {
   if (step.work.message === undefined) return undefined;

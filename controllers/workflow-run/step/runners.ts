@@ -1,4 +1,5 @@
 import type { StepPlan } from "#workflows/plan.ts";
+import { compareRunner } from "./compare.ts";
 import { fetchRunner } from "./fetch.ts";
 import { githubRunner } from "./github.ts";
 import type { StepRunner } from "./runner.ts";
@@ -7,5 +8,6 @@ import type { StepRunner } from "./runner.ts";
 export const stepRunners: Partial<Record<StepPlan["work"]["kind"], StepRunner>> = {
   github: githubRunner,
   fetch: fetchRunner,
+  compare: compareRunner,
   builtIn: githubRunner,
 };

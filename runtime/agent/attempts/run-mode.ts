@@ -11,7 +11,7 @@ export interface RunMode {
   readonly isService: boolean;
   /** Set while the Run serves requests. */
   readonly host?: ServiceControl | undefined;
-  /** Adds files before the input artifacts are staged. Returns an event if that fails. */
+  /** Adds files before the input artifacts are staged. If it returns an event, they are not staged. */
   stage?(signal: AbortSignal): Promise<AttemptEvent | undefined>;
   start(prepared: Omit<PreparedAttempt, "event">, signal: AbortSignal): Promise<AttemptEvent>;
   /** Follows the work and reports its end. After an agent restart, it is called without `start`. */

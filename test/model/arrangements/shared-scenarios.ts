@@ -17,6 +17,7 @@ import {
   groupRejected,
   invalidIf,
   invalidTurn,
+  adoptions,
   lateCleanupStep,
   needsSeen,
   noSlot,
@@ -29,6 +30,7 @@ import {
   turn,
 } from "../samples/turns.ts";
 import type { Arrangements, Event, Scenario } from "./arranged.ts";
+import { finishEarlierRun, reuse } from "./earlier-run.ts";
 import { namespace } from "./pool.ts";
 import { job, runName, step, type WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
 
@@ -120,6 +122,8 @@ export function jobScenarios<S extends WorkflowFixture>(
     scenario("a job whose condition is false", { ...trueIf, value: false }, run({ if: "false" })),
     scenario("a job whose condition is invalid", invalidIf, run({ if: "fromJSON('{')" })),
     scenario("a job that a user skips", skipRequested, run({ if: "fromJSON('{')" })),
+    ...adoptions.map((event) => scenario("a job that is adopted", event, run({}, { reuse }))),
+    scenario("a job that waits for the plan", { ...needsSeen, isReusePending: true }, run({}, { reuse })),
     scenario("a job that is not selected", { ...needsSeen, notSelected: "--job" }, from(bySelection)),
     scenario("a job that a filter excludes", { ...trueIf, leftOut: "--matrix" }, from(byFilter), "Waiting", id),
     scenario("a job whose source cannot be fetched", sourceFailed, from(withInvalidRef)),
@@ -161,7 +165,14 @@ export const arrangeQueue = { GROUP_NOT_HELD: exists, GROUP_REJECTED: exists, SL
 
 export const arrangeNeeds: Omit<Arrangements<WorkflowFixture, CommonJobEvent>["arrange"], "CANNOT_START"> = {
   CANCEL: exists, // the run times out
-  NEEDS_SEEN: exists,
+  async NEEDS_SEEN(fixture, { isReusePending }) {
+    if (isReusePending) await finishEarlierRun(fixture, { first: { phase: "Failed" } });
+    await fixture.exists();
+  },
+  async ADOPT(fixture, { result }) {
+    await finishEarlierRun(fixture, { first: { phase: "Failed" }, build: result });
+    await fixture.exists();
+  },
   SOURCE_FAILED: exists,
   async IF_EVALUATED(fixture, { dependencies }) {
     await fixture.exists();

@@ -12,6 +12,7 @@ import {
 import { timestamp } from "#util/time.ts";
 import { ownerReferences } from "../situations/action-requests.ts";
 import { arranged, noAction, type Scenario } from "./arranged.ts";
+import { finishEarlierRun, reuse } from "./earlier-run.ts";
 import { namespace } from "./pool.ts";
 import { job, step, WorkflowFixture, type WorkflowFixtureOptions } from "./workflow-fixture.ts";
 
@@ -255,6 +256,37 @@ async function patchStatus({ plane }: WorkflowFixture, name: string, status: obj
   await plane.client.of(workflowRuns).patch({ name, namespace }, { status }, { subresource: "status" });
 }
 
+/** A run that reuses an earlier run. If the only job of that run has succeeded, nothing is left to run. */
+function reusing(earlier: JobStatus["phase"], isSuspended: boolean): Scenario<WorkflowFixture, WorkflowRunEvent> {
+  const planned = {
+    reuse: { ...reuse, uid: "", attempt: 1, jobs: [] },
+    jobs: { build: { phase: "Waiting" as const } },
+  };
+  const first: WorkflowRunEvent =
+    earlier === "Failed" ? { type: "REUSE_SEEN", plan: planned, now } : { type: "REUSE_SEEN", problem: message, now };
+  const base = scenario(
+    `the reuse of a job that has ${earlier}`,
+    [],
+    { spec: { ...inline, reuse, ...(isSuspended && { suspend: true }) } },
+    {
+      events: ({ value }) => (value === "Pending" ? [isSuspended ? specSuspend : start] : []),
+      follows: (_, event) => {
+        if (event.type === "SPEC_SUSPEND") return start;
+        if (event.type === "START") return first;
+        return event.type === "REUSE_SEEN" && event.plan ? { type: "REUSE_SEEN", now } : undefined;
+      },
+    },
+  );
+  return {
+    ...base,
+    async build() {
+      const fixture = await base.build();
+      await finishEarlierRun(fixture, { build: { phase: earlier } });
+      return fixture;
+    },
+  };
+}
+
 export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEvent>({
   scenarios: [
     scenario("inline jobs", [start], { spec: inline }),
@@ -366,6 +398,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
       { spec: referring, loses: ({ resource }) => resource.startsWith("controllerrevisions") },
       { events: (snapshot) => (snapshot.value === "Pending" ? [stop, terminate, ...marks(snapshot)] : []) },
     ),
+    ...[false, true].flatMap((isSuspended) => [reusing("Failed", isSuspended), reusing("Succeeded", isSuspended)]),
     nested({ phase: "Pending" }, parentStopped),
     ...[running, suspended].flatMap((status) => [
       // The first scenario is the one that mutants get. With an active job, a stop and a termination take equivalent
@@ -415,6 +448,7 @@ export const workflowRunArrangements = arranged<WorkflowFixture, WorkflowRunEven
     },
     RETRY: (fixture) =>
       fixture.requestAction("Retry", { retry: { restartSuccessful: true, nodeFieldSelector: "job=build" } }),
+    REUSE_SEEN: noAction,
     RECORD_ACTIONS: noAction,
     FORGET_ACTIONS: noAction,
     async JOBS(fixture, event) {

@@ -35,6 +35,7 @@ export function deciding(decisions: Readonly<Record<string, Decide>>, oracle: Or
   const check = (move: Move) => {
     const { before, event, after } = move;
     if (event.type === "RETRY_REQUESTED") return checkReopened(move);
+    if (event.type === "ADOPT") return checkAdopted(move);
     if (event.type === "JOB_RETRIED")
       return claims({
         "a retried step keeps only its name": isDeepStrictEqual(after, { name: before.name, phase: "Waiting" }),
@@ -56,6 +57,29 @@ export function deciding(decisions: Readonly<Record<string, Decide>>, oracle: Or
     ];
   };
   return { ...oracle, handles, leadsTo, check };
+}
+
+function checkAdopted({ event, after, effects }: Move): string[] {
+  const { result, origin } = event as EventOf<"ADOPT">;
+  const kept = [
+    "phase",
+    "reason",
+    "message",
+    "continued",
+    "outputs",
+    "artifacts",
+    "steps",
+    "startTime",
+    "completionTime",
+  ] as const;
+  const dropped = ["attempts", "opened", "collision", "savedFiles", "moves"];
+  return claims({
+    "an adopted job has the earlier result": kept.every((name) => isDeepStrictEqual(after[name], result[name])),
+    "an adopted job names the run in which it ran": isDeepStrictEqual(after.origin, origin),
+    "the attempts and the workspace stay with the earlier run":
+      !dropped.some((name) => has(after, name)) && number(after.attempt) <= 1,
+    "an adoption starts nothing": effects.length === 0,
+  });
 }
 
 function checkReopened({ before, event, after }: Move): string[] {
@@ -101,7 +125,8 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     return request && [target, request.reason, request.message];
   },
   NEEDS_SEEN(_, event) {
-    const { needs, notSelected, isSourcePending } = event as EventOf<"NEEDS_SEEN">;
+    const { needs, notSelected, isSourcePending, isReusePending } = event as EventOf<"NEEDS_SEEN">;
+    if (isReusePending) return ["stays"];
     if (notSelected !== undefined) return ["Skipped", "LeftOut", notSelected];
     return isSourcePending || needs.some((phase) => !ends.includes(phase)) ? ["stays"] : undefined;
   },
@@ -136,6 +161,11 @@ export const jobDecisions = ({ waitsForResume }: { waitsForResume: boolean }): R
     return isFull || isBackingOff || isSuspended || isAboutToEnd ? ["stays"] : undefined;
   },
   SKIP_REQUESTED: (_, event) => ["Skipped", "SkippedByUser", (event as EventOf<"SKIP_REQUESTED">).message],
+  ADOPT(_, event) {
+    const { phase, continued } = (event as EventOf<"ADOPT">).result;
+    const isValid = phase === "Succeeded" || phase === "Skipped" || (phase === "Failed" && continued);
+    return isValid ? [phase] : undefined;
+  },
   RETRY_REQUESTED: () => ["Waiting"],
 });
 

@@ -72,6 +72,7 @@ const jobMatrixRules: Oracle = {
     ...reopenable,
     Waiting: always(
       "SKIP_REQUESTED",
+      "ADOPT",
       "CANCEL",
       "NEEDS_SEEN",
       "IF_EVALUATED",
@@ -112,6 +113,7 @@ const jobWorkflowRules: Oracle = {
     ...reopenable,
     Waiting: always(
       "SKIP_REQUESTED",
+      "ADOPT",
       "CANCEL",
       "NEEDS_SEEN",
       "IF_EVALUATED",

@@ -1,4 +1,4 @@
-import { stableJson } from "#util/json.ts";
+import { propertiesOf, stableJson } from "#util/json.ts";
 import {
   always,
   claims,
@@ -84,6 +84,7 @@ const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
   JOBS: jobsDiffer,
   PARENT_ENDING: true,
   TIME_OUT: true,
+  REUSE_SEEN: true,
   ...workspaceChanges,
 };
 
@@ -91,6 +92,28 @@ const whileInProgress: Readonly<Record<string, HandlesEvent>> = {
 const endsWithJobs = ({ before }: Move) => [
   before.phase === "Stopping" || jobsOf(before).some(isActive) ? "Stopping" : "Failed",
 ];
+
+function reuseClaims({ before, event, after }: Move): Record<string, boolean> {
+  if (event.type === "START") {
+    const { reuse, authors } = propertiesOf(field(event, "reused"));
+    return {
+      "a run starts with the earlier run and its authors": !differs(
+        [after.reuse, after.inputsChangedBy],
+        [reuse, authors],
+      ),
+    };
+  }
+  if (event.type !== "REUSE_SEEN") return { "only REUSE_SEEN changes the plan": !differs(before.reuse, after.reuse) };
+
+  const problem = field(event, "problem");
+  const plan = field(event, "plan");
+  if (problem)
+    return { "a run that cannot reuse explains why": after.reason === "CannotReuse" && after.message === problem };
+  if (plan)
+    return { "the plan and its adoptions are one write": !differs({ reuse: after.reuse, jobs: after.jobs }, plan) };
+  const confirmed = before.reuse && { ...before.reuse, confirmed: true };
+  return { "a confirmation changes nothing else": !differs(after, { ...before, reuse: confirmed }) };
+}
 
 export const workflowRunOracle: Oracle = {
   terminal: runEnds,
@@ -144,6 +167,7 @@ export const workflowRunOracle: Oracle = {
     SPEC_RESUME: ({ before }) => [before.phase === "Suspended" ? "Running" : before.phase],
     INVALID: ["Failed"],
     JOBS: ["stays"],
+    REUSE_SEEN: ({ event }) => [field(event, "problem") ? "Failed" : "stays"],
     JOBS_SUCCEEDED: ["Succeeded"],
     OUTPUTS_FAILED: ["Failed"],
     JOB_FAILED: ["Failed"],
@@ -176,6 +200,7 @@ export const workflowRunOracle: Oracle = {
       "a nested run ends in the same way as its parent":
         event.type !== "PARENT_ENDING" || after.reason === reasonFromParent(before, event),
       "a timeout starts the time for cleanup jobs": event.type !== "TIME_OUT" || has(after, "stopTime"),
+      ...reuseClaims(move),
       "a superseded run can clean up": event.type !== "SUPERSEDED" || after.shutdown === "Stop",
       "no job outlives its run": !isEnd || jobs.every(hasEnded),
       "a run succeeds only by its jobs": after.phase !== "Succeeded" || (jobs.length > 0 && jobs.every(hasPassed)),

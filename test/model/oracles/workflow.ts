@@ -153,6 +153,7 @@ const jobRules: Oracle = {
     ...reopenable,
     Waiting: always(
       "SKIP_REQUESTED",
+      "ADOPT",
       "CANCEL",
       "NEEDS_SEEN",
       "IF_EVALUATED",

@@ -1,4 +1,5 @@
 /** The samples that all kinds of jobs, or all kinds of steps, share. */
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import type { CommonJobEvent, QueueEvent } from "#machines/job/start.ts";
 import type { StepStartEvent } from "#machines/step/start.ts";
 import { at, type Samples } from "./samples.ts";
@@ -30,6 +31,22 @@ export const groupRejected = { type: "GROUP_REJECTED", reason: "ExpressionFailed
 export const retryRequested = { type: "RETRY_REQUESTED", endedAs: "Failed", runAttempt: 2 } as const;
 export const skipRequested = { type: "SKIP_REQUESTED", user: "ann", outputs: { version: "1" }, message, now } as const;
 
+const origin = { name: "earlier", uid: "earlier-uid" };
+const earlierEnd = { completionTime: "2025-07-05T12:00:08.000000Z" };
+const earlierWork = {
+  ...earlierEnd,
+  attempt: 3,
+  opened: { runAttempt: 2, attempt: 3 },
+  collision: 1,
+  outputs: { n: "1" },
+};
+const adopt = (result: JobStatus) => ({ type: "ADOPT", result, origin }) as const;
+export const adoptions = [
+  adopt({ ...earlierWork, phase: "Succeeded", startTime: "2025-07-05T12:00:00.000000Z" }),
+  adopt({ ...earlierWork, phase: "Failed", reason: "StepFailed", message, continued: true }),
+  adopt({ ...earlierEnd, phase: "Skipped", reason: "ConditionNotMet", message }),
+];
+
 const cancel = { type: "CANCEL", reason: "TimedOut", message, now: at(25) } as const;
 const cleanupJob = { ...cancel, allowsCleanup: true, checksStatus: true, value: true };
 
@@ -54,6 +71,7 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...needsSeen, needs: ["Failed", "Running"] },
     { ...needsSeen, needs: ["Waiting"], notSelected: message },
     { ...needsSeen, isSourcePending: true },
+    { ...needsSeen, isReusePending: true, notSelected: message },
   ],
   IF_EVALUATED: [
     trueIf,
@@ -71,6 +89,11 @@ export const commonJobSamples: Samples<CommonJobEvent> = {
     { ...sourceFailed, expectsFailure: true, hasCheckout: true },
   ],
   CANNOT_START: [{ type: "CANNOT_START", reason: "ArtifactMissing", message, now }],
+  ADOPT: [
+    ...adoptions,
+    adopt({ ...earlierEnd, phase: "Failed", reason: "StepFailed", message }),
+    adopt({ ...earlierEnd, phase: "Cancelled", reason: "Stopped", message, continued: true }),
+  ],
   SKIP_REQUESTED: [skipRequested],
   RETRY_REQUESTED: [retryRequested, { ...retryRequested, endedAs: "Cancelled", matrixAttempt: 5 }],
 };

@@ -5,6 +5,7 @@ import type { WorkflowRunEvent, WorkflowRunSnapshot } from "#machines/workflow-r
 import { at, type Samples, type Walk } from "./samples.ts";
 
 const message = "text for people";
+const reuse = { name: "earlier", uid: "earlier-uid", attempt: 1 };
 const membership = { group: "deploy", joinTime: "2025-07-06T12:00:01.000000Z" };
 
 function job(phase: JobStatus["phase"], more: Partial<JobStatus> = {}): JobStatus {
@@ -48,6 +49,16 @@ export const workflowRunSamples: Samples<WorkflowRunEvent> = {
   START: [
     { type: "START", jobs: ["build", "deploy"], now: at(1) },
     { type: "START", jobs: ["build", "deploy"], snapshotRef: "ci-snapshot-1a2b3c4d", now: at(1) },
+    { type: "START", jobs: ["build", "deploy"], reused: { reuse, authors: ["ann", "ben"] }, now: at(1) },
+  ],
+  REUSE_SEEN: [
+    { type: "REUSE_SEEN", problem: message, now: at(2) },
+    {
+      type: "REUSE_SEEN",
+      plan: { reuse: { ...reuse, jobs: [] }, jobs: { build: job("Succeeded"), deploy: job("Waiting") } },
+      now: at(2),
+    },
+    { type: "REUSE_SEEN", now: at(3) },
   ],
   INVALID: [
     { type: "INVALID", reason: "InvalidWorkflow", message, now: at(1) },

@@ -34,7 +34,11 @@ const ifTrue = { ...ifFacts, dependencies, value: true };
 /** The events of a job whose dependencies have succeeded. */
 export const satisfied = [needsDone, ifTrue] as const;
 export const cancel = { type: "CANCEL", ...ending, now } as const;
-export const sentByRetry = { RETRY_REQUESTED: "a Retry WorkflowAction", SKIP_REQUESTED: "a Skip WorkflowAction" };
+export const sentByRetry = {
+  RETRY_REQUESTED: "a Retry WorkflowAction",
+  SKIP_REQUESTED: "a Skip WorkflowAction",
+  ADOPT: "the plan of a run with spec.reuse",
+};
 
 /** @param resolved the event that reports the job's inputs */
 export function waitingCases<Event extends { readonly type: string }>(

@@ -119,6 +119,14 @@ spec:
                   message: timeout cannot be changed; create a new object instead
                   fieldPath: .timeout
                   reason: FieldValueForbidden
+                - rule: "has(self.reuse) ? has(oldSelf.reuse) && self.reuse == oldSelf.reuse : !has(oldSelf.reuse)"
+                  message: reuse cannot be changed; create a new object instead
+                  fieldPath: .reuse
+                  reason: FieldValueForbidden
+                - rule: "has(self.onlyJobs) ? has(oldSelf.onlyJobs) && self.onlyJobs == oldSelf.onlyJobs : !has(oldSelf.onlyJobs)"
+                  message: onlyJobs cannot be changed; create a new object instead
+                  fieldPath: .onlyJobs
+                  reason: FieldValueForbidden
               properties:
                 workflowRef:
                   description: The Workflow to run.
@@ -663,6 +671,53 @@ spec:
                       type: object
                       maxProperties: 100
                       x-kubernetes-preserve-unknown-fields: true
+                reuse:
+                  description: Adopts the results of an earlier run that are still valid, and runs only the other jobs. This field cannot be changed.
+                  type: object
+                  required:
+                    - name
+                  properties:
+                    name:
+                      description: Name of a finished run of the same Workflow, in the cluster or in the archive.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    uid:
+                      description: UID of that run. Defaults to the newest run with the name.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    rerun:
+                      description: Jobs that run even if their results are still valid.
+                      type: array
+                      minItems: 1
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                    keep:
+                      description: Jobs whose results are kept even if their definition, inputs or files have changed.
+                      type: array
+                      minItems: 1
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 63
+                onlyJobs:
+                  description: Runs only these jobs and the jobs that they need. The other jobs are left out, unless `reuse` adopts their results. The run must be a trial. This field cannot be changed.
+                  type: array
+                  minItems: 1
+                  maxItems: 64
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 63
                 github:
                   description: The event, the commit and the workflow files of this run, if its Workflow was imported from GitHub Actions or calls such a Workflow.
                   type: object
@@ -1241,13 +1296,88 @@ spec:
                         description: True if a Retry changed the value of an input.
                         type: boolean
                 inputsChangedBy:
-                  description: Users who have changed an input with a Retry, or supplied outputs with a Skip. `<unknown>` represents users who were not recorded.
+                  description: Users who have changed an input with a Retry or supplied outputs with a Skip, and the authors of a reused run. `<unknown>` represents users who were not recorded.
                   type: array
                   maxItems: 33
                   x-kubernetes-list-type: atomic
                   items:
                     type: string
                     maxLength: 512
+                reuse:
+                  description: The plan of a run that has `spec.reuse`.
+                  type: object
+                  required:
+                    - name
+                    - uid
+                    - attempt
+                  properties:
+                    name:
+                      description: Name of the reused run.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    uid:
+                      description: UID of the reused run.
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    attempt:
+                      description: Attempt of the reused run.
+                      type: integer
+                      minimum: 1
+                    comparedOn:
+                      description: Runtime that compares the sources of the two runs, if they can differ.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                      minLength: 1
+                      maxLength: 253
+                    changedFiles:
+                      description: Files of the source that were added, edited or removed since the reused run.
+                      type: array
+                      maxItems: 100
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                        maxLength: 4096
+                    jobs:
+                      description: Why each job runs or is kept. It is set when the sources have been compared.
+                      type: array
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: object
+                        required:
+                          - id
+                          - decision
+                          - message
+                        properties:
+                          id:
+                            description: ID of the job.
+                            type: string
+                            maxLength: 63
+                          decision:
+                            description: What the run does with the job. A matrix that keeps only some of its instances has `Run`.
+                            type: string
+                            enum:
+                              - Run
+                              - Keep
+                              - LeaveOut
+                          message:
+                            description: Explains the decision.
+                            type: string
+                            maxLength: 512
+                          changes:
+                            description: The files, inputs and definitions that have changed since a kept result was computed. If set, a fresh run could have a different result.
+                            type: array
+                            maxItems: 8
+                            x-kubernetes-list-type: atomic
+                            items:
+                              type: string
+                              maxLength: 128
+                    confirmed:
+                      description: True if the reused run still had its artifacts after they were adopted. Jobs start after that.
+                      type: boolean
                 restoredFrom:
                   description: The archived run from which a Retry action recreated this WorkflowRun.
                   type: object
@@ -1785,6 +1915,24 @@ spec:
                       continued:
                         description: True if the job failed, but continue-on-error or a Skip action prevents it from failing the run.
                         type: boolean
+                      origin:
+                        description: The earlier run in which the job ran, if this run has adopted its result.
+                        type: object
+                        required:
+                          - name
+                          - uid
+                        properties:
+                          name:
+                            description: Name of the WorkflowRun.
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                            minLength: 1
+                            maxLength: 253
+                          uid:
+                            description: UID of the WorkflowRun.
+                            type: string
+                            minLength: 1
+                            maxLength: 64
                       skippedBy:
                         description: Authenticated user who skipped the job with a Skip action. Not set if the user is unknown.
                         type: string

@@ -1,0 +1,92 @@
+/** Reports how far a run with `spec.reuse` has come with its plan. */
+
+import type { ReuseStatus } from "#api/kinds/workflow-reuse.ts";
+import { unknownUser } from "#api/kubernetes/identity.ts";
+import { sourceJobId } from "#api/sources/git.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import { compareJobId } from "#api/workflows/reuse.ts";
+import { notSucceeded } from "#machines/lib/text.ts";
+import type { ReuseFacts } from "#machines/workflow-run/reuse.ts";
+import type { ReuseStart, WorkflowRunFields } from "#machines/workflow-run/status.ts";
+import { authorsOf } from "#workflows/gates/approvers.ts";
+import { comparingRuntime, sourceChanges, sourceOf } from "#workflows/reuse/compare-job.ts";
+import type { CompiledRun } from "#workflows/reuse/compiled-run.ts";
+import { whyNotReusable } from "#workflows/reuse/eligibility.ts";
+import { whyArtifactsAreLost } from "#workflows/reuse/obstacles.ts";
+import { planReuse } from "#workflows/reuse/plan.ts";
+import { memberOf } from "#workflows/values/values.ts";
+import type { ObservedState, RunContext } from "../run/context.ts";
+import { adoptJobs } from "./adopt.ts";
+
+interface Runs {
+  readonly current: CompiledRun;
+  readonly earlier: CompiledRun;
+}
+
+/** Returns the run and the earlier run, or why they do not belong together. */
+export function runsOf({ run, source, earlier }: ObservedState, status: WorkflowRunFields): Runs | string | undefined {
+  if (earlier === undefined || source.kind !== "plan" || !source.compiled.ok || !source.definition) return undefined;
+  const subject = `WorkflowRun ${run.spec.reuse?.name}`;
+  if (earlier.run === undefined) return `${subject} exists neither in the cluster nor in the archive`;
+
+  const { metadata, status: { attempt = 1 } = {} } = earlier.run;
+  const { reuse } = status;
+  if (reuse !== undefined && (reuse.uid !== metadata.uid || reuse.attempt !== attempt))
+    return `${subject} was retried after this run had started; start a new run when it has finished`;
+
+  const problem = whyNotReusable(run, earlier.run);
+  if (problem !== undefined) return problem;
+  if (earlier.compiled === undefined || earlier.compiled.plan.github !== undefined)
+    return `${subject} has lost its saved Workflow, or is a GitHub workflow; start a run without reuse`;
+
+  const { definition, compiled, inputs } = source;
+  const withStatus = { ...run, status: { phase: "Running" as const, ...status } };
+  return { current: { run: withStatus, definition, plan: compiled.plan, inputs }, earlier: earlier.compiled };
+}
+
+/** Returns what a run records about the earlier run when it starts. */
+export function reuseStart({ current, earlier }: Runs): ReuseStart {
+  const { metadata, status } = earlier.run;
+  const comparedOn = comparingRuntime(current, earlier);
+  return {
+    reuse: { name: metadata.name, uid: metadata.uid, attempt: status?.attempt ?? 1, ...(comparedOn && { comparedOn }) },
+    authors: authorsOf(earlier.run) ?? [unknownUser],
+  };
+}
+
+/** Reports nothing while the source is fetched or compared, and after the plan has been confirmed. */
+export function observeReuse(context: RunContext, status: WorkflowRunFields): ReuseFacts | undefined {
+  const { reuse, jobs = {} } = status;
+  const { now } = context;
+  const runs = runsOf(context, status);
+  if (reuse === undefined || reuse.confirmed || runs === undefined) return undefined;
+  if (typeof runs === "string") return { problem: runs, now };
+  if (reuse.jobs === undefined) return observePlan(runs, reuse, now);
+
+  // Only a read that follows the write proves that no sweep has missed the adopted references.
+  if (context.run.status?.reuse?.jobs === undefined) return undefined;
+  const adopted = Object.values(jobs).filter(({ origin }) => origin !== undefined);
+  const loss = whyArtifactsAreLost(adopted, runs.earlier.run, now);
+  return loss === undefined ? { now } : { problem: `a job cannot be kept, because ${loss}; start a new run`, now };
+}
+
+function observePlan({ current, earlier }: Runs, reuse: ReuseStatus, now: number): ReuseFacts | undefined {
+  const { plan, run } = current;
+  const jobs = run.status?.jobs ?? {};
+  const after = sourceOf(current);
+  const fetch = memberOf(jobs, sourceJobId);
+  if (plan.source?.fetch !== undefined && after === undefined) {
+    if (fetch === undefined || !hasEnded(fetch.phase)) return undefined;
+    return { problem: `the source is not available: ${notSucceeded(`job ${sourceJobId}`, fetch)}`, now };
+  }
+
+  const comparison = memberOf(jobs, compareJobId);
+  if (comparison !== undefined && !hasEnded(comparison.phase)) return undefined;
+
+  const source = sourceChanges(sourceOf(earlier), after, comparison?.steps?.[0]);
+  const result = planReuse({ current, earlier, source }, now);
+  if (!result.ok) return { problem: result.message, now };
+
+  const planned = { ...reuse, jobs: result.jobs, ...(source.files.length > 0 && { changedFiles: [...source.files] }) };
+  return { plan: { reuse: planned, jobs: adoptJobs(result, { plan, jobs, earlier: earlier.run, now }) }, now };
+}

@@ -1,0 +1,25 @@
+import type { WorkflowRun } from "#api/kinds/workflow-run.ts";
+import { hasEnded } from "#api/workflows/phases.ts";
+import type { ControllerDeps } from "#controllers/informers.ts";
+import { type ObservedState, planIn, type Source } from "../run/context.ts";
+import { readEarlierRun } from "./read-earlier.ts";
+
+/**
+ * Reads the reused run while a decision depends on it. If it cannot be read, the run waits as it does for its own
+ * definition. A stopping run needs neither a plan nor the archive.
+ */
+export async function withEarlierRun(
+  deps: ControllerDeps,
+  run: WorkflowRun,
+  source: Source,
+): Promise<Pick<ObservedState, "source" | "earlier">> {
+  const { phase, reuse } = run.status ?? {};
+  const isDecided = reuse?.confirmed || hasEnded(phase) || phase === "Stopping";
+  if (run.spec.reuse === undefined || isDecided || planIn(source) === undefined) return { source };
+
+  try {
+    return { source, earlier: await readEarlierRun(deps, run) };
+  } catch (error) {
+    return { source: { kind: "unavailable", error } };
+  }
+}

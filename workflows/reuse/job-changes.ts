@@ -1,0 +1,149 @@
+/** Finds what has changed for one job since an earlier run. */
+
+import type { JobStatus } from "#api/kinds/workflow-run.ts";
+import { outdatedJobs } from "#api/workflows/reuse.ts";
+import { jsonEqual } from "#util/json.ts";
+import { matrixUsesInputs, usesInputs, usesRunValue } from "../inputs/input-use.ts";
+import type { InputValue } from "../inputs/inputs.ts";
+import { callOf, type JobPlan, type WorkflowPlan } from "../plan.ts";
+import { neverRan } from "../retry/retry-set.ts";
+import { receivesSource } from "../source/source.ts";
+import { instanceStatuses, memberOf } from "../values/values.ts";
+import type { SourceChanges } from "./compare-job.ts";
+import type { CompiledRun } from "./compiled-run.ts";
+import { firstNamedFile } from "./named-files.ts";
+import { type WrittenJob, writtenJob } from "./written-job.ts";
+
+/** The two runs, and the difference between their sources. */
+export interface RunPair {
+  readonly current: CompiledRun;
+  readonly earlier: CompiledRun;
+  readonly source: SourceChanges;
+}
+
+export interface Change {
+  /** A noun for lists, such as `input region` or the path of a file. */
+  readonly subject: string;
+  /** Explains why the job runs. It is absent if the change probably does not affect the job. */
+  readonly message?: string;
+}
+
+/** Returns the changes since the job ran, including those that the earlier run has accepted. */
+export function changesOf(job: JobPlan, pair: RunPair): Change[] {
+  const { current, earlier } = pair;
+  const written = writtenJob(current.definition, job.id);
+  const decisive = [
+    ...definitionChanges(written, writtenJob(earlier.definition, job.id)),
+    ...changedInputs(pair)
+      .filter((name) => usesInputs({ env: current.plan.env }, job, new Set([name])))
+      .map((name) => changed(`input ${name}`)),
+    ...changedRunValues(job, pair)
+      .filter((name) => readsRunValue(current.plan, job, name))
+      .map((name) => ({ subject: `run.${name}`, message: `it reads run.${name}, which differs between the runs` })),
+  ];
+  // Files cannot affect a job that its condition has skipped.
+  if (neverRan(memberOf(earlier.run.status?.jobs, job.id))) return decisive;
+
+  const accepted = outdatedJobs(earlier.run.status).find(({ id }) => id === job.id)?.changes ?? [];
+  return [
+    ...decisive,
+    ...calledChanges(job, pair),
+    ...fileChanges(job, written, pair),
+    ...accepted.map((subject) => ({ subject })),
+  ];
+}
+
+/** Whether a job can have other instances than before. */
+export function hasEditedMatrix(job: JobPlan, pair: RunPair): boolean {
+  const [before, after] = [pair.earlier, pair.current].map(({ definition }) => writtenJob(definition, job.id).matrix);
+  return !jsonEqual(before, after) || matrixUsesInputs(job, new Set(changedInputs(pair)));
+}
+
+const changed = (subject: string): Change => ({ subject, message: `${subject} has changed` });
+
+function definitionChanges(after: WrittenJob, before: WrittenJob): Change[] {
+  const subjects = {
+    job: "its definition",
+    inherited: "the workflow's env, defaults or install",
+    called: "the Workflow that it calls",
+  } as const;
+  const parts = Object.keys(subjects) as (keyof typeof subjects)[];
+  return parts.filter((part) => !jsonEqual(before[part], after[part])).map((part) => changed(subjects[part]));
+}
+
+/** An artifact that was uploaded again has a new reference, but the same digest. */
+const contentOf = (value: InputValue | undefined): unknown => (typeof value === "object" ? value.digest : value);
+
+function changedInputs({ current, earlier }: RunPair): string[] {
+  const names = Object.keys({ ...earlier.inputs, ...current.inputs });
+  return names.filter(
+    (name) => contentOf(memberOf(earlier.inputs, name)) !== contentOf(memberOf(current.inputs, name)),
+  );
+}
+
+function changedRunValues({ id }: JobPlan, { current, earlier }: RunPair): string[] {
+  const { jobs, commit } = earlier.run.status ?? {};
+  const attemptOf = (status: JobStatus | undefined) => status?.opened?.runAttempt ?? 1;
+  const attempts = [memberOf(jobs, id), ...instanceStatuses(jobs, id)].map(attemptOf);
+  const hasOtherAttempt = attempts.some((attempt) => attempt !== (current.run.status?.attempt ?? 1));
+  const hasOtherCommit = commit !== current.run.status?.commit;
+  return [
+    "name",
+    "uid",
+    "reason",
+    "message",
+    ...(hasOtherAttempt ? ["attempt"] : []),
+    ...(hasOtherCommit ? ["commit"] : []),
+  ];
+}
+
+/** Returns a Workflow that a job calls, and all Workflows below it. */
+function calledPlans(job: JobPlan): WorkflowPlan[] {
+  const plan = callOf(job)?.plan;
+  return plan === undefined ? [] : [plan, ...new Set([...plan.jobs.values()].flatMap(calledPlans))];
+}
+
+function readsRunValue(plan: WorkflowPlan, job: JobPlan, name: string): boolean {
+  const isReadIn = (called: WorkflowPlan) => called.jobs.values().some((each) => usesRunValue(called, each, name));
+  // A called run has its own commit, and its own reason to fail.
+  const reachesCalledRuns = ["name", "uid", "attempt"].includes(name);
+  return usesRunValue(plan, job, name) || (reachesCalledRuns && calledPlans(job).some(isReadIn));
+}
+
+/** Only a called run resolves its Git ref, unless the top-level run has the same source. */
+function calledChanges(job: JobPlan, pair: RunPair): Change[] {
+  const { current, earlier } = pair;
+  const isUnchanged = ({ github, source: { fetch } = {} }: WorkflowPlan): boolean => {
+    if (github !== undefined) return false;
+    if (fetch === undefined || /^[0-9a-f]{40,64}$/.test(fetch.ref.text)) return true;
+    const isShared = [current, earlier].every(({ plan }) => jsonEqual(plan.source?.fetch?.git, fetch.git));
+    return isShared && fetch.ref.expressions.length === 0 && current.run.status?.commit === earlier.run.status?.commit;
+  };
+  if (calledPlans(job).every(isUnchanged)) return [];
+
+  const subject = "the repository of the Workflow that it calls";
+  return [{ subject, message: `${subject} may have changed` }];
+}
+
+function fileChanges(job: JobPlan, written: WrittenJob, { current, earlier, source }: RunPair): Change[] {
+  if (!receivesSource(current.plan, job)) return [];
+  if (source.unknown !== undefined) return [{ subject: "the source", message: source.unknown }];
+
+  const usedInputs = Object.entries(current.inputs).filter(([name]) =>
+    usesInputs({ env: current.plan.env }, job, new Set([name])),
+  );
+  const matrixValues = instanceStatuses(earlier.run.status?.jobs, job.id).map(({ matrix }) => matrix);
+  const { job: steps, inherited } = written;
+  const named = firstNamedFile(
+    [steps, withoutInstall(inherited), matrixValues, usedInputs.map(([, value]) => value)],
+    source.files,
+  );
+
+  const others = source.files.filter((file) => file !== named).map((subject) => ({ subject }));
+  return named === undefined
+    ? others
+    : [{ subject: named, message: `it names ${named}, which has changed` }, ...others];
+}
+
+/** A new dependency for the failed job must not repeat all other jobs. */
+const withoutInstall = (inherited: unknown): unknown => ({ ...(inherited as object), install: undefined });

@@ -1,0 +1,77 @@
+/**
+ * Extracts the part of a definition that decides what one job computes. Every key counts unless it is listed here, so
+ * a new key makes a job run again instead of keeping a wrong result.
+ */
+
+import type { JobSpec, StepSpec } from "#api/kinds/job.ts";
+import type { ActionSpec, WorkflowSpec } from "#api/kinds/workflow.ts";
+import { plainTriggers } from "../plain/triggers.ts";
+import { memberOf } from "../values/values.ts";
+import type { Definition } from "./compiled-run.ts";
+
+const limitKeys = ["timeout", "timeout-minutes", "retry"] as const;
+const jobKeys = [...limitKeys, "resources", "concurrency", "name", "strategy"] as const;
+const batchKeys = ["parallelism", "itemTimeout", "backoffLimitPerIndex"] as const;
+const runKeys = ["on", "true", "name", "run-name", "concurrency", "timeout", "ttlSecondsAfterFinished"] as const;
+/** The values of inputs and the files of the source are compared separately. */
+const ownKeys = ["jobs", "inputs", "outputs", "source"] as const;
+
+function without<T extends object>(object: T, keys: readonly (keyof T)[]): object {
+  return Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key as keyof T)));
+}
+
+/** The parts of a job, as JSON values. Its matrix is separate, because instances are matched by their values. */
+export interface WrittenJob {
+  readonly job: unknown;
+  readonly matrix: unknown;
+  /** The settings of the workflow that apply to the job, such as `env`. */
+  readonly inherited: unknown;
+  /** The Workflow that the job calls, with all of its jobs. */
+  readonly called: unknown;
+}
+
+export function writtenJob(definition: Definition, id: string): WrittenJob {
+  const { spec, templates } = definition;
+  const job: JobSpec = memberOf(spec.jobs, id) ?? {};
+  const steps = job.steps?.map((step) => writtenStep(step, definition));
+  const batch = job.batch && without(job.batch, batchKeys);
+  const called = job.uses === undefined ? undefined : templates.workflow(job.uses);
+
+  return {
+    job: { ...without(job, jobKeys), steps, batch, hasMatrix: job.strategy !== undefined },
+    matrix: job.strategy && without(job.strategy, ["fail-fast", "max-parallel"]),
+    inherited: job.uses === undefined ? inheritedBy(job, spec) : undefined,
+    called: called && writtenWorkflow({ spec: called, templates }),
+  };
+}
+
+function inheritedBy({ source: share }: JobSpec, spec: WorkflowSpec): unknown {
+  const source = share === "none" ? undefined : spec.source;
+  return {
+    ...without(spec, [...runKeys, ...ownKeys]),
+    hasSource: source !== undefined,
+    install: share === "files" ? undefined : source?.install,
+  };
+}
+
+function writtenStep(step: StepSpec, { templates }: Pick<Definition, "templates">): unknown {
+  const action = step.uses === undefined ? undefined : templates.action(step.uses);
+  return { ...without(step, limitKeys), action: action && writtenAction(action) };
+}
+
+const writtenAction = (action: ActionSpec): unknown => ({
+  ...action,
+  steps: action.steps.map((step) => without(step, limitKeys)),
+});
+
+function writtenWorkflow(definition: Definition): unknown {
+  const { spec } = definition;
+  const { inputs, outputs, artifactOutputs } = plainTriggers(spec);
+  return {
+    inputs,
+    outputs,
+    artifactOutputs: Object.fromEntries(artifactOutputs),
+    source: spec.source?.artifact?.digest ?? spec.source?.git,
+    jobs: Object.fromEntries(Object.keys(spec.jobs).map((id) => [id, writtenJob(definition, id)])),
+  };
+}
