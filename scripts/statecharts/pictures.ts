@@ -79,19 +79,30 @@ export function svgOf({ title, diagram }: Picture): string {
   const root = { xmlns: "http://www.w3.org/2000/svg", class: "statechart", role: "img", width, height };
   const children = [
     markup("title", {}, title),
-    markup(
-      "style",
-      {},
-      diagramStyles
-        .replace(/\/\*.*?\*\//gs, "")
-        .replace(/\s+/g, " ")
-        .trim(),
-    ),
+    markup("style", {}, standaloneStyles()),
     markup("rect", { class: "sc-background", width, height, rx: 8 }),
     ...drawDiagram(markup, diagram),
   ];
   const lines = children.flatMap((child) => [child, "\n"]);
   return `${markup("svg", { ...root, viewBox: `0 0 ${width} ${height}` }, "\n", ...lines).xml}\n`;
+}
+
+/**
+ * Returns the styles with literal colors, because SVG converters and editors draw a CSS variable as black. They also
+ * ignore the media query, and so use the light theme.
+ */
+function standaloneStyles(): string {
+  const css = diagramStyles.replace(/\/\*.*?\*\//gs, "").replace(/\s+/g, " ");
+  const variable = /(--[\w-]+): ([^;]+); /g;
+  const darkTheme = /(@media [^{]+)\{.*?\} \} /;
+  const rules = css.replace(darkTheme, "").replace(variable, "").trim();
+
+  const withColorsOf = (theme: string): string => {
+    const colors = new Map(Array.from(theme.matchAll(variable), ([, name, color]) => [name, color]));
+    return rules.replace(/var\((--[\w-]+)\)/g, (use, name) => colors.get(name) ?? use);
+  };
+  const [dark = "", query] = darkTheme.exec(css) ?? [];
+  return `${withColorsOf(css.replace(darkTheme, ""))} ${query}{ ${withColorsOf(dark)} }`;
 }
 
 const escapeXml = (text: string) => text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
