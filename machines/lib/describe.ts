@@ -1,6 +1,12 @@
 import type { AnyStateMachine } from "xstate";
 import type { Writer } from "./meta.ts";
-import { declaredGuard, type Substate, type SubstatesMeta, type SubstateTransitionMeta } from "./substates.ts";
+import {
+  declaredGuard,
+  qualifiedName,
+  type Substate,
+  type SubstatesMeta,
+  type SubstateTransitionMeta,
+} from "./substates.ts";
 
 /** A statechart as plain JSON, from which documentation, rules and diffs are generated. */
 export interface StatechartModel {
@@ -137,6 +143,15 @@ function reject(machine: AnyStateMachine, location: string, problem: string): ne
 /** Whether the transition leads to another phase, or to another substate of its phase. */
 export const leavesSource = ({ changesState, substate }: TransitionModel): boolean =>
   changesState || substate?.from !== substate?.to;
+
+/** Returns the phase that a transition applies in, with the substate if a substate declares the transition. */
+export const sourceState = ({ from, substate }: TransitionModel): string => qualifiedName(from, substate?.from);
+
+/** Returns the phase that a transition leads to, with the substate unless the status decides it. */
+export function targetState({ states }: StatechartModel, { to, changesState, substate }: TransitionModel): string {
+  const initial = states.find(({ name }) => name === to)?.substates?.find(({ isInitial }) => isInitial);
+  return qualifiedName(to, changesState ? initial?.name : substate?.to);
+}
 
 /** Whether the model's state has the tag `terminal`. */
 export function isTerminalState(model: StatechartModel, state: string): boolean {

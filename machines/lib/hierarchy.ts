@@ -1,5 +1,5 @@
 import type { AnyStateMachine } from "xstate";
-import { describe, leavesSource, type TransitionModel } from "./describe.ts";
+import { describe, leavesSource, type TransitionModel, targetState } from "./describe.ts";
 import type { FlattenedMeta, Parent } from "./flatten.ts";
 import { declaredGuard, qualifiedName, type Substate } from "./substates.ts";
 
@@ -102,7 +102,7 @@ export function nest(machine: AnyStateMachine, ordersEvents = true): NestedState
       ...flat,
       id,
       from,
-      to: changesState ? qualifiedName(flat.to, flat.substate?.to) : from,
+      to: changesState ? targetState(model, flat) : from,
       changesState,
       flatIds,
       priority: ordersEvents ? priorities.get(`${owner} ${flat.event}`) : undefined,

@@ -10,6 +10,10 @@ export interface Substate {
   readonly description: string;
   /** Short lines that diagrams show below the name. */
   readonly caption: readonly string[];
+  /** Every transition into the phase enters this substate. Without such a substate, the status decides. */
+  readonly isInitial?: true;
+  /** The substate of a status that has no fields. */
+  readonly isDefault?: boolean;
 }
 
 /** The `meta` of a phase that has substates. */
@@ -32,7 +36,7 @@ interface Branch<Name> {
   readonly meta: TransitionMeta;
 }
 
-interface SubstateConfig<Name> extends Omit<Substate, "name"> {
+interface SubstateConfig<Name> extends Omit<Substate, "name" | "isDefault"> {
   readonly on: Readonly<Record<string, Branch<Name>>>;
 }
 
@@ -61,7 +65,11 @@ export function substates<Fields, Name extends string, const States extends Reco
       on[event] = [...(on[event] ?? []), { ...branch, guard: inSubstate(substateOf, from, guard), meta }];
     }
   }
-  const list = declared.map(([name, { description, caption }]) => ({ name, description, caption }));
+  const list = declared.map(([name, { on: _, ...substate }]) => ({
+    name,
+    ...substate,
+    isDefault: name === substateOf({} as Fields),
+  }));
   return { meta: { substates: list, substateOf }, on: on as unknown as Transitions<States[keyof States]> };
 }
 

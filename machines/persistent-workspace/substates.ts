@@ -65,7 +65,8 @@ export const whileBound = substates(boundStateOf, {
   },
   Usable: {
     description: "Runs can start in the workspace, and change its files.",
-    caption: ["BIND enters here. Runs can start."],
+    caption: ["Runs can start."],
+    isInitial: true,
     on: {
       RESTORE_NEEDED: {
         target: "Restoring",

@@ -14,11 +14,13 @@ test.each(lifecycles)("XState loads the export of $name, which has the same tran
   const nested = nest(machine);
   const json = JSON.stringify(statelyDefinition(nested, ({ effects }) => effects));
   const exported: AnyStateMachine = createMachine(JSON.parse(json));
+  const guardNames = Array.from(json.matchAll(/"guard":\{"type":"([^"]+)"/g), ([, guard]) => guard);
   expect(leafOf(initialTransition(exported)[0].value)).toBe(flat.initial);
 
-  for (const { id, from, event, guard: trueGuard, to, effects, substate } of flat.transitions) {
+  for (const { id, from, event, to, effects, substate } of flat.transitions) {
     const source = qualifiedName(from, substate?.from);
-    const guards = Object.fromEntries(flat.transitions.map(({ guard }) => [guard, () => guard === trueGuard]));
+    const { condition } = nested.transitions.find(({ flatIds }) => flatIds.includes(id)) ?? {};
+    const guards = Object.fromEntries(guardNames.map((guard) => [guard, () => guard === condition]));
     const parents =
       nested.states.find((state) => state.name === source)?.parents.filter((parent) => parent !== name) ?? [];
     const value = parents.reduceRight<StateValue>((inner, parent) => ({ [parent]: inner }), source);

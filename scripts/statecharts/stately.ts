@@ -2,13 +2,14 @@
  * Exports a statechart as an XState machine definition in JSON, which Stately's editor and `createMachine` both read.
  */
 import type { NestedState, NestedStatechart, NestedTransition } from "#machines/lib/hierarchy.ts";
+import { qualifiedName } from "#machines/lib/substates.ts";
 
 export interface StatelyTransition {
   readonly target?: string;
   readonly guard?: { readonly type: string };
   readonly actions: readonly { readonly type: string }[];
   readonly description: string;
-  readonly meta: Pick<NestedTransition, "writers" | "reasons" | "reopens">;
+  readonly meta?: Pick<NestedTransition, "writers" | "reasons" | "reopens">;
 }
 
 export interface StatelyState {
@@ -17,6 +18,7 @@ export interface StatelyState {
   readonly tags?: readonly string[];
   readonly initial?: string;
   readonly states?: Readonly<Record<string, StatelyState>>;
+  readonly always?: readonly StatelyTransition[];
   readonly on?: Readonly<Record<string, readonly StatelyTransition[]>>;
 }
 
@@ -36,10 +38,11 @@ export function statelyDefinition(
   ];
 
   const exportTransition = (transition: NestedTransition): StatelyTransition => {
-    const { changesState, to, guard, description, writers, reasons, reopens } = transition;
+    const { changesState, to, guard, condition = "", description, writers, reasons, reopens } = transition;
     return {
       ...(changesState && { target: `#${to}` }),
-      ...(guard !== undefined && { guard: { type: guard } }),
+      // The condition includes constant parameters, which can be all that distinguishes two branches.
+      ...(guard !== undefined && { guard: { type: condition } }),
       actions: actionsOf(transition).map((type) => ({ type })),
       description,
       meta: { writers, reasons, reopens },
@@ -49,18 +52,19 @@ export function statelyDefinition(
     const children = statechart.states.filter(
       (state) => !isRoot(state) && (state.parents.at(-1) ?? statechart.name) === name,
     );
-    // XState requires an initial child. JSON cannot derive a substate from the status, so a phase begins in its first
-    // one.
-    const initial = children.find((child) => initialPath.includes(child.name)) ?? children[0];
+    const initial = children.find((child) => initialPath.includes(child.name) || child.substate?.isInitial);
+    const needsChoice = initial === undefined && children.some(({ substate }) => substate !== undefined);
+    const states = [...(needsChoice ? [substateChoice(name, children)] : []), ...children.map(exportState)];
     const own = statechart.transitions.filter(({ from }) => from === name);
     const events = [...Map.groupBy(own, ({ event }) => event)];
     return {
       id: name,
       description,
       ...(kind === "terminal" && { tags: ["terminal"] }),
-      ...(initial !== undefined && {
-        initial: initial.name,
-        states: Object.fromEntries(children.map((child) => [child.name, exportState(child)])),
+      ...(states[0] !== undefined && {
+        // XState requires an initial child, even for a parent that no transition targets.
+        initial: initial?.name ?? states[0].id,
+        states: Object.fromEntries(states.map((state) => [state.id, state])),
       }),
       ...(own.length > 0 && {
         on: Object.fromEntries(events.map(([event, branches]) => [event, branches.map(exportTransition)])),
@@ -68,4 +72,22 @@ export function statelyDefinition(
     };
   };
   return exportState({ name: statechart.name, description: statechart.description, kind: "parent" });
+}
+
+/** Returns the name of the exported guard that is true if the status, after its update, shows a substate. */
+export const substateGuard = (substate: string): string => `statusShows(${substate})`;
+
+/** JSON cannot derive a substate from the status, so the phase begins in a transient state whose guards choose one. */
+function substateChoice(phase: string, substates: readonly NestedState[]): StatelyState {
+  const fallback = substates.find(({ substate }) => substate?.isDefault);
+  const branchTo = ({ name, description }: NestedState) => ({ target: `#${name}`, actions: [], description });
+  const guarded = substates
+    .filter((state) => state !== fallback)
+    .map((state) => ({ ...branchTo(state), guard: { type: substateGuard(state.name) } }));
+
+  return {
+    id: qualifiedName(phase, "Entering"),
+    description: "The substate is derived from the status. The machine never rests here.",
+    always: fallback === undefined ? guarded : [...guarded, branchTo(fallback)],
+  };
 }
