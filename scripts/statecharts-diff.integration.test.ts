@@ -265,7 +265,7 @@ test("ignores comments, types, formatting and code that no transition uses", () 
 test("admits that a refactoring has no example, even if another change alters its input", () => {
   const text = reportOn(["count + 1", "count + 2"], ["why: next });", "why: next ?? next });"]);
   expect(text.split("### ").find((section) => section.startsWith("Changed function `note`"))).toMatch(
-    /\*\*No example found.\*\* This change made no difference in \d+ sequences/,
+    /\*\*No example found.\*\* The search of \d+ sequences of sample events is inconclusive/,
   );
 });
 

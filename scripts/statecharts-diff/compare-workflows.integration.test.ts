@@ -34,9 +34,13 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const cases: Record<string, { code: string; shows: string[] }> = {
-  "a change without an effect counts the workflows": {
+  "a sample that executes every branch and finds no difference is still inconclusive": {
     code: 'id && "Succeeded"',
-    shows: ["# Code outside the statecharts changed", "4 of 4 generated workflows behaved the same"],
+    shows: [
+      "# Code outside the statecharts changed",
+      "inconclusive",
+      "A sample of 4 generated workflows found no difference",
+    ],
   },
   "a branch that no workflow takes makes the comparison inconclusive": {
     code: 'id === "z" ? "Failed" : "Succeeded"',
@@ -56,7 +60,7 @@ const cases: Record<string, { code: string; shows: string[] }> = {
   },
   "a result that depends on timing is counted separately": {
     code: 'id === "d" ? "Failed" : "Succeeded"',
-    shows: ["3 of 4 generated workflows", "In the other 1, only results that depend on timing differed."],
+    shows: ["inconclusive", "In 1 workflow, results that depend on timing differed"],
   },
   "code that cannot be loaded is not reported as the same": {
     code: "id; nonsense",
@@ -69,5 +73,5 @@ test.each(Object.entries(cases))("%s", async (_, { code, shows }) => {
   const text = await diffRevisions(root, "main", undefined, 4);
   for (const part of shows) expect(text).toContain(part);
   expect(text).toContain("- `controllers/decide.ts`: ");
-  expect(text).not.toMatch(/No statechart differs|inconclusive.*behaved the same/s);
+  expect(text).not.toMatch(/No statechart differs|the same|unchanged/);
 });

@@ -90,6 +90,7 @@ function stateChanges(before: readonly StateModel[], after: readonly StateModel[
     state && {
       tags: state.tags.toSorted(),
       substates: (state.substates ?? []).map(({ name }) => name),
+      "initial substate": (state.substates ?? []).filter(({ isInitial }) => isInitial).map(({ name }) => name),
       description: [state.description],
     };
   return pairUp(before, after, [({ name }) => name]).map((pair) => ({

@@ -1,6 +1,7 @@
 /** Runs two revisions of a statechart side by side, to find the shortest event sequence that shows each change. */
 import type { AnyEventObject, AnyMachineSnapshot } from "xstate";
 import { step } from "#machines/lib/settle.ts";
+import { currentState } from "#machines/lib/substates.ts";
 import type { Change } from "./compare.ts";
 import type { Statechart, Transition } from "./statechart.ts";
 
@@ -203,6 +204,16 @@ function keyOf({ essence }: Statechart, { snapshot }: Outcome): string {
   }
 }
 
+/** Returns the phase with its substate. */
+export function stateOf(snapshot: AnyMachineSnapshot): string {
+  try {
+    return currentState(snapshot);
+  } catch {
+    // A faulty action can produce a status from which no substate can be derived.
+    return String(snapshot.value);
+  }
+}
+
 /** Sends an event. Returns `undefined` if the statechart ignores it. */
 function apply(
   { machine, transitions }: Statechart,
@@ -225,7 +236,7 @@ function apply(
 
 function outcomeOf(snapshot: AnyMachineSnapshot, transition?: Transition, extra: object = {}): Outcome {
   const result = new Map([
-    ["state", String(snapshot.value)],
+    ["state", stateOf(snapshot)],
     ["tags", JSON.stringify([...snapshot.tags].sort())],
   ]);
   for (const [key, value] of Object.entries(extra)) result.set(key, JSON.stringify(value));

@@ -1,5 +1,11 @@
 /** Draws the neighborhood of the changes to a statechart as a Mermaid flowchart, which GitHub renders in comments. */
-import { isTerminalState, type TransitionModel } from "#machines/lib/describe.ts";
+import {
+  isTerminalState,
+  type StatechartModel,
+  sourceState,
+  type TransitionModel,
+  targetState,
+} from "#machines/lib/describe.ts";
 import { type Change, isRewording, latest, type StatechartDiff } from "./compare.ts";
 
 type Mark = Change["type"] | "unchanged";
@@ -24,48 +30,75 @@ export function picture(diff: StatechartDiff): string | undefined {
   const isWidespread = ({ kind, transitions }: Change) => kind === "code" && transitions.length > maxChangesWithContext;
   const changes = diff.changes.filter((change) => !isRewording(change) && !isWidespread(change));
   const stateMarks = new Map(changes.filter(({ kind }) => kind === "state").map(({ name, type }) => [name, type]));
-  const marked = markTransitions(diff, changes);
-  const states = [...new Set([...marked.flatMap(([{ from, to }]) => [from, to]), ...stateMarks.keys()])];
+  const edges = edgesOf(diff, changes);
+  const states = [...new Set([...edges.flatMap(({ from, to }) => [from, to]), ...stateMarks.keys()])];
   if (states.length === 0) return undefined;
 
   const id = (state: string) => `s${states.indexOf(state)}`;
   const lines = ["flowchart TB"];
-  for (const state of states) {
-    const mark = stateMarks.get(state) ?? "unchanged";
-    const label = `"${styles[mark].sign}${escapeLabel(state)}"`;
-    lines.push(`  ${id(state)}${isTerminalState(latest(diff).model, state) ? `([${label}])` : `(${label})`}`);
-    if (mark !== "unchanged") lines.push(`  style ${id(state)} stroke:${styles[mark].color},stroke-width:3px`);
+  for (const [phase, members] of Map.groupBy(states, phaseOf)) {
+    const mark = stateMarks.get(phase) ?? "unchanged";
+    const label = `"${styles[mark].sign}${escapeLabel(phase)}"`;
+    const hasSubstates = members.some((state) => state !== phase);
+    const box = hasSubstates ? `p${states.indexOf(members[0] ?? phase)}` : id(phase);
+
+    if (hasSubstates) {
+      // The phase's own transitions get a node too, because Mermaid cannot draw a loop on a subgraph.
+      const nameOf = (state: string) => escapeLabel(state.slice(phase.length + 1) || "any substate");
+      lines.push(
+        `  subgraph ${box}[${label}]`,
+        ...members.map((state) => `    ${id(state)}("${nameOf(state)}")`),
+        "  end",
+      );
+    } else lines.push(`  ${box}${isTerminalState(latest(diff).model, phase) ? `([${label}])` : `(${label})`}`);
+    if (mark !== "unchanged") lines.push(`  style ${box} stroke:${styles[mark].color},stroke-width:3px`);
   }
-  const arrows = Map.groupBy(marked, ([{ from, to }, mark]) => `${id(from)} ${styles[mark].arrow} ${id(to)} ${mark}`);
+
+  const arrows = Map.groupBy(edges, ({ from, to, mark }) => `${id(from)} ${id(to)} ${mark}`);
   for (const [index, group] of [...arrows.values()].entries()) {
-    const [{ from, to }, mark] = group[0] as (typeof marked)[number];
+    const { from, to, mark } = group[0] as Edge;
     const { arrow, sign, color } = styles[mark];
-    const labels = group.map(([{ event, guard }]) => sign + escapeLabel(guard ? `${event} [${guard}]` : event));
+    const labels = group.map(({ event, guard }) => sign + escapeLabel(guard ? `${event} [${guard}]` : event));
     lines.push(`  ${id(from)} ${arrow}|"${labels.join("<br/>")}"| ${id(to)}`, `  linkStyle ${index} stroke:${color}`);
   }
   return lines.join("\n");
 }
 
+/** A transition whose `from` and `to` include their substates, such as `Bound/Saving`. */
+interface Edge extends TransitionModel {
+  readonly mark: Mark;
+}
+
+const phaseOf = (state: string): string => state.split("/")[0] ?? state;
+
 /**
  * Selects the changed transitions, the other branches of their events, and the transitions that lead to their states.
  */
-function markTransitions(diff: StatechartDiff, changes: readonly Change[]): (readonly [TransitionModel, Mark])[] {
+function edgesOf(diff: StatechartDiff, changes: readonly Change[]): Edge[] {
+  const newModel = latest(diff).model;
+  const oldModel = diff.before?.model ?? newModel;
+  const edgeOf = (model: StatechartModel, transition: TransitionModel, mark: Mark): Edge => ({
+    ...transition,
+    from: sourceState(transition),
+    to: targetState(model, transition),
+    mark,
+  });
+
   const changed = new Set(changes.flatMap(({ transitions }) => transitions));
-  const marked = [...changed].flatMap(({ before, after }): (readonly [TransitionModel, Mark])[] => {
-    if (after !== undefined && before?.to === after.to) return [[after, "changed"]];
-    return [...(before ? [[before, "removed"] as const] : []), ...(after ? [[after, "added"] as const] : [])];
+  const marked = [...changed].flatMap(({ before, after }): Edge[] => {
+    const removed = before && edgeOf(oldModel, before, "removed");
+    const added = after && edgeOf(newModel, after, "added");
+    if (added !== undefined && removed?.to === added.to) return [{ ...added, mark: "changed" }];
+    return [removed, added].filter((edge) => edge !== undefined);
   });
   if (changed.size > maxChangesWithContext) return marked;
-  const isNeighbor = ({ from, to, event, changesState }: TransitionModel) =>
-    marked.some(
-      ([transition]) =>
-        (changesState && to === transition.from) || (from === transition.from && event === transition.event),
-    );
-  const neighbors = diff.pairs
-    .filter((pair) => !changed.has(pair))
-    .map(latest)
-    .filter(isNeighbor);
-  return [...marked, ...neighbors.map((transition) => [transition, "unchanged"] as const)];
+
+  const leadsTo = ({ from, to, changesState }: Edge, state: string) =>
+    from !== to && (to === state || (changesState && (to === phaseOf(state) || phaseOf(to) === state)));
+  const isNeighbor = (edge: Edge) =>
+    marked.some(({ from, event }) => leadsTo(edge, from) || (edge.from === from && edge.event === event));
+  const unchanged = diff.pairs.filter((pair) => !changed.has(pair));
+  return [...marked, ...unchanged.map((pair) => edgeOf(newModel, latest(pair), "unchanged")).filter(isNeighbor)];
 }
 
 function escapeLabel(text: string): string {

@@ -2,6 +2,7 @@
 
 import type { AnyEventObject } from "xstate";
 import { stringify } from "yaml";
+import { sourceState, targetState } from "#machines/lib/describe.ts";
 import { markdownTable } from "#machines/lib/table.ts";
 import type { SourceLocation } from "./code.ts";
 import { type Change, codeKey, type FieldChange, isRewording, latest, type StatechartDiff } from "./compare.ts";
@@ -9,7 +10,7 @@ import type { CodeChange } from "./compare-code.ts";
 import type { SourceChange } from "./compare-sources.ts";
 import type { WorkflowComparison } from "./compare-workflows.ts";
 import { countsOf, type Execution, executionOf } from "./coverage.ts";
-import { type Example, type Examples, findExamples } from "./examples.ts";
+import { type Example, type Examples, findExamples, stateOf } from "./examples.ts";
 import { codeBlock, inlineCode, lineDiff } from "./markdown.ts";
 import { picture } from "./picture.ts";
 import type { Statechart } from "./statechart.ts";
@@ -73,19 +74,7 @@ function sourceSection(sources: readonly SourceChange[], workflows: WorkflowComp
 
 function workflowSection(workflows: WorkflowComparison, sources: readonly SourceChange[]): string[] {
   if (workflows.kind === "skipped") return [`**No workflows were compared**, because ${workflows.why}.`];
-  if (workflows.kind === "same") {
-    const { same, raced } = workflows;
-    const untested = sources.filter((change) => execution(change, workflows) !== "fully");
-    if (untested.length > 0) {
-      return [
-        `**The comparison is inconclusive.** The ${count(same + raced, "generated workflow")} did not fully execute ${untested.length} of ${count(sources.length, "changed declaration")}. Review that code, or increase \`--workflows\`.`,
-      ];
-    }
-    const races = raced === 0 ? "" : ` In the other ${raced}, only results that depend on timing differed.`;
-    return [
-      `Every branch of the changed code was executed, and **${same} of ${count(same + raced, "generated workflow")} behaved the same** on both revisions.${races} These workflows do not cover failures of the cluster, schedules, sessions or Functions.`,
-    ];
-  }
+  if (workflows.kind === "same") return [inconclusive(workflows, sources)];
   const { scenario, facts } = workflows;
   const rows = facts
     .slice(0, maxResultRows)
@@ -97,6 +86,24 @@ function workflowSection(workflows: WorkflowComparison, sources: readonly Source
     ...(facts.length > rows.length ? [`The table omits ${count(facts.length - rows.length, "more result")}.`] : []),
     "To replay the workflow, save it and run `npm run sim -- --workflow-file FILE --trace`.",
   ];
+}
+
+/** A sample can find a difference, but never rules one out. A count of matching workflows would read as if it did. */
+function inconclusive(workflows: WorkflowComparison & { kind: "same" }, sources: readonly SourceChange[]): string {
+  const { same, raced } = workflows;
+  const untested = sources.filter((change) => execution(change, workflows) !== "fully");
+
+  const sentences = [
+    "**The comparison is inconclusive. Review the changed code.**",
+    `A sample of ${count(same + raced, "generated workflow")} found no difference, but other workflows can still behave differently.`,
+    untested.length > 0
+      ? `The sample did not fully execute ${untested.length} of ${count(sources.length, "changed declaration")}.`
+      : "The sample executed every changed branch, but with only a few of the possible inputs.",
+    ...(raced > 0 ? [`In ${count(raced, "workflow")}, results that depend on timing differed and were ignored.`] : []),
+    "The sample has no failures of the cluster, schedules, sessions or Functions.",
+    "To search further, increase `--workflows`.",
+  ];
+  return sentences.join(" ");
 }
 
 function summary({ name, changes, before, after }: StatechartDiff): string {
@@ -132,9 +139,11 @@ function statechartSection(diff: StatechartDiff, shownCode: Map<string, string>)
 function wholeStatechart(diff: StatechartDiff): string[] {
   const { model, transitions } = latest(diff);
   if (diff.after === undefined) return ["This statechart was removed."];
-  const rows = transitions.map(({ from, event, guard, to, actionCalls, writers }) =>
-    [[from], [event], guard ? [guard] : [], [to], actionCalls.map(({ name }) => name), writers].map(codeList),
-  );
+  const rows = transitions.map((transition) => {
+    const { event, guard, actionCalls, writers } = transition;
+    const [from, to] = [sourceState(transition), targetState(model, transition)];
+    return [[from], [event], guard ? [guard] : [], [to], actionCalls.map(({ name }) => name), writers].map(codeList);
+  });
   return [
     `This statechart is new, so there is no earlier behavior to compare it with. ${model.description}`,
     markdownTable(["From", "Event", "Guard", "To", "Actions", "Writers"], rows),
@@ -155,11 +164,11 @@ function subject({ kind, name, transitions, code }: Change): string {
   // A guard's own condition is part of its transitions.
   if (code !== undefined && users.length > 0 && users.every(({ guardCall }) => guardCall?.code === code.after)) {
     const names = new Set(users.map(({ event, guard }) => `${event} [${guard}]`));
-    return `transition ${codeList([...names])} in ${codeList([...new Set(users.map(({ from }) => from))])}: the guard`;
+    return `transition ${codeList([...names])} in ${codeList([...new Set(users.map(sourceState))])}: the guard`;
   }
   if (code !== undefined) return `${code.after.source === undefined ? "value" : "function"} ${inlineCode(code.name)}`;
   if (kind === "event order") return `order of events in ${inlineCode(name)}`;
-  const states = users.map(({ from }) => from);
+  const states = users.map(sourceState);
   return `${kind} ${inlineCode(name)}${states.length === 0 ? "" : ` in ${codeList(states)}`}`;
 }
 
@@ -189,7 +198,7 @@ function usersOf({ transitions, code }: Change): string {
   if (transitions.length === 0) return `${defined}No transition names it directly.`;
   const byEvent = Map.groupBy(transitions.map(latest), ({ event }) => event);
   const users = [...byEvent].map(
-    ([event, group]) => `${inlineCode(event)} in ${codeList([...new Set(group.map(({ from }) => from))])}`,
+    ([event, group]) => `${inlineCode(event)} in ${codeList([...new Set(group.map(sourceState))])}`,
   );
   return `${defined}Used by ${code?.isOnlyInGuards ? "the guard of " : ""}${users.join("; ")}.`;
 }
@@ -216,7 +225,7 @@ function exampleSection(change: Change, { byChange, tried }: Examples, statechar
   if (example !== undefined) return describeExample(example, statechart);
   if (tried === 0) return ["**No example found.** This statechart has no sample events in `test/model/samples/`."];
   return [
-    `**No example found.** This change made no difference in ${count(tried, "sequence")} of sample events. Either it preserves the behavior, or \`test/model/samples/${statechart.name}.ts\` lacks an event that shows it.`,
+    `**No example found.** The search of ${count(tried, "sequence")} of sample events is inconclusive, because other events can still show a difference. If you meant to change the behavior, add such an event to \`test/model/samples/${statechart.name}.ts\`.`,
   ];
 }
 
@@ -251,7 +260,7 @@ function describeExample(example: Example, { starts }: Statechart): string[] {
   return [
     ...(events.length === 0
       ? ["**Example.** Before the first event:"]
-      : [`**Example.** Start in ${inlineCode(String(start.value))}${origin}, and send:`, sequence]),
+      : [`**Example.** Start in ${inlineCode(stateOf(start))}${origin}, and send:`, sequence]),
     markdownTable(["Result", "Before", "After"], rows),
     ...(notes.length === 0 ? [] : [notes.join(" ")]),
   ];
