@@ -1,16 +1,16 @@
 /**
  * `npm exec -- node scripts/console-pictures.ts` regenerates the pictures in docs/getting-started/console.md from the
- * current console. Each picture is an SVG that embeds the page, so its text is searchable and it follows the reader's
- * color scheme.
+ * current console. They are PNG files, because an SVG file that embeds a page is blank outside a browser.
  */
 
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
 import type { Workflow } from "#api/kinds/workflow.ts";
 import type { New } from "#api/meta.ts";
 import { workflowRuns, workflows } from "#api/resources.ts";
+import type { Box } from "#machines/lib/diagram.ts";
 import { ConsoleFixture } from "#test/integration/browser/console-fixture.ts";
 import { ci, deploy, job } from "#test/integration/browser/sample-workflows.ts";
 import { namespace } from "#test/integration/support/cluster.ts";
@@ -50,44 +50,16 @@ const release: New<Workflow> = {
   },
 };
 
-interface PageCapture {
-  readonly styles: string;
-  readonly markup: string;
-  readonly width: number;
-  readonly height: number;
-}
-
-/** Runs in the page and returns its content as a string. */
-const capturePage = `(async () => {
-  for (const input of document.querySelectorAll("input")) input.setAttribute("value", input.value);
-  for (const option of document.querySelectorAll("option")) option.toggleAttribute("selected", option.selected);
-  // A picture cannot store a scroll position, so the content moves instead.
-  for (const log of document.querySelectorAll(".lines")) {
-    const { scrollTop } = log;
-    log.style.overflow = "hidden";
-    log.lastElementChild.style.translate = "0 -" + scrollTop + "px";
-  }
-  const blocks = [...document.querySelectorAll("main > *")];
-  return {
-    styles: await (await fetch(document.querySelector("link[rel=stylesheet]").href)).text(),
-    markup: new XMLSerializer().serializeToString(document.getElementById("app")),
-    width: document.documentElement.clientWidth,
-    height: Math.ceil(Math.max(...blocks.map((block) => block.getBoundingClientRect().bottom)) + scrollY + 16),
-  };
+/** Runs in the page, and returns the area that has content. */
+const contentArea = `(() => {
+  const bottoms = [...document.querySelectorAll("main > *")].map((block) => block.getBoundingClientRect().bottom);
+  const height = Math.ceil(Math.max(...bottoms) + scrollY + 16);
+  return { x: 0, y: 0, width: document.documentElement.clientWidth, height };
 })()`;
 
-/** Writes the page as a standalone picture, with its styles but without external resources or scripts. */
 async function picture(page: Page, name: string): Promise<void> {
-  const { styles, markup, width, height } = await page.evaluate<PageCapture>(capturePage);
-  const own = styles.replaceAll(":root", ".picture").replaceAll("&", "&amp;").replaceAll("<", "&lt;");
-  const svg = [
-    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}">`,
-    `<foreignObject width="100%" height="100%">`,
-    `<div xmlns="http://www.w3.org/1999/xhtml" class="picture" style="height: 100%">`,
-    `<style>${own}</style>`,
-    `${markup}</div></foreignObject></svg>\n`,
-  ].join("\n");
-  await writeFile(join(directory, `${name}.svg`), svg);
+  const clip = await page.evaluate<Box>(contentArea);
+  await page.screenshot({ path: join(directory, `${name}.png`), fullPage: true, clip, animations: "disabled" });
 }
 
 await mkdir(directory, { recursive: true });
