@@ -14,6 +14,7 @@ import { renderReference } from "./generate-reference.ts";
 import { renderSchema } from "./generate-schema.ts";
 import { renderVersions } from "./generate-versions.ts";
 import { programOwners, renderWorkerPrograms } from "./generate-worker-programs.ts";
+import { renderPathCounts } from "./statecharts/path-counts.ts";
 import { renderAll as renderStatecharts } from "./statecharts.ts";
 
 /** File contents by path, relative to the repository root. */
@@ -31,6 +32,7 @@ const generators: readonly Generator[] = [
   { render: renderPolicies, folders: ["charts/kruntimes/generated/policies"] },
   { render: renderReference, folders: ["docs/reference"] },
   { render: renderStatecharts, folders: ["docs/statecharts"] },
+  { render: renderPathCounts, folders: [] },
   { render: renderPlots, folders: ["docs/operations/plots"] },
   { render: generatedProtoFiles, folders: ["runtime/proto/gen"] },
   { render: renderPythonClient, folders: [] },

@@ -14,7 +14,7 @@ import { nest } from "#machines/lib/hierarchy.ts";
 import { markdownTable, stateTable, transitionTable, writerTable } from "#machines/lib/table.ts";
 import { graphOf } from "./statecharts/graph.ts";
 import { layOut } from "./statecharts/layout.ts";
-import { type Picture, picturesOf, svgOf } from "./statecharts/pictures.ts";
+import { type Picture, picturesOf, summaryPictures, svgOf } from "./statecharts/pictures.ts";
 import { eventSources } from "./statecharts-diff/event-sources.ts";
 import { SourceTree } from "./statecharts-diff/source-tree.ts";
 
@@ -28,7 +28,7 @@ export async function renderAll(statecharts: readonly Lifecycle[] = lifecycles):
   for (const lifecycle of statecharts) {
     const nested = nest(lifecycle.machine, lifecycle.persistence !== undefined);
     const whole = await layOut(graphOf(nested));
-    const pictures = await picturesOf(nested, whole);
+    const pictures = [...(await summaryPictures(lifecycle.name)), ...(await picturesOf(nested, whole))];
     for (const picture of pictures) files.set(`${folder}/${picture.name}.svg`, svgOf(picture));
     files.set(`${folder}/${lifecycle.name}.md`, statechart(lifecycle, describe(lifecycle.machine), pictures, tree));
     // The console only shows statecharts that are stored in a status.
@@ -79,6 +79,7 @@ ${markdownTable(["Statechart", "Description", "Stored in", "States", "Transition
 | \`2a\`, \`2b\`, \`2c\` | The branches of one event. The first branch whose guard is true is taken. |
 | \`[else]\` | The branch that is taken if no earlier guard is true. |
 | Several lines that join at one label | Each of these states has the same transitions to the same target. |
+| Plain words above an event in italics | A summary. It shows only the usual transitions, and leaves out substates and the order of events. |
 | \`↻ EVENT [guard]\` inside a box | The state handles the event without changing to another state. While this transition applies, later events are not considered. |
 
 ## How to read the tables

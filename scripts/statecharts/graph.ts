@@ -10,6 +10,8 @@ export interface View {
   readonly only?: readonly NestedTransition[];
   /** Only name the events of each arrow, without their guards and priorities. */
   readonly brief?: boolean;
+  /** In a brief view, still name the guards of an event that leads from one state to three or more targets. */
+  readonly namesChoices?: boolean;
 }
 
 export type Line = Omit<TextLine, "x" | "y">;
@@ -40,7 +42,10 @@ export interface Graph {
 /** A guard moves to a second line if the event and the guard together have more characters than this. */
 const maxLineLength = 20;
 
-export function graphOf(statechart: NestedStatechart, { collapsed = [], only, brief = false }: View = {}): Graph {
+export function graphOf(
+  statechart: NestedStatechart,
+  { collapsed = [], only, brief = false, namesChoices = false }: View = {},
+): Graph {
   const parentsOf = (name: string) => statechart.states.find((state) => state.name === name)?.parents ?? [];
   const visible = (name: string) => parentsOf(name).find((parent) => collapsed.includes(parent)) ?? name;
   const position = (name: string) => statechart.states.findIndex((state) => state.name === name);
@@ -78,6 +83,10 @@ export function graphOf(statechart: NestedStatechart, { collapsed = [], only, br
   const shared = Map.groupBy(pairs, (pair) =>
     [...new Set(pair.map((each) => `${each.to} ${isBackward(each)} ${labelOf(each)}`))].sort().join(),
   );
+  const isChoice = ({ from, event }: NestedTransition) => {
+    const targets = moving.filter((other) => other.from === from && other.event === event).map(({ to }) => to);
+    return namesChoices && new Set(targets).size >= 3;
+  };
   const arrows = [...shared.values()].flatMap((group): GraphArrow[] => {
     const transitions = group.flat();
     const [first] = transitions;
@@ -87,7 +96,7 @@ export function graphOf(statechart: NestedStatechart, { collapsed = [], only, br
       transitions: flatIds(own),
     }));
     const parent = parentsOf(first.to).findLast((each) => sources.every(({ name }) => parentsOf(name).includes(each)));
-    const lines = brief ? briefLines(transitions) : fullLines(transitions, "event");
+    const lines = brief ? briefLines(transitions, isChoice) : fullLines(transitions, "event");
     return [{ sources, to: first.to, parent, isBackward: isBackward(first), lines }];
   });
   return { initial: states.find(({ name }) => name === visible(statechart.initial))?.name, states, arrows };
@@ -126,9 +135,15 @@ function fullLines(all: readonly NestedTransition[], style: "event" | "internal"
 const groups = <T>(items: readonly T[], keyOf: (item: T) => string) =>
   [...Map.groupBy(items, keyOf).values()] as [T, ...T[]][];
 
-const briefLines = (all: readonly NestedTransition[]): Line[] =>
-  groups(all, ({ event }) => event).map((group) => ({
-    text: group[0].event,
-    style: "event",
+function briefLines(all: readonly NestedTransition[], isChoice: (transition: NestedTransition) => boolean): Line[] {
+  const line = (text: string, style: Line["style"], group: readonly NestedTransition[]): Line => ({
+    text,
+    style,
     transitions: flatIds(group),
-  }));
+  });
+  return groups(all, ({ event }) => event).flatMap((group) => {
+    const choices = groups(group.filter(isChoice), ({ condition }) => `${condition}`);
+    const guards = choices.map((same) => line(`[${same[0].condition ?? "else"}]`, "guard", same));
+    return [line(group[0].event, "event", group), ...guards];
+  });
+}

@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { createMachine } from "xstate";
 import { lifecycles } from "#machines/index.ts";
@@ -186,6 +188,27 @@ test("labels show the order of inherited events and of branches, and the guards 
     "2c [else]",
     "3 LAST",
   ]);
+});
+
+test("an overview names the guards of an event with three targets", () => {
+  const end = { description: "A state." };
+  const source = { ...end, on: { END: [{ ...to("B"), guard: "won" }, { ...to("C"), guard: "lost" }, to("D")] } };
+  const statechart = statechartOf("A", { states: { A: source, B: end, C: end, D: end } });
+  const { arrows } = graphOf(statechart, { brief: true, namesChoices: true });
+  expect(arrows.map(({ lines }) => lines.map(({ text }) => text).join(" "))).toEqual([
+    "END [won]",
+    "END [lost]",
+    "END [else]",
+  ]);
+});
+
+test("no SVG file in the manual or the console uses a feature that only browsers draw", () => {
+  const root = join(import.meta.dirname, "../..");
+  const files = globSync("{docs,console/web}/**/*.svg", { cwd: root });
+  const needsBrowser = (file: string) =>
+    /var\(|light-dark\(|<foreignObject/.test(readFileSync(join(root, file), "utf8"));
+  expect(files).toContain("docs/statecharts/run.svg");
+  expect(files.filter(needsBrowser)).toEqual([]);
 });
 
 test("names are escaped in the SVG file", async () => {

@@ -1,9 +1,13 @@
 /** Turns a statechart into the SVG pictures of its documentation page. */
 import { readFileSync } from "node:fs";
+import { lifecycle } from "#machines/index.ts";
+import { describe } from "#machines/lib/describe.ts";
 import { type CreateElement, type Diagram, drawDiagram, fontSize } from "#machines/lib/diagram.ts";
 import type { NestedStatechart, NestedTransition } from "#machines/lib/hierarchy.ts";
 import { graphOf, type View } from "./graph.ts";
 import { layOut } from "./layout.ts";
+import { summaries } from "./summaries.ts";
+import { summaryGraph } from "./summary.ts";
 
 /** The width of a Markdown page on GitHub, in pixels. Wider pictures are scaled down. */
 export const pageWidth = 880;
@@ -20,6 +24,16 @@ export interface Picture {
   readonly name: string;
   readonly title: string;
   readonly diagram: Diagram;
+}
+
+/** Returns the small pictures with which the page of a statechart begins. Most pages have none. */
+export async function summaryPictures(page: string): Promise<Picture[]> {
+  const pictures: Picture[] = [];
+  for (const summary of summaries.filter((each) => each.page === page)) {
+    const graph = summaryGraph(describe(lifecycle(summary.statechart).machine), summary);
+    pictures.push({ name: summary.name, title: summary.title, diagram: await layOut(graph) });
+  }
+  return pictures;
 }
 
 /**
@@ -44,8 +58,12 @@ export async function picturesOf(statechart: NestedStatechart, whole: Diagram): 
   const collapsed = statechart.states
     .filter((state) => state.kind === "parent" && state.name !== name)
     .map((state) => state.name);
+  const phases = statechart.states.flatMap(({ substate, parents }) => (substate ? parents.slice(-1) : []));
   const overview =
-    (await fitting({ brief: true })) ?? (await fitting({ brief: true, collapsed })) ?? tooWide("the overview");
+    (await fitting({ brief: true, namesChoices: true, collapsed: phases })) ??
+    (await fitting({ brief: true })) ??
+    (await fitting({ brief: true, collapsed })) ??
+    tooWide("the overview");
   const pictures = [{ name, title: `Overview of the ${name} statechart`, diagram: overview }];
 
   // The transitions of one state and its substates form one decision, so they stay in one picture if they fit.

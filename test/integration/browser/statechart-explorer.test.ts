@@ -84,6 +84,14 @@ test("clicking events runs the real machine, with its guards and its context", a
   expect(await button(/RUNTIME_DELETED \[wasScheduled\]/).isDisabled()).toBe(true);
 });
 
+test("the priority numbers in the current state have the color of its name", async () => {
+  await open("run");
+  const colorOf = (part: string) =>
+    page.evaluate<string>(`getComputedStyle(document.querySelector(".current > ${part}")).fill`);
+  expect(await colorOf(".sc-order")).toBe(await colorOf(".sc-name"));
+  expect(await colorOf(".sc-order")).not.toBe(await colorOf("rect"));
+});
+
 test("a button first sends the event that makes its guard true", async () => {
   await open("workflow-run");
   await button("START → Running").click();

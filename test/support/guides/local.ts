@@ -4,6 +4,7 @@ import { actions } from "./local/actions.ts";
 import { archive } from "./local/archive.ts";
 import { commandLine } from "./local/command-line.ts";
 import { containment } from "./local/containment.ts";
+import { design } from "./local/design.ts";
 import { functions } from "./local/functions.ts";
 import { sessionPorts, sessions } from "./local/sessions.ts";
 import { workflows } from "./local/workflows.ts";
@@ -14,6 +15,7 @@ export const localBlockTests: readonly BlockTest[] = [
   ...actions,
   ...archive,
   ...containment,
+  ...design,
   ...workflows,
   ...functions,
   ...sessions,

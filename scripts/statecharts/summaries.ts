@@ -1,0 +1,103 @@
+/** The small diagrams of the core lifecycles. `summary.ts` draws them from the statecharts. */
+import type { Summary } from "./summary.ts";
+
+export const summaries: readonly Summary[] = [
+  {
+    name: "persistent-workspace.summary",
+    title: "The normal path of a PersistentWorkspace",
+    page: "persistent-workspace",
+    statechart: "persistent-workspace",
+    explanations: [
+      { from: "Pending", event: "WAIT", to: "Pending", text: "Waits for a ready Pod" },
+      { from: "Pending", event: "BIND", to: "Bound", text: "A Pod is chosen" },
+      { from: "Bound", event: "USE", to: "Bound", text: "Runs on that Pod share the files" },
+      { from: "Bound", event: ["DELETED", "TTL_SEEN"], to: "Released", text: "It is deleted, or\nunused for its TTL" },
+      {
+        from: "Released",
+        event: "UNUSED",
+        to: "Released",
+        text: "After the last Run, the files\nand the object are deleted",
+      },
+      { from: "Bound", event: "LOSE", to: "Lost", text: "The Pod is deleted,\nand its files with it" },
+    ],
+  },
+  {
+    name: "run.summary",
+    title: "The normal path of a Run",
+    page: "run",
+    statechart: "run",
+    explanations: [
+      { from: "Pending", event: "WAIT", to: "Pending", text: "Waits for a Pod with capacity" },
+      { from: "Pending", event: "ASSIGN", text: "The scheduler\nchooses a Pod" },
+      { from: "Scheduled", event: "CLAIM", text: "The Pod's agent\nclaims the Run" },
+      { from: "Running", event: "SUCCEED", text: "Exit code 0" },
+      { from: "Running", event: ["FAIL", "POD_LOST"], to: "Pending", text: "The attempt fails,\nand is retried" },
+      { from: "Running", event: ["FAIL", "POD_LOST"], to: "Failed", text: "The last\nattempt fails" },
+      { from: "Running", event: "FAIL", to: "Timeout", text: "The last attempt\ntimes out" },
+      { from: ["Pending", "Scheduled", "Running"], event: "CANCEL", text: "The Run is\ncancelled" },
+    ],
+  },
+  {
+    name: "job.summary",
+    title: "The normal path of a job",
+    page: "job",
+    statechart: "job",
+    explanations: [
+      { from: "Waiting", event: "NEEDS_SEEN", to: "Waiting", text: "Waits for the Git source and the jobs in needs" },
+      { from: "Waiting", event: "GROUP_NOT_HELD", to: "Waiting", text: "Waits for its concurrency group" },
+      {
+        from: "Waiting",
+        event: "IF_EVALUATED",
+        to: "Skipped",
+        text: "A needed job failed, or\nthe job does not apply",
+      },
+      { from: "Waiting", event: "INPUTS_RESOLVED", to: "Queued", text: "The job is ready" },
+      { from: "Queued", event: "SLOTS_SEEN", to: "Queued", text: "Waits for a slot under spec.parallelism" },
+      { from: "Queued", event: "DUE", to: "Running", text: "A slot is free" },
+      { from: "Running", event: "QUEUE_SEEN", to: "Running", text: "Queues for a Pod with capacity" },
+      { from: "Running", event: "STEPS", to: "Running", text: "Runs its steps in order" },
+      { from: "Running", event: "STEPS", to: "Suspended", text: "A step waits\nfor approval" },
+      { from: "Suspended", event: "STEPS", to: "Running", text: "The gate is\nanswered" },
+      { from: "Running", event: "STEPS_FINISHED", to: "Succeeded", text: "All steps succeed" },
+      { from: "Running", event: "STEPS_FINISHED", to: "Failed", text: "The last attempt fails" },
+      { from: "Running", event: "STEPS_FINISHED", to: "Queued", text: "A step fails, and\nthe job is retried" },
+    ],
+  },
+  {
+    name: "workflow-action.summary",
+    title: "A WorkflowAction is either applied or rejected",
+    page: "workflow-action",
+    statechart: "workflow-action",
+    explanations: [
+      { event: "APPLY", text: "The controller applies\nthe action to the run" },
+      { to: "Failed", text: "A check rejects the action,\nand the run does not change" },
+    ],
+  },
+  {
+    name: "workflow-action.run",
+    title: "What each action does to the phase of its WorkflowRun",
+    page: "workflow-action",
+    statechart: "workflow-run",
+    explanations: [
+      { from: "Running", event: "JOBS_SUCCEEDED", text: "All jobs succeed" },
+      { from: "Running", event: "JOB_FAILED", text: "A job fails" },
+      { event: "SUSPEND", text: "Suspend: nothing\nnew starts" },
+      { event: "RESUME", text: "Resume: the\nrun continues" },
+      { event: "STOP", to: "Stopping", text: "Stop: steps stop,\nand cleanup runs" },
+      { event: "TERMINATE", to: "Stopping", text: "Terminate: steps stop\nwithout cleanup" },
+      { event: "JOBS_ENDED", text: "All jobs have ended" },
+      { from: "Failed", event: "RETRY", text: "Retry: failed jobs rerun\nSkip: the run continues\nafter a failed job" },
+      { from: "Succeeded", event: "RETRY", text: "Retry: selected\njobs rerun" },
+    ],
+  },
+  {
+    name: "workflow-action.gate",
+    title: "What Resume and Stop do to a gate that waits for approval",
+    page: "workflow-action",
+    statechart: "step-gate",
+    explanations: [
+      { event: "RESUME", text: "Resume approves the gate" },
+      { event: "FAIL", text: "Stop with a selector\nrejects the gate" },
+    ],
+  },
+];
