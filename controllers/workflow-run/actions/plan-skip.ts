@@ -69,5 +69,8 @@ export function planSkip(
     jobs: { ...jobs, ...skipped },
     set: new Map([...set].filter(([id]) => !Object.hasOwn(skipped, id))),
   };
-  return { selected, repeated, gated, attempt: { ...planned, context, nextJobs: { ...planned.nextJobs, ...skipped } } };
+  const nextJobs = { ...planned.nextJobs, ...skipped };
+  // A calling job is skipped as a whole, so its child run does not continue.
+  const keptCalls = new Map([...planned.keptCalls].filter(([id]) => !Object.hasOwn(skipped, id)));
+  return { selected, repeated, gated, attempt: { ...planned, context, nextJobs, keptCalls } };
 }

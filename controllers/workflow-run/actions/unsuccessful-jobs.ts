@@ -3,13 +3,13 @@
 import type { JobStatus } from "#api/kinds/workflow-run.ts";
 import { sourceJobId } from "#api/sources/git.ts";
 import type { PartialJob } from "#machines/workflow-action/partial-jobs.ts";
-import { usesCommit } from "#workflows/inputs/input-use.ts";
-import { instanceKey } from "#workflows/matrix/matrix.ts";
+import { matrixUsesInputs, usesCommit } from "#workflows/inputs/input-use.ts";
+import { instanceKey, instancesOf } from "#workflows/matrix/matrix.ts";
 import type { JobPlan } from "#workflows/plan.ts";
 import { isNowExcluded } from "#workflows/retry/retry-conditions.ts";
 import { instanceKeys } from "#workflows/retry/retry-set.ts";
 import { hasRunAfter, mayUndoAnything, undoneBy } from "#workflows/retry/undone-jobs.ts";
-import { memberOf } from "#workflows/values/values.ts";
+import { headValues, memberOf } from "#workflows/values/values.ts";
 import type { AttemptContext } from "./attempt.ts";
 
 interface UnsuccessfulJob {
@@ -25,6 +25,13 @@ interface UnsuccessfulJob {
 const dependsOnNewCommit = (job: JobPlan, { plan, set, unapproved }: AttemptContext): boolean =>
   plan.source?.fetch !== undefined && set.has(sourceJobId) && (usesCommit(plan, job) || unapproved.includes(job.id));
 
+/** Whether a changed input leaves a matrix without instances. */
+function isNowEmpty(job: JobPlan, { jobs, values, changedInputs }: AttemptContext): boolean {
+  if (job.strategy === undefined || !matrixUsesInputs(job, changedInputs)) return false;
+  const evaluated = instancesOf(job.id, job.strategy.matrix, headValues(job, jobs, values));
+  return evaluated.ok && evaluated.instances.length === 0;
+}
+
 /** Yields the jobs and instances in the retry set that did not succeed and will start again. */
 export function* unsuccessfulJobs(context: AttemptContext): Generator<UnsuccessfulJob> {
   const { plan, jobs, set, values } = context;
@@ -32,7 +39,7 @@ export function* unsuccessfulJobs(context: AttemptContext): Generator<Unsuccessf
     const job = plan.jobs.get(name);
     if (job === undefined) continue;
     const reopenedAncestor = [...job.needs, ...job.ancestors].find((need) => set.has(need));
-    if (reopenedAncestor === undefined && isNowExcluded(job, jobs, values)) continue;
+    if (reopenedAncestor === undefined && (isNowExcluded(job, jobs, values) || isNowEmpty(job, context))) continue;
     const reopenedNeed = reopenedAncestor ?? (dependsOnNewCommit(job, context) ? sourceJobId : undefined);
     const isWholeMatrixReopened = job.strategy !== undefined && rerun === "all";
     const cleanup = {
