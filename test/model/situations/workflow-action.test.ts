@@ -12,6 +12,9 @@ import { workflowActionMachine } from "#machines/workflow-action/machine.ts";
 import { restoreWorkflowRun } from "#machines/workflow-run/machine.ts";
 import { timestamp } from "#util/time.ts";
 import { compileWorkflow } from "#workflows/compile/workflow.ts";
+import { checkAttempt, generateCases } from "../actions/check-attempt.ts";
+import { checkWaitingRun } from "../actions/check-waiting-run.ts";
+import { generateWaitingRun } from "../actions/waiting-runs.ts";
 import { archived, holder, pinnedRetry, target } from "../samples/workflow-action.ts";
 import { ownerReferences, type RequestCase, requestCases, requestSeen, workflow } from "./action-requests.ts";
 import { observerSituations, testObservers } from "./situations.ts";
@@ -152,29 +155,44 @@ testObservers("workflow-action", {
   },
 });
 
-test.each(lookups)("the result of an archive lookup for %s", (_name, observed, _facts, message) => {
-  expect(rejectionOf(archiveObservers, observed)?.message).toBe(message);
+test("workflow-action: the real observers lead to the result that each situation specifies", () => {
+  for (const [name, observed, , message] of lookups)
+    expect(rejectionOf(archiveObservers, observed)?.message, name).toBe(message);
+  for (const [name, observed, , message] of targets)
+    expect(rejectionOf(targetObservers, observed)?.message, name).toBe(message);
+
+  for (const [name, testCase] of Object.entries(requestCases)) {
+    const { rejection } = testCase;
+    const request = requestIn(testCase);
+    const { snapshot, results } = applyActions(request.snapshot, [request.action], request);
+    expect(results, name).toMatchObject([
+      rejection ? { outcome: "Failed", message: rejection } : { outcome: "Succeeded" },
+    ]);
+    expect(snapshot === request.snapshot, name).toBe(rejection !== undefined);
+  }
 });
 
-test.each(targets)("the result for %s", (_name, observed, _facts, message) => {
-  expect(rejectionOf(targetObservers, observed)?.message).toBe(message);
-});
+/** Splits fixed seeds into several tests, so that a mutation test can stop early. */
+const seedRanges = (count: number, size: number) =>
+  Array.from({ length: count / size }, (_, index) => [index * size + 1, (index + 1) * size] as const);
 
-test.each(Object.entries(requestCases))("%s changes the run unless the statechart rejects it", (_, testCase) => {
-  const request = requestIn(testCase);
-  const { snapshot, results } = applyActions(request.snapshot, [request.action], request);
-  expect(results).toMatchObject([
-    testCase.rejection ? { outcome: "Failed", message: testCase.rejection } : { outcome: "Succeeded" },
-  ]);
-  expect(snapshot === request.snapshot).toBe(testCase.rejection !== undefined);
-});
+function forSeeds(first: number, last: number, check: (seed: number) => void): void {
+  for (let seed = first; seed <= last; seed++) {
+    try {
+      check(seed);
+    } catch (error) {
+      if (error instanceof Error) error.message = `seed ${seed}: ${error.message}`;
+      throw error;
+    }
+  }
+}
 
-test.each([
-  ["a", "WorkflowRun a is waiting"],
-  ["abcde", "WorkflowRuns a, b, c, d, e are waiting"],
-  ["abcdef", "WorkflowRuns a, b, c, d, e and 1 more are waiting"],
-])("a rejected Resume names the nested runs %s", (names, hint) => {
-  const request = requestIn({ status: { phase: "Running" }, spec: { action: "Resume" }, reports: [] });
-  const { results } = applyActions(request.snapshot, [request.action], { ...request, waitingBelow: () => [...names] });
-  expect(results).toMatchObject([{ outcome: "Failed", message: expect.stringContaining(hint) }]);
-});
+test.each(seedRanges(400, 200))(
+  "workflow-action: the real observers agree with the oracle about the unfinished runs %i to %i",
+  (first, last) => forSeeds(first, last, (seed) => checkWaitingRun(generateWaitingRun(seed))),
+);
+
+test.each(seedRanges(160, 20))(
+  "workflow-action: the real observers agree with the oracle about Retries and Skips of the runs %i to %i",
+  (first, last) => forSeeds(first, last, (seed) => generateCases(seed).forEach(checkAttempt)),
+);

@@ -5,6 +5,8 @@ import { render } from "./expressions.ts";
 import { canStartWork, isUnfinished, type JobResult, type RunState, type StoredRun } from "./state.ts";
 import { anyOf, type Task } from "./timeline.ts";
 
+export const fetchJob: JobSpec = { steps: [{ id: "fetch" }] };
+
 /** Runs the job `source`, unless the run keeps its result from an earlier attempt. */
 export function* fetchSource(run: RunState): Task {
   const { workflow, inputs, git, commits, applied } = run;

@@ -25,6 +25,8 @@ export interface Prediction {
   readonly outcomes: readonly AttemptOutcome[];
   /** How long the last attempt takes. */
   readonly durationMs: number;
+  /** The state of the run after its last attempt. */
+  readonly stored: StoredRun;
   /** The rules of the manual that applied. */
   readonly applied: ReadonlySet<string>;
 }
@@ -74,7 +76,7 @@ export function interpret(scenario: Scenario, timing: Timing, options?: TimingOp
     durationMs = time.now;
     if (outcome.phase === "Stuck") break;
   }
-  return { outcomes, durationMs, applied };
+  return { outcomes, durationMs, stored, applied };
 }
 
 function runAttempt(environment: Environment, stored: StoredRun, { actions = [] }: Attempt): AttemptOutcome {

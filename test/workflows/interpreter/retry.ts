@@ -5,8 +5,9 @@ import type { Program } from "../generator/program.ts";
 import type { RetrySpec } from "../generator/retry.ts";
 import { hasStatusFunction, holds, tryEvaluate } from "./expressions.ts";
 import { anyStepRan, mixesAttempts, stepsToKeep } from "./failed-step.ts";
-import { isFetchUnfinished, lacksSource } from "./git.ts";
+import { fetchJob, isFetchUnfinished, lacksSource } from "./git.ts";
 import { downloadsOf } from "./script.ts";
+import { selectsJob } from "./selectors.ts";
 import {
   conclusionOf,
   dependenciesOf,
@@ -17,6 +18,7 @@ import {
   needsOf,
   neverRan,
   newRunState,
+  reject,
   required,
   runContexts,
   type StoredRun,
@@ -95,7 +97,7 @@ export function applyRetry(
   const isSelected = (id: string, result: JobResult, index?: number) => {
     if (forApproval.includes(id)) return conclusionOf(result) !== "success";
     const { nodeFieldSelector = "type=Job", restartSuccessful = false } = retry;
-    if (!["type=Job", `job=${id}`, `name=${id}`, `name=${id}.${index}`].includes(nodeFieldSelector)) return false;
+    if (!selectsJob(nodeFieldSelector, id, workflow.jobs[id] ?? fetchJob, result, index)) return false;
     return restartSuccessful || conclusionOf(result) !== "success";
   };
   const selected = (retry.restartSuccessful ? ids : candidates).filter((id) =>
@@ -103,9 +105,13 @@ export function applyRetry(
       isSelected(id, result, resultOf(id).instances && index),
     ),
   );
-  const requested = [...selected, ...changed, ...recomputed];
+  const isInvalid = (id: string) => !tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
+  /** These matrices reject the Retry, unless they run again as a whole for another reason. */
+  const invalid = recomputed.filter((id) => resultOf(id).instances && isInvalid(id));
+  const requested = [...changed, ...[...selected, ...recomputed].filter((id) => !invalid.includes(id))];
   const selectsFetch = old.git.job && isFetchUnfinished(old) && isSelected("source", old.git.job);
-  if (requested.length === 0 && !selectsFetch) return isCalled ? current : undefined;
+  if (requested.length === 0 && !selectsFetch && (invalid.length === 0 || gated.length === 0))
+    return isCalled ? current : reject(applied, invalid.length > 0 ? "InvalidInputs" : "NothingToRetry");
 
   const isNewlyWanted = (id: string) => neverRan(resultOf(id)) && !resultOf(id).isInterrupted && isWanted(id);
   const hasFinishedUndoing = (id: string) => undoesOf(specOf(id)).length > 0 && resultOf(id).phase === "Succeeded";
@@ -144,19 +150,32 @@ export function applyRetry(
     dependents,
     isSelected,
   };
-  const keepsInstances = (id: string) => resultOf(id).instances && !rerunsWholeJob(plan, id);
-  const isInvalid = (id: string) => !tryEvaluate(() => expandMatrix(specOf(id), runContexts(current)));
-  if (recomputed.filter(keepsInstances).some(isInvalid)) return undefined;
+  if (invalid.some((id) => !rerunsWholeJob(plan, id))) return reject(applied, "InvalidInputs");
   for (const [cause, jobs] of Object.entries({ selected, changed, recomputed, gated, cleanup, dependents })) {
     if (jobs.length > 0) applied.add(`Retry: reruns jobs (${cause})`);
   }
+  return keepWork(plan, isCalled);
+}
+
+/** Completes the next attempt with the work that it keeps. Returns undefined if the Retry is rejected. */
+function keepWork(plan: RetryPlan, isCalled: boolean): StoredRun | undefined {
+  const { applied, old, current, next, recomputed, dependents } = plan;
+  const ids = Object.keys(old.workflow.jobs);
+  const specOf = (id: string) => required(old.workflow.jobs[id]);
+  const resultOf = (id: string) => required(old.jobs.get(id));
+  const isWanted = (id: string) => holds(specOf(id).if, runContexts(current), jobStatus(current, id, false));
+  const keepsInstances = (id: string) => resultOf(id).instances && !rerunsWholeJob(plan, id);
+
   for (const id of ids) {
     continueBatches(plan, id);
     keepResults(plan, id);
   }
   for (const id of ids.filter((id) => !next.jobs.has(id))) {
-    if (!dependents.includes(id) && !isWanted(id)) continue;
-    if (!continueJob(plan, id)) return undefined;
+    const isEmpty = tryEvaluate(
+      () => recomputed.includes(id) && expandMatrix(specOf(id), runContexts(current)).length === 0,
+    );
+    if (!dependents.includes(id) && (!isWanted(id) || isEmpty)) continue;
+    if (!continueJob(plan, id)) return reject(applied, "CannotContinueJob");
   }
   const producers = new Map(next.jobs);
   for (const id of recomputed.filter(keepsInstances).filter(isWanted)) {
@@ -165,7 +184,7 @@ export function applyRetry(
     const runsNoInstance = instances.length > 0 && instances.length === combinations.length;
     if (runsNoInstance) producers.set(id, { ...resultOf(id), instances });
   }
-  if (!isCalled && lacksKeptArtifact(old, next, producers)) return undefined;
+  if (!isCalled && lacksKeptArtifact(old, next, producers)) return reject(applied, "ArtifactMissing");
   if (next.jobs.size > 0) applied.add("Retry: keeps a job");
   if (next.keptInstances.size > 0) applied.add("Retry: keeps an instance");
   return next;
@@ -201,6 +220,7 @@ function keepResults(plan: RetryPlan, id: string): void {
     next.jobs.set(id, result);
     return;
   }
+  if (result.instances) next.partialMatrices.add(id);
   for (const [index, instance] of result.instances?.entries() ?? []) {
     if (isSelected(id, instance, index)) continue;
     if (recomputed.includes(id) && usesChangedStrategy(current, id, index)) continue;
@@ -228,6 +248,7 @@ function continueJob(plan: RetryPlan, id: string): boolean {
 
 /** Applies the Retry to the workflow that a job called, if any. Returns false if the Retry must be rejected. */
 function continueCall(plan: RetryPlan, id: string, result: JobResult, hasNewIndex: boolean): boolean {
+  if (result.hasLostChild) return !plan.retry.fromFailedStep;
   if (!result.called) return true;
   const { program, retry, applied, old, next, changed, gated, forCleanup, dependents } = plan;
   const spec = required(old.workflow.jobs[id]);
@@ -302,7 +323,7 @@ export function lacksKeptArtifact(
   return Object.entries(workflow.jobs)
     .filter(([id]) => !kept.has(id) && !mayStaySkipped(id))
     .flatMap(([, job]) => downloadsOf(job))
-    .filter(({ from }) => !from.includes(".instances."))
+    .filter(({ from }) => !from.includes(".instances.") && !from.includes("${{"))
     .some(({ from }) => {
       const [, id = "", , name] = from.split(".");
       const producer = producers.get(id);

@@ -82,7 +82,7 @@ export function findDownloads(
   undoes: readonly string[] = [],
 ): string[] {
   return downloads.flatMap(({ from, pattern = "*", path }) => {
-    const [, id = "", , name] = from.replace(".instances.*", "").split(".");
+    const [, id = "", , name] = render(from, {}).replace(".instances.*", "").split(".");
     if (from.startsWith("inputs.")) return run.inputs[id] ? `${path}=${run.inputs[id]}` : [];
     const job = run.jobs.get(id);
     if (from.includes(".instances.")) {

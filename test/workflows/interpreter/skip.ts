@@ -15,6 +15,7 @@ import {
   needsOf,
   neverRan,
   newRunState,
+  reject,
   required,
   type StoredRun,
 } from "./state.ts";
@@ -37,7 +38,7 @@ export function applySkip(
   const { workflow, inputs, scheduledTime, attempts } = old;
   const { nodeFieldSelector, outputParameters: outputs = {} } = skip;
   const [, id = "", index] = nodeFieldSelector.split(/[=.]/);
-  if (id === "source") return undefined;
+  if (id === "source") return rejectSkipOfFetch(old, applied);
   const job = required(workflow.jobs[id]);
   const { instances } = required(old.jobs.get(id));
   const selected = membersOf(old, id).filter(
@@ -46,17 +47,17 @@ export function applySkip(
       ["failure", "cancelled"].includes(conclusionOf(member)) &&
       !member.isFailFastVictim,
   );
-  if (selected.length === 0) return undefined;
+  if (selected.length === 0) return reject(applied, "NothingToSkip");
   const isBlocked = (jobId: string) =>
     (jobId === id ? selected : membersOf(old, jobId).filter(isUnfinished)).some((member) =>
       hasBlockingGate(program, old, jobId, member),
     );
   if ([id, ...dependenciesOf(workflow, id)].some(isBlocked)) {
     applied.add("Skip: does not pass a gate");
-    return undefined;
+    return reject(applied, "CannotSkipJob");
   }
   if (!instances && outputNames(job, program.workflows[job.uses ?? ""]).some((name) => !(name in outputs)))
-    return undefined;
+    return reject(applied, "InvalidOutputParameters");
 
   const hasChangedInputs = old.hasChangedInputs || Object.keys(outputs).length > 0;
   const next = {
@@ -72,7 +73,7 @@ export function applySkip(
   const gated = Object.values(outputs).some(Boolean) ? gatesBeforeReaders(program, old, id) : [];
   if (gated.includes(id) && selected.some((member) => hasOpenedGate(job, member))) {
     applied.add("Skip: supplies no values after the job's own gate");
-    return undefined;
+    return reject(applied, "CannotSkipJob");
   }
   const notRunning = instances?.some(({ isFailFastVictim }) => isFailFastVictim) ? undefined : id;
   const { repeated, continuing } = findRepeatedJobs(program, old, current, { id, gated, notRunning }, applied);
@@ -80,7 +81,7 @@ export function applySkip(
   const followsRepeat = [id, ...dependenciesOf(workflow, id)].some((other) => repeated.includes(other));
   if (followsRepeat && (instances || mustRun(current, id, repeated, reopened))) {
     applied.add("Skip: a job must run after a repeated job");
-    return undefined;
+    return reject(applied, "CannotSkipJob");
   }
   if (gated.some((other) => dependenciesOf(workflow, id).includes(other)))
     applied.add("Skip: an earlier gate asks again");
@@ -96,10 +97,13 @@ export function applySkip(
   }
   const producers = new Map(next.jobs);
   if (instances && notRunning) producers.set(id, { ...skipped, instances: [...next.keptInstances.values()] });
-  if (lacksKeptArtifact(old, next, producers)) return undefined;
+  if (lacksKeptArtifact(old, next, producers)) return reject(applied, "ArtifactMissing");
   applied.add(instances ? "Skip: skips an instance" : "Skip: skips a job");
   return next;
 }
+
+const rejectSkipOfFetch = (run: StoredRun, applied: Set<string>): undefined =>
+  reject(applied, ["Failed", "Cancelled"].includes(run.git.job?.phase ?? "") ? "CannotSkipJob" : "NothingToSkip");
 
 /** Returns the jobs that run again because a gate must ask again, or because a cleanup job undid them. */
 function findRepeatedJobs(
@@ -128,6 +132,11 @@ function findRepeatedJobs(
   return { repeated, continuing };
 }
 
+function continuedChild(old: StoredRun, id: string, { called, hasLostChild }: JobResult): StoredRun | undefined {
+  const passesAttempt = JSON.stringify(old.workflow.jobs[id]?.with ?? {}).includes("run.attempt");
+  return hasLostChild || passesAttempt || isUndone(old, id) ? undefined : called;
+}
+
 /** Copies the instances of a skipped matrix to the next attempt. Instances that fail-fast cancelled run again. */
 function keepInstances(
   program: Program,
@@ -137,23 +146,26 @@ function keepInstances(
   applied: Set<string>,
 ): void {
   const { instances } = required(old.jobs.get(id));
+  if (instances) next.partialMatrices.add(id);
   for (const instance of instances ?? []) {
-    const { matrix = {}, called, isFailFastVictim } = instance;
+    const { matrix = {}, isFailFastVictim } = instance;
+    const called = continuedChild(old, id, instance);
     const key = instanceKey(id, matrix);
     if (!isFailFastVictim) next.keptInstances.set(key, selected.includes(instance) ? { ...skipped, matrix } : instance);
-    else if (called && !isUndone(old, id))
+    else if (called)
       next.continuedCalls.set(key, { last: called, next: required(applyRetry(program, called, {}, applied, true)) });
   }
 }
 
 /** A stopped job keeps its successful instances and its child runs, as in a Retry. */
 function keepFinishedWork(program: Program, old: StoredRun, next: StoredRun, id: string, applied: Set<string>): void {
-  const passesAttempt = JSON.stringify(old.workflow.jobs[id]?.with ?? {}).includes("run.attempt");
+  if (old.jobs.get(id)?.instances) next.partialMatrices.add(id);
   for (const member of membersOf(old, id)) {
-    const { matrix, called } = member;
+    const { matrix } = member;
+    const called = continuedChild(old, id, member);
     const key = instanceKey(id, matrix);
     if (conclusionOf(member) === "success") next.keptInstances.set(key, member);
-    else if (called && !passesAttempt && !isUndone(old, id))
+    else if (called)
       next.continuedCalls.set(key, { last: called, next: required(applyRetry(program, called, {}, applied, true)) });
   }
 }

@@ -47,6 +47,8 @@ export interface JobResult extends Result {
   readonly workspace?: Workspace;
   /** The last attempt of the job's child run. */
   readonly called?: StoredRun | undefined;
+  /** The results of the job's child run no longer exist. */
+  readonly hasLostChild?: boolean;
   /** `fail-fast` cancelled or skipped the instance. */
   readonly isFailFastVictim?: boolean;
   readonly matrix?: Contexts;
@@ -230,6 +232,13 @@ export function required<T>(value: T | undefined): T {
   return value;
 }
 
+export const rejectedWith = "WorkflowAction: is rejected with ";
+
+/** Records why a Retry or a Skip is rejected. */
+export function reject(applied: Set<string>, reason: string): undefined {
+  applied.add(rejectedWith + reason);
+}
+
 /** Returns the state of a run before its first attempt. */
 export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledTime = "") => ({
   scheduledTime,
@@ -243,6 +252,8 @@ export const newRunState = (workflow: WorkflowSpec, inputs: Contexts, scheduledT
   history: [] as ReadonlyMap<string, JobResult>[],
   keptInstances: new Map<string, JobResult>(),
   startedMatrices: new Set<string>(),
+  /** The reopened matrices that do not run again as a whole. */
+  partialMatrices: new Set<string>(),
   continuedBatches: new Set<string>(),
   continuedJobs: new Map<string, KeptWork>(),
   continuedCalls: new Map<string, ContinuedCall>(),
