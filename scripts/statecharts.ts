@@ -73,6 +73,7 @@ ${markdownTable(["Statechart", "Description", "Stored in", "States", "Transition
 | A box with a double border | The work has ended. The state is final unless an arrow, such as a retry, leaves the state or its parent. |
 | A box around other states | A parent state. Its transitions apply to every state inside it. |
 | A phase around other states | The inner states are substates, such as \`Saving\` in \`Bound\`. They are derived from the status, so an arrow that ends at the phase continues in the substate that the status shows. |
+| A dashed box whose name ends in \`…\` | An overview hides the states inside this state, and most guards. The detail diagrams show them. |
 | An arrow | A transition. The small dot marks the state or parent state that the transition leaves. |
 | \`EVENT [guard]\` | The event that triggers the transition, and the condition that must be true. Long guards, and several guards of one event, appear below the event. |
 | \`1\`, \`2\`, \`3\` | The order in which a state considers its events, including the events of its parents. The first observed event that a transition accepts wins. Numbers can have gaps. Events without an observer are handled when they are sent. |

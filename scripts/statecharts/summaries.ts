@@ -18,7 +18,7 @@ export const summaries: readonly Summary[] = [
         to: "Released",
         text: "After the last Run, the files\nand the object are deleted",
       },
-      { from: "Bound", event: "LOSE", to: "Lost", text: "The Pod is deleted,\nand its files with it" },
+      { from: "Bound", event: "LOSE", to: "Lost", text: "The Pod is deleted\nwith its files" },
     ],
   },
   {
@@ -80,7 +80,7 @@ export const summaries: readonly Summary[] = [
     statechart: "workflow-run",
     explanations: [
       { from: "Running", event: "JOBS_SUCCEEDED", text: "All jobs succeed" },
-      { from: "Running", event: "JOB_FAILED", text: "A job fails" },
+      { from: "Running", event: "JOB_FAILED", text: "All jobs have ended,\nand one has failed" },
       { event: "SUSPEND", text: "Suspend: nothing\nnew starts" },
       { event: "RESUME", text: "Resume: the\nrun continues" },
       { event: "STOP", to: "Stopping", text: "Stop: steps stop,\nand cleanup runs" },

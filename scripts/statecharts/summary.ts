@@ -99,11 +99,20 @@ function linesOf(explanation: string, transitions: readonly TransitionModel[]): 
   const names = [...Map.groupBy(transitions, ({ event }) => event)].flatMap(([event, branches]) => {
     // An unguarded branch makes the other guards irrelevant for this arrow.
     if (branches.some(({ guard }) => guard === undefined)) return [event];
-    const parts = [event, ...new Set(branches.map(({ guard }) => `[${guard}]`))];
-    return parts.join(" ").length <= width ? [parts.join(" ")] : parts;
+    return wrap([event, ...new Set(branches.map(({ guard }) => `[${guard}]`))], width);
   });
   const details = names.length > maxDetails ? [`${transitions.length} transitions`] : names;
 
   const line = (text: string, style: Line["style"]): Line => ({ text, style, transitions: idsOf(transitions) });
   return [...sentences.map((text) => line(text, "event")), ...details.map((text) => line(text, "caption"))];
+}
+
+function wrap(words: readonly string[], width: number): string[] {
+  const lines: string[] = [];
+  for (const word of words) {
+    const last = lines.at(-1);
+    if (last !== undefined && `${last} ${word}`.length <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
 }
