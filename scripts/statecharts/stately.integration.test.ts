@@ -24,19 +24,25 @@ interface RecordedStep {
 const leafOf = (value: StateValue | undefined): string | undefined =>
   typeof value === "object" ? leafOf(Object.values(value)[0]) : value;
 
+const probes = new Map<AnyStateMachine, Map<unknown, AnyStateMachine>>();
+
+/** Returns a machine that accepts an event if the guard is true. XState has no public function that runs a guard. */
+function probeOf(machine: AnyStateMachine, guard: unknown): AnyStateMachine {
+  const known = probes.get(machine) ?? new Map<unknown, AnyStateMachine>();
+  const config = { on: { "*": { guard: guard as string, actions: "accept" } } };
+  const probe = known.get(guard) ?? createMachine(config, { guards: machine.implementations.guards });
+  probes.set(machine, known.set(guard, probe));
+  return probe;
+}
+
 /** Evaluates each guard of the event on its own, so that the export has to choose the branch. */
 function trueGuardsOf(statechart: NestedStatechart, snapshot: AnyMachineSnapshot, event: AnyEventObject): string[] {
   const { machine, context, value } = snapshot;
   const branches = machine.states[String(value)]?.transitions.get(event.type) ?? [];
 
   return branches.flatMap((branch, index) => {
-    const guard = declaredGuard(branch) as string | { type: string; params: unknown } | undefined;
-    if (guard === undefined) return [];
-
-    const { type, params } = typeof guard === "string" ? { type: guard, params: undefined } : guard;
-    const args = { context, event };
-    const implementation = machine.implementations.guards[type] as (...parameters: unknown[]) => boolean;
-    if (!implementation(args, typeof params === "function" ? params(args) : params)) return [];
+    const guard = declaredGuard(branch);
+    if (guard === undefined || !probeOf(machine, guard).resolveState({ value: {}, context }).can(event)) return [];
 
     const id = `${value} ${event.type}${branches.length > 1 ? ` ${index + 1}` : ""}`;
     return statechart.transitions.find(({ flatIds }) => flatIds.includes(id))?.condition ?? [];
