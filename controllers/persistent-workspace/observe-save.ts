@@ -18,7 +18,7 @@ import { isOfFinishedJob, isOfJob } from "./jobs.ts";
 export interface SaveState {
   readonly workspace: PersistentWorkspace;
   /** Returns the Pod that currently has the given name. */
-  podNamed(name: string): Pod | undefined;
+  podNamed(name: string | undefined): Pod | undefined;
   /** The number of unfinished Runs that refer to the workspace. */
   readonly activeRuns: number;
   /** Set if the Runtime has `saveWorkspaces`. */
@@ -57,9 +57,9 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
     workspace.spec.restoreFrom !== undefined && restoreTime === undefined ? { now } : undefined,
   RESTORED(context, status) {
     const report = restoreReport(context, status);
-    // If the Pod is leaving, the archive remains the better copy.
-    const pod = report && activePod(context, status);
-    return pod && !isDeleting(pod) && report?.error === undefined ? { now: context.now } : undefined;
+    if (report === undefined || report.error !== undefined) return undefined;
+    const pod = activePod(context, status);
+    return { isPodLeaving: pod === undefined || isDeleting(pod), now: context.now };
   },
   RESTORE_FAILED(context, status) {
     const message = restoreReport(context, status)?.error;
@@ -93,10 +93,9 @@ export const saveObservers: Observers<typeof persistentWorkspaceMachine, Context
   },
   SAVE_UNSUPPORTED(context, status) {
     const reason = saveReason(context, status);
-    // A job that a rollout waits for does not need a save.
-    if (reason === "Rollout" && isOfJob(context.workspace)) return undefined;
-    const message = reason && problemOf(context);
-    return reason && message !== undefined ? { reason, message, now: context.now } : undefined;
+    const message = problemOf(context);
+    if (reason === undefined || message === undefined) return undefined;
+    return { reason, message, isOfJob: isOfJob(context.workspace), now: context.now };
   },
   SAVE_UNNEEDED(context, status) {
     if (status.save === undefined || saveReason(context, status) !== undefined) return undefined;
@@ -108,7 +107,7 @@ const restoreReport = ({ workspace }: Context, { restoreTime }: WorkspaceFields)
   restoreTime === undefined ? reportOn(workspace, pendingRestore(workspace)) : undefined;
 
 /** Returns the bound Pod if its agent may still be running. */
-function activePod({ podNamed, hasPassed }: Context, { boundPod = "", boundPodUID }: WorkspaceFields): Pod | undefined {
+function activePod({ podNamed, hasPassed }: Context, { boundPod, boundPodUID }: WorkspaceFields): Pod | undefined {
   const pod = podNamed(boundPod);
   if (pod === undefined || pod.metadata.uid !== boundPodUID || hasEnded(pod) || isTainted(pod)) return undefined;
   const end = parseTime(pod.metadata.deletionTimestamp);

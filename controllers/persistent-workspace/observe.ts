@@ -15,7 +15,7 @@ import type { LoseReason, WorkspaceFields } from "#machines/persistent-workspace
 import { parseTime, timestamp } from "#util/time.ts";
 import { type BindingState, choosePod, whyUnbound } from "./binding.ts";
 import { crashingService, podProgress } from "./dedicated-pod.ts";
-import { isOfRunningJob, isPending } from "./jobs.ts";
+import { isOfRunningJob } from "./jobs.ts";
 import { type SaveState, saveObservers } from "./observe-save.ts";
 
 export interface ObservedState extends SaveState, BindingState {
@@ -71,11 +71,10 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Ob
   ) => {
     const { ttlSecondsAfterUnused: ttlSeconds, cleanupPolicy = "DeleteAfterTTL" } = workspace.spec;
     if (ttlSeconds === undefined || isDeleted(workspace)) return undefined;
-    // The TTL starts with the binding, unless that binding needs a Run that may never come.
-    if (isPending(workspace) && boundTime === undefined && !awaitsFirstRun(workspace)) return undefined;
     const start = restoreTime ?? boundTime ?? workspace.metadata.creationTimestamp;
     const lastUse = Math.max(lastCompletion, parseTime(lastUsedTime) ?? 0, parseTime(start) ?? 0);
-    return { ttlSeconds, cleanupPolicy, activeRuns, hasElapsed: hasPassed(lastUse + ttlSeconds * 1000), now };
+    const hasElapsed = hasPassed(lastUse + ttlSeconds * 1000);
+    return { ttlSeconds, cleanupPolicy, activeRuns, hasElapsed, awaitsFirstRun: awaitsFirstRun(workspace), now };
   },
   EVICTION_REQUESTED: ({ workspace, evictionRequest: message, activeRuns, now }) =>
     message === undefined
@@ -93,7 +92,7 @@ export const workspaceObservers: Observers<typeof persistentWorkspaceMachine, Ob
   POD_NOT_READY: (observed, status) => {
     if (isPodReady(observed, status)) return undefined;
     const { workspace, now } = observed;
-    const crash = crashingService(workspace, observed.podNamed(status.boundPod ?? ""));
+    const crash = crashingService(workspace, observed.podNamed(status.boundPod));
     return crash === undefined
       ? { reason: "PodNotReady", message: `Pod ${status.boundPod} is not ready; its files are still there`, now }
       : { reason: "ServiceCrashing", message: crash, now };
@@ -129,7 +128,7 @@ export function lossOfPod(
   return undefined;
 }
 
-function isPodReady(observed: ObservedState, { boundPod = "" }: WorkspaceFields): boolean {
+function isPodReady(observed: ObservedState, { boundPod }: WorkspaceFields): boolean {
   const pod = observed.podNamed(boundPod);
   return pod !== undefined && isReady(pod);
 }

@@ -3,7 +3,6 @@ import { requestsOf } from "#api/runs/spec.ts";
 import type { WaitingReason } from "#api/status/reasons.ts";
 import type { Observers } from "#machines/lib/observe.ts";
 import type { runMachine } from "#machines/run/machine.ts";
-import { isDue } from "#machines/run/status.ts";
 import { invalidRequests } from "./policies/pending.ts";
 
 /**
@@ -40,11 +39,8 @@ export const schedulerObservers: Observers<typeof runMachine, ObservedState> = {
     intent.kind === "assign" && !isDeleted(run) ? { pod: intent.pod, podUID: intent.podUID, now } : undefined,
   NOMINATE: ({ run, intent }) =>
     intent.kind === "nominate" && !isDeleted(run) ? { podUID: intent.podUID } : undefined,
-  WAIT: ({ run, intent, now }, status) => {
-    // The scheduler does not place a Run during its back-off, so such a reason is from before the last attempt.
-    if (intent.kind !== "wait" || isDeleted(run) || !isDue(status, now)) return undefined;
-    return { reason: intent.reason, message: intent.message, now };
-  },
+  WAIT: ({ run, intent, now }) =>
+    intent.kind === "wait" && !isDeleted(run) ? { reason: intent.reason, message: intent.message, now } : undefined,
   TAKE_BACK: ({ intent, now }, { assignmentEpoch = 0 }) =>
     intent.kind === "takeBack" && intent.epoch === assignmentEpoch ? { now } : undefined,
 };

@@ -29,6 +29,7 @@ const lose: PersistentWorkspaceEvent = { type: "LOSE", reason: "BoundPodDeleted"
 const deletion: PersistentWorkspaceEvent = { type: "DELETED", now: t0 + 8000 };
 const expiry: PersistentWorkspaceEvent = {
   type: "TTL_SEEN",
+  awaitsFirstRun: false,
   ttlSeconds: 1,
   cleanupPolicy: "DeleteAfterTTL",
   activeRuns: 0,

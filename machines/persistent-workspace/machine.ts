@@ -44,6 +44,9 @@ export type PersistentWorkspaceEffect =
   /** Remove the cleanup finalizer, because there are no files to remove. */
   | { type: "removeFinalizer" };
 
+const hasExpired = ({ hasElapsed, activeRuns, cleanupPolicy }: updates.Retention): boolean =>
+  hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain";
+
 // A save is discarded only after the workspace has proved to be neither lost nor released.
 const { SAVE_UNNEEDED: discardsSave, ...transfers } = whileBound.on;
 
@@ -77,8 +80,12 @@ export const persistentWorkspaceMachine = setup({
     readinessChanged: ({ context }, ready: updates.Readiness) =>
       updates.conditionChanged(context.status, updates.podReadiness(context.status, ready)),
     /** No Run has used the workspace for its TTL, and its cleanup policy is not Retain. */
-    unusedForTTL: (_, { hasElapsed, activeRuns, cleanupPolicy }: updates.Retention) =>
-      hasElapsed && activeRuns === 0 && cleanupPolicy !== "Retain",
+    unusedForTTL: (_, retention: updates.Retention) => hasExpired(retention),
+    /**
+     * The workspace has waited for its first Run for its TTL, and its cleanup policy is not Retain. The TTL of any other
+     * workspace starts when it is bound.
+     */
+    noFirstRunInTTL: (_, retention: updates.Retention) => retention.awaitsFirstRun && hasExpired(retention),
     /**
      * The workspace has a TTL and an eviction threshold, as after the end of a job, and no Run uses it. Its cleanup
      * policy is not Retain.
@@ -115,7 +122,7 @@ export const persistentWorkspaceMachine = setup({
           meta: { writer: "controller", reason: "PodStartFailed" },
         },
         TTL_SEEN: {
-          guard: { type: "unusedForTTL", params: ({ event }) => event },
+          guard: { type: "noFirstRunInTTL", params: ({ event }) => event },
           target: "Released",
           actions: [write(updates.expire), "requestDeletion"],
           description: "The workspace has waited for its first Run for its whole TTL, so it is deleted.",

@@ -31,11 +31,19 @@ export interface Failure {
   readonly now: number;
 }
 
+export interface SaveProblem extends Failure, Pick<SaveNeed, "reason" | "isOfJob"> {}
+
+export interface Restore {
+  /** The Pod is being deleted, or no longer runs its agent. */
+  readonly isPodLeaving: boolean;
+  readonly now: number;
+}
+
 export type SaveEvent =
   /** The Pod is going to be removed, or `spec.save` is set. */
   | ({ type: "SAVE_NEEDED" } & SaveNeed)
   /** A save is needed, but the Pod or its Runtime does not support it. */
-  | ({ type: "SAVE_UNSUPPORTED"; reason: WorkspaceSave["reason"] } & Failure)
+  | ({ type: "SAVE_UNSUPPORTED" } & SaveProblem)
   /** The reason for the recorded save no longer applies. */
   | ({ type: "SAVE_UNNEEDED" } & JobUse)
   | { type: "SAVED"; archive: string; now: number }
@@ -45,7 +53,8 @@ export type SaveEvent =
   | ({ type: "TRANSFER_DELAYED" } & Failure)
   /** The files of `spec.restoreFrom` have not been restored yet. */
   | { type: "RESTORE_NEEDED"; now: number }
-  | { type: "RESTORED"; now: number }
+  /** The agent has reported that the files are complete. */
+  | ({ type: "RESTORED" } & Restore)
   | ({ type: "RESTORE_FAILED" } & Failure);
 
 type GuardArgs = { readonly context: { readonly status: WorkspaceFields } };
@@ -57,9 +66,11 @@ export const saveGuards = {
    */
   saveIsDue: (_: unknown, { reason, isOfJob, activeRuns, isBackingOff }: SaveNeed) =>
     (reason !== "Rollout" || (!isOfJob && activeRuns === 0)) && (reason === "PodDeletion" || !isBackingOff),
-  /** The status does not report this problem yet. */
-  saveProblemChanged: ({ context }: GuardArgs, { message }: Failure) =>
-    context.status.save?.error !== clip(message, maxErrorLength),
+  /** The status does not report this problem yet. A job has no problem in a rollout, because the rollout waits for it. */
+  isNewSaveProblem: ({ context }: GuardArgs, { reason, isOfJob, message }: SaveProblem) =>
+    (reason !== "Rollout" || !isOfJob) && context.status.save?.error !== clip(message, maxErrorLength),
+  /** The Pod is not leaving. Otherwise, the archive remains the better copy of the files. */
+  podStays: (_: unknown, { isPodLeaving }: Restore) => !isPodLeaving,
   /** The Saved condition does not report this error yet. */
   saveErrorChanged: ({ context }: GuardArgs, failure: Failure) =>
     findCondition(context.status.conditions, "Saved")?.message !== retryMessage(failure),

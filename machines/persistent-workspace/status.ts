@@ -109,6 +109,8 @@ export interface Retention {
   readonly activeRuns: number;
   /** Whether the TTL has elapsed since the binding and since the end of the latest Run. */
   readonly hasElapsed: boolean;
+  /** Whether the workspace is unbound, and needs a Run before it can be bound. */
+  readonly awaitsFirstRun: boolean;
 }
 
 /** Releases a workspace whose TTL has expired. */

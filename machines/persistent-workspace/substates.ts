@@ -50,6 +50,7 @@ export const whileBound = substates(boundStateOf, {
     caption: ["Move, stage 4 of 4: the new", "workspace downloads the files."],
     on: {
       RESTORED: {
+        guard: { type: "podStays", params: facts<updates.Restore> },
         target: "Usable",
         actions: write(updates.finishRestore),
         description: "The agent has restored the files, so Runs can start.",
@@ -82,7 +83,7 @@ export const whileBound = substates(boundStateOf, {
         meta: { writer: "controller", reason: "Saving", inHistory: true },
       },
       SAVE_UNSUPPORTED: {
-        guard: { type: "saveProblemChanged", params: facts<updates.Failure> },
+        guard: { type: "isNewSaveProblem", params: facts<updates.SaveProblem> },
         ...failsSave,
         description: "The workspace cannot be saved on this Pod. The status reports the reason.",
       },

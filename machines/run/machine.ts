@@ -94,9 +94,12 @@ export type RunEvent =
 const base = setup({
   types: {} as StoredTypes<updates.RunFields, RunEvent>,
   guards: {
-    /** The waiting reason or its message differs from the stored status. */
-    waitReasonChanged: ({ context }, waiting: { reason: string; message: string }) =>
-      context.status.reason !== waiting.reason || context.status.message !== clip(waiting.message),
+    /**
+     * The waiting reason or its message differs from the stored status, and no backoff is in progress. The scheduler
+     * does not place a Run during a backoff, so such a reason is from before the last attempt.
+     */
+    isNewWait: ({ context: { status } }, { reason, message, now }: { reason: string; message: string; now: number }) =>
+      updates.isDue(status, now) && (status.reason !== reason || status.message !== clip(message)),
     /** The Pod differs from the stored nomination. */
     nominationChanged: ({ context }, { podUID }: { podUID: string }) => context.status.nominatedPodUID !== podUID,
     /** There is no backoff, or it is over. */
@@ -163,7 +166,7 @@ const statechart = base.createStateConfig({
           meta: { writer: "scheduler" },
         },
         WAIT: {
-          guard: { type: "waitReasonChanged", params: ({ event }) => event },
+          guard: { type: "isNewWait", params: ({ event }) => event },
           actions: write(updates.wait),
           description: "No Pod can accept the Run. The status reports the reason.",
           meta: {

@@ -140,6 +140,7 @@ const bindTo = (finalizer: boolean): Sample<"BIND"> => ({
 const deletion: Sample<"DELETED"> = { type: "DELETED", now };
 const expiry: Sample<"TTL_SEEN"> = {
   type: "TTL_SEEN",
+  awaitsFirstRun: false,
   ttlSeconds: 60,
   cleanupPolicy: "DeleteAfterTTL",
   activeRuns: 0,
@@ -169,7 +170,11 @@ function delays(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
 
 function restoreResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   if (statusOf(snapshot).restoreTime !== undefined) return [];
-  return [{ type: "RESTORED", now }, { type: "RESTORE_FAILED", message, now }, ...delays(snapshot)];
+  return [
+    { type: "RESTORED", isPodLeaving: false, now },
+    { type: "RESTORE_FAILED", message, now },
+    ...delays(snapshot),
+  ];
 }
 
 function saveResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
@@ -183,7 +188,8 @@ function saveResults(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
 
 function saving(snapshot: AnyMachineSnapshot): PersistentWorkspaceEvent[] {
   const { save } = statusOf(snapshot);
-  if (save === undefined) return [saveNeeded, { type: "SAVE_UNSUPPORTED", reason: "Requested", message, now }];
+  if (save === undefined)
+    return [saveNeeded, { type: "SAVE_UNSUPPORTED", reason: "Requested", isOfJob: false, message, now }];
   return [
     ...saveResults(snapshot),
     { type: "SAVE_UNNEEDED", isOfRunningJob: false },
@@ -275,7 +281,7 @@ export const persistentWorkspaceArrangements = arranged<WorkspaceFixture, Persis
         Pending: (snapshot) =>
           statusOf(snapshot).reason === undefined
             ? [{ type: "WAIT", reason: "RuntimeNotFound", message, now }]
-            : [expiry],
+            : [{ ...expiry, awaitsFirstRun: true }],
       },
     ),
     scenario(

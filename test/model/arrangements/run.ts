@@ -174,7 +174,9 @@ function events(retry: Retry, snapshot: AnyMachineSnapshot): RunEvent[] {
   switch (snapshot.value) {
     case "Pending":
       return [
-        ...(reason === "NoReadyPods" ? [] : [{ type: "WAIT", reason: "NoReadyPods", message, now } as const]),
+        ...(reason === "NoReadyPods"
+          ? []
+          : [{ type: "WAIT", reason: "NoReadyPods", message, now: now + minute } as const]),
         { type: "ASSIGN", pod: "pod", podUID: "uid", now: now + minute },
         { type: "CANCEL", message, now },
         ...(assignmentEpoch > 0 ? [{ type: "RUNTIME_DELETED", message, now } as const] : []),

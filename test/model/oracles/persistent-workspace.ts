@@ -26,7 +26,7 @@ const usage: Readonly<Record<string, HandlesEvent>> = {
     number(before.activeRuns) > 0 || time(field(event, "lastUsedTime")) > time(before.lastUsedTime),
 };
 
-const hasExpired: HandlesEvent = (_, event) =>
+const hasExpired = (_: Status, event: Move["event"]): boolean =>
   field(event, "cleanupPolicy") === "DeleteAfterTTL" &&
   field(event, "activeRuns") === 0 &&
   field(event, "hasElapsed") === true;
@@ -47,6 +47,8 @@ const showsDelay = (status: Status, event: { readonly type: string }) =>
   `retrying after an error: ${errorOf(event)}`;
 const isNewDelay: HandlesEvent = (before, event) =>
   (isRestoring(before) || isSaving(before)) && !showsDelay(before, event);
+
+const finishesOnOldPod = (event: Move["event"]) => field(event, "reason") === "Rollout" && field(event, "isOfJob");
 
 const startsSave: HandlesEvent = (before, event) => {
   if (!isUsable(before)) return false;
@@ -90,7 +92,7 @@ export const persistentWorkspaceOracle: Oracle = {
     Pending: {
       DELETED: true,
       POD_FAILED: (_, event) => causeOfFailure(event) !== undefined,
-      TTL_SEEN: hasExpired,
+      TTL_SEEN: (before, event) => field(event, "awaitsFirstRun") === true && hasExpired(before, event),
       BIND: true,
       WAIT: (before, event) =>
         conditionChanged(before, "Bound", {
@@ -100,11 +102,12 @@ export const persistentWorkspaceOracle: Oracle = {
         }),
     },
     Bound: {
-      RESTORED: isRestoring,
+      RESTORED: (before, event) => isRestoring(before) && field(event, "isPodLeaving") === false,
       TRANSFER_DELAYED: isNewDelay,
       RESTORE_NEEDED: isUsable,
       SAVE_NEEDED: startsSave,
-      SAVE_UNSUPPORTED: (before, event) => isUsable(before) && saveOf(before).error !== errorOf(event),
+      SAVE_UNSUPPORTED: (before, event) =>
+        isUsable(before) && !finishesOnOldPod(event) && saveOf(before).error !== errorOf(event),
       ...saveResults,
       ...always("RESTORE_FAILED", "LOSE", "DELETED"),
       TTL_SEEN: hasExpired,

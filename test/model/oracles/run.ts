@@ -72,7 +72,8 @@ export const runOracle: Oracle = {
       ASSIGN: (before, event) => number(field(event, "now")) >= dueTime(before),
       NOMINATE: (before, event) => before.nominatedPodUID !== field(event, "podUID"),
       WAIT: (before, event) =>
-        before.reason !== field(event, "reason") || !isSameMessage(before.message, field(event, "message")),
+        number(field(event, "now")) >= dueTime(before) &&
+        (before.reason !== field(event, "reason") || !isSameMessage(before.message, field(event, "message"))),
       RUNTIME_DELETED: (before) => number(before.assignmentEpoch) > 0,
     },
     Scheduled: always("CLAIM", "TAKE_BACK", "HAND_BACK", "POD_LOST", "CANCEL"),

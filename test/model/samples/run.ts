@@ -13,8 +13,9 @@ export const chunk = { succeeded: "0", failed: "", held: "1", segments: 1, start
 
 export const runSamples: Samples<RunEvent> = {
   WAIT: [
+    // Too early for a Run in back-off.
     { type: "WAIT", reason: "NoReadyPods", message, now: at(1) },
-    { type: "WAIT", reason: "InsufficientCapacity", message: "2 of 2 Pods are full", now: at(31) },
+    { type: "WAIT", reason: "InsufficientCapacity", message: "2 of 2 Pods are full", now: at(499) },
   ],
   ASSIGN: [
     // Too early for a Run in back-off.

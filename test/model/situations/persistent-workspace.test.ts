@@ -52,7 +52,7 @@ function situation(
     candidates: [pod()],
     areOutdated: false,
     nominatedPodUIDs: [],
-    podNamed: (name: string) => (name === "a" ? pod() : undefined),
+    podNamed: (name?: string) => (name === "a" ? pod() : undefined),
     activeRuns: 0,
     lastCompletion: now - 999,
     usageDue: now,
@@ -67,7 +67,6 @@ function situation(
       SAVE_UNNEEDED: status.save !== undefined && { isOfRunningJob: false },
       ...(typeof expected === "function" ? expected(status) : expected),
       ...(status.boundPod === undefined && { LOSE: false, USE: false, UNUSED: false }),
-      ...(status.phase === "Pending" && spec?.bindingMode === undefined && { TTL_SEEN: false }),
     };
     return {
       observed: { ...observed, workspace: { ...observed.workspace, status: status as PersistentWorkspaceStatus } },
@@ -121,7 +120,14 @@ const restoring = (report: TransferReport | RetryReport, expected: Expected) =>
 const finalizers = [workspaceFinalizer];
 const withFinalizer = { BIND: { ...bind, finalizer: true }, FINALIZER_LEFT: {} };
 const spec = { ttlSecondsAfterUnused: 0 };
-const ttl = { ttlSeconds: 0, cleanupPolicy: "DeleteAfterTTL", activeRuns: 0, hasElapsed: true, now };
+const ttl = {
+  ttlSeconds: 0,
+  cleanupPolicy: "DeleteAfterTTL",
+  activeRuns: 0,
+  hasElapsed: true,
+  awaitsFirstRun: false,
+  now,
+};
 const eviction = { evictionRequest: "disk is full", meta: { annotations: { [annotations.evictWhen]: "HalfFull" } } };
 const evicted = { message: "disk is full", activeRuns: 0, now };
 
@@ -277,10 +283,10 @@ testObservers("persistent-workspace", {
       { spec: { ttlSecondsAfterUnused: 1 } },
       { TTL_SEEN: { ...ttl, ttlSeconds: 1, hasElapsed: false } },
     ),
-    "the TTL expires without a first Run": situation(
-      { spec: { ...spec, ...lateBinding } },
-      { ...awaitsRun, TTL_SEEN: ttl },
-    ),
+    "the TTL expires without a first Run": situation({ spec: { ...spec, ...lateBinding } }, ({ phase }) => ({
+      ...awaitsRun,
+      TTL_SEEN: { ...ttl, awaitsFirstRun: phase === "Pending" },
+    })),
     "the TTL has expired": situation({ spec }, { TTL_SEEN: ttl }),
     "the disk space of a finished job is needed": situation(
       { ...eviction, spec: { ttlSecondsAfterUnused: 1 } },
@@ -324,7 +330,12 @@ testObservers("persistent-workspace", {
     "the Runtime does not save": situation(
       { spec: { save: true } },
       {
-        SAVE_UNSUPPORTED: { reason: "Requested", message: expect.stringContaining("spec.saveWorkspaces"), now },
+        SAVE_UNSUPPORTED: {
+          reason: "Requested",
+          isOfJob: false,
+          message: expect.stringContaining("spec.saveWorkspaces"),
+          now,
+        },
         SAVE_UNNEEDED: false,
       },
     ),
@@ -343,7 +354,10 @@ testObservers("persistent-workspace", {
     ),
     "the report is about an earlier save": situation(reported({ request: "w-uid-0", archive: archiveOf("w-uid-0") })),
     "the report names the archive of another workspace": situation(reported({ request, archive: archiveOf("other") })),
-    "the agent has restored the files": restoring({ request: "w-uid-restore" }, { RESTORED: { now } }),
+    "the agent has restored the files": restoring(
+      { request: "w-uid-restore" },
+      { RESTORED: { isPodLeaving: false, now } },
+    ),
     "the agent could not restore the files": restoring(
       { request: "w-uid-restore", error: "damaged" },
       { RESTORE_FAILED: { message: "damaged", now } },

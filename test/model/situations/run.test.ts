@@ -58,7 +58,7 @@ const scheduling: Record<string, Scheduling> = {
     decided(runOf(), { kind: "nominate", podUID: "uid-a" }, { type: "NOMINATE", podUID: "uid-a" }),
   ),
   "no Pod is ready": firstAttempt(decided(runOf(), wait, waiting)),
-  "no Pod is ready during the back-off": atBackoff(-1, wait),
+  "no Pod is ready during the back-off": atBackoff(-1, wait, waiting),
   "no Pod is ready when the back-off ends": atBackoff(0, wait, waiting),
   "cancelled after a Pod was chosen": decided(runOf(stopWithMessage), assign, assigned, {
     type: "CANCEL",
