@@ -1,8 +1,32 @@
 import type { MeasuredLifecycle } from "./lifecycle.ts";
 
+const hasCreationTime = "The API server gives every object a creation time.";
+
 export const persistentWorkspace: MeasuredLifecycle = {
   statecharts: ["persistent-workspace"],
-  roots: [],
-  boundaries: {},
-  impossible: {},
+  roots: ["controllers/persistent-workspace/observe-save.ts#saveSupportOf"],
+  boundaries: {
+    "lib/stores/": { reason: "Each store reads its own settings from the flags of an agent.", tests: ["lib/stores"] },
+  },
+  impossible: {
+    "api/artifacts/store-location.ts": {
+      "storeLocations: [call] ({ filesystem }) => filesystem?.volumeClaimName,": "No observer calls `containerOf`.",
+      "storeLocations: [call] ({ s3 }) => s3?.bucket,": "No observer calls `containerOf`.",
+    },
+    "api/workspaces/pod.ts": {
+      "whyPodIsRejected: containers ?? []": "The schema requires the containers of a template.",
+      "whyPodIsRejected: amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0": "Admission rejects a Runtime with an invalid amount.",
+      "whyPodIsRejected: capacityOf(spec) ?? {}": "Admission rejects a Runtime whose capacity is invalid.",
+    },
+    "controllers/persistent-workspace/binding.ts": {
+      "choosePod: parseTime(workspace.metadata.creationTimestamp) ?? 0": hasCreationTime,
+    },
+    "controllers/persistent-workspace/dedicated-pod.ts": {
+      "podProgress: parseTime(workspace.metadata.creationTimestamp) ?? 0": hasCreationTime,
+    },
+    "controllers/persistent-workspace/observe.ts": { "workspaceObservers: parseTime(start) ?? 0": hasCreationTime },
+    "controllers/persistent-workspace/observe-save.ts": {
+      "saveObservers: parseTime(time) ?? 0": "The schema requires the time of a save.",
+    },
+  },
 };

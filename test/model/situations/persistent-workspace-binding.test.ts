@@ -2,7 +2,9 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
+import type { Runtime, RuntimeSpec } from "#api/kinds/runtime.ts";
 import { annotations, workspaceFinalizer } from "#api/labels.ts";
+import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { makeReplicaSet, makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { ContainerStatus, Pod } from "#kube/builtin.ts";
 import type { PodProblem } from "#machines/persistent-workspace/pod-problems.ts";
@@ -23,7 +25,7 @@ const pools = fc.record({
   pods: fc.uniqueArray(
     fc.record({
       name: oneOf("a", "b", "c", "d"),
-      version: oneOf(6, 7, 8, 9),
+      version: oneOf(1, 2, 6, 7, 7, 8, 8, 9),
       freeKibibytes: oneOf(undefined, 0, 4, 5),
       isNominated: fc.boolean(),
     }),
@@ -40,7 +42,18 @@ const pools = fc.record({
   activeRuns: oneOf(0, 1, 2),
 });
 
-test("persistent-workspace: a workspace binds to a Pod that can hold its files, or reports why it waits", () =>
+function candidateOf({ name, version, freeKibibytes }: ValueOf<typeof pools>["pods"][number]): Pod {
+  const space = freeKibibytes === undefined ? {} : { [annotations.diskSpace]: `${freeKibibytes * 1024}/102400` };
+  if (version > 2)
+    return podOf({ name, uid: name, annotations: { [annotations.agentVersion]: `${version}`, ...space } });
+
+  // The Pods of the first releases have no annotation with their version.
+  const agent = { name: podContainers.agent, args: version === 2 ? ["--service-port=1"] : [] };
+  const spec = { initContainers: [{ name: "kruntimes-injector" }], containers: [agent] };
+  return { ...podOf({ name, uid: name, annotations: space }), spec };
+}
+
+test("persistent-workspace: the real observers show that a workspace binds to a Pod that can hold its files, or reports why it waits", () =>
   forAllSituations(pools, 1500, (pool) => {
     const { pods, isLate, owner, hasReason, finalizers, runtimeExists, areOutdated, ageMs, activeRuns } = pool;
     const { version, kibibytes, archive } = needs[pool.files];
@@ -53,10 +66,7 @@ test("persistent-workspace: a workspace binds to a Pod that can hold its files, 
       },
       status: hasReason ? { phase: "Pending", reason: "RuntimeNotFound" } : undefined,
     });
-    const candidates = pods.map(({ name, version, freeKibibytes }) => {
-      const space = freeKibibytes === undefined ? {} : { [annotations.diskSpace]: `${freeKibibytes * 1024}/102400` };
-      return podOf({ name, uid: name, annotations: { [annotations.agentVersion]: `${version}`, ...space } });
-    });
+    const candidates = pods.map(candidateOf);
     const nominated = pods.filter(({ isNominated }) => isNominated);
     const nominatedPodUIDs = ["deleted", ...nominated.map(({ name }) => name)];
 
@@ -89,7 +99,8 @@ const containerStates = fc.record({
   ready: rarely,
   state: oneOf("unknown", "running", "running", "exited", "ErrImagePull", "ContainerCreating", "waiting"),
   restartCount: oneOf(0, 0, 1, 2),
-  runningMs: oneOf(1000, 299_999, 300_000),
+  /** Zero if the kubelet has not reported the start. */
+  runningMs: oneOf(0, 1000, 299_999, 300_000),
   output: oneOf(undefined, " no password\n", `first line\n${"x".repeat(700)}`),
 });
 
@@ -99,7 +110,7 @@ function containerStatus({ name, ready, state, restartCount, runningMs, output }
   const exit = { terminated: { exitCode: 3, ...(output && { message: output }) } };
   const states = {
     unknown: undefined,
-    running: { running: { startedAt: ago(runningMs) } },
+    running: { running: runningMs > 0 ? { startedAt: ago(runningMs) } : {} },
     exited: exit,
     ErrImagePull: { waiting: { reason: "ErrImagePull", message: "no" } },
     ContainerCreating: { waiting: { reason: "ContainerCreating" } },
@@ -124,10 +135,10 @@ function problemsOf({ name, state, restartCount, runningMs, output }: Container,
     const message = `${subject} exited with code 3 after a restart${lastLine}`;
     problems.push({ kind: "ContainerExited", exits: state === "running" ? restartCount : restartCount + 1, message });
   }
-  if (state === "running") {
+  if (state === "running" && runningMs > 0) {
     const message = `${subject} did not pass its health check within 5 minutes`;
     problems.push({ kind: "ContainerNotReady", forMs: runningMs, message });
-  } else if (state !== "unknown" && state !== "exited") {
+  } else if (!["unknown", "exited", "running"].includes(state)) {
     const reason = state === "waiting" ? "" : state;
     const message = expect.stringContaining(`${subject} (redis) cannot start: ${reason}`);
     problems.push({ kind: "ContainerWaiting", reason, forMs: podAgeMs, message });
@@ -135,10 +146,10 @@ function problemsOf({ name, state, restartCount, runningMs, output }: Container,
   return problems;
 }
 
-const runtimeWith = (max: number) => {
+function runtimeWith(spec: Partial<RuntimeSpec>): Runtime {
   const runtime = makeRuntime();
-  return { ...runtime, spec: { ...runtime.spec, isolatedPods: { allowedImages: ["redis"], max } } };
-};
+  return { ...runtime, spec: { ...runtime.spec, ...spec } };
+}
 
 const dedicatedWorkspace = (hasServices: boolean, ageMs = 0) =>
   workspaceOf({
@@ -155,7 +166,7 @@ const dedicatedPods = fc.record({
   initializedMs: oneOf(undefined, 1000, 60_000),
 });
 
-test("persistent-workspace: every container of a dedicated Pod reports its own problems", () =>
+test("persistent-workspace: the real observers show that every container of a dedicated Pod reports its own problems", () =>
   forAllSituations(dedicatedPods, 1000, ({ names, states, hasServices, isReady, isDraining, initializedMs }) => {
     const containers = states.flatMap((state, index) => (names[index] ? [{ ...state, name: names[index] }] : []));
     const conditions: NonNullable<Pod["status"]>["conditions"] = [
@@ -173,7 +184,7 @@ test("persistent-workspace: every container of a dedicated Pod reports its own p
     const set = { ...makeReplicaSet(), status: { replicas: 1, conditions: [rejected] } };
     const dedicated = {
       workspace,
-      runtime: runtimeWith(1),
+      runtime: runtimeWith({ isolatedPods: { allowedImages: ["redis"] } }),
       hasContainers: true,
       set,
       pod,
@@ -212,31 +223,37 @@ test("persistent-workspace: every container of a dedicated Pod reports its own p
   }));
 
 const reservations = fc.record({
-  max: oneOf(0, 1, 3),
+  pool: oneOf(
+    { spec: {}, max: 1 },
+    { spec: { replicas: 0 }, max: 0 },
+    { spec: { replicas: 2, isolatedPods: { warm: 3 } }, max: 8 },
+    { spec: { replicas: 2, autoscaling: { maxReplicas: 5 } }, max: 5 },
+    { spec: { replicas: 2, isolatedPods: { max: 0 } }, max: 0 },
+  ),
   hasIsolatedPods: fc.boolean(),
   ageMs: oneOf(1999, 2000),
   failure: oneOf("noReplicaSet", "noReplicaSet", "False", "True"),
 });
 
-test("persistent-workspace: a workspace is queued only while other work has the isolated Pods", () =>
-  forAllSituations(reservations, 100, ({ max, hasIsolatedPods, ageMs, failure }) => {
-    const workspace = dedicatedWorkspace(true, ageMs);
+test("persistent-workspace: the real observers show that a workspace is queued only while other work has the isolated Pods", () =>
+  forAllSituations(reservations, 200, ({ pool, hasIsolatedPods, ageMs, failure }) => {
+    const workspace = dedicatedWorkspace(false, ageMs);
     const set =
       failure === "noReplicaSet"
         ? undefined
         : { ...makeReplicaSet(), status: { replicas: 0, conditions: [{ type: "ReplicaFailure", status: failure }] } };
     const dedicated = {
       workspace,
-      runtime: runtimeWith(max),
+      runtime: runtimeWith(pool.spec),
       hasContainers: true,
       hasIsolatedPods,
       set,
       pod: undefined,
     };
 
-    const reason = max > 0 && hasIsolatedPods ? "InsufficientCapacity" : "NoReadyRuntimePods";
+    const reason = pool.max > 0 && hasIsolatedPods ? "InsufficientCapacity" : "NoReadyRuntimePods";
     const WAIT = {
-      noReplicaSet: ageMs >= 2000 && waits(reason, `allows ${max}`),
+      noReplicaSet: ageMs >= 2000 && waits(reason, `allows ${pool.max} in`),
       False: waits("NoReadyRuntimePods", "is starting"),
       True: waits("NoReadyRuntimePods", "Kubernetes rejected"),
     }[failure];

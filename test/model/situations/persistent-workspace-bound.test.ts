@@ -8,6 +8,7 @@ import { podContainers } from "#api/runtimes/pod-layout.ts";
 import { saveSupportOf } from "#controllers/persistent-workspace/observe-save.ts";
 import { makeRuntime } from "#controllers/scheduler/testing/builders.ts";
 import type { Pod } from "#kube/builtin.ts";
+import { restorePersistentWorkspace } from "#machines/persistent-workspace/machine.ts";
 import type { LoseReason } from "#machines/persistent-workspace/status.ts";
 import { archiveOf } from "../samples/samples.ts";
 import {
@@ -22,7 +23,9 @@ import {
 } from "./persistent-workspace-objects.ts";
 import { oneOf, rarely, type ValueOf } from "./random-situations.ts";
 
-const disrupted = (reason: string) => ({ conditions: [{ type: "DisruptionTarget", status: "True" as const, reason }] });
+const disrupted = (reason: string, message?: string) => ({
+  conditions: [{ type: "DisruptionTarget", status: "True" as const, reason, ...(message && { message }) }],
+});
 const draining = { [annotations.draining]: ago(0) };
 
 /** The Pod that has the name of the bound Pod. */
@@ -35,6 +38,9 @@ const pods = {
   tainted: podOf({}, disrupted("DeletionByTaintManager")),
   ended: podOf({}, { phase: "Succeeded", conditions: [] }),
   evicted: podOf({}, { phase: "Failed", message: "low on memory", ...disrupted("TerminationByKubelet") }),
+  evictedSilently: podOf({}, { phase: "Failed", reason: "Evicted" }),
+  preempted: podOf({}, { phase: "Failed", ...disrupted("PreemptionByScheduler", "preempted by another Pod") }),
+  drained: podOf({}, { phase: "Failed", ...disrupted("EvictionByEvictionAPI") }),
   replaced: podOf({ uid: "other" }),
   missing: undefined,
 } satisfies Record<string, Pod | undefined>;
@@ -74,7 +80,7 @@ const transfers = fc.record({
   result: oneOf("none", "success", "success", "error", "retrying"),
 });
 
-test("persistent-workspace: only the report on the current transfer counts", () =>
+test("persistent-workspace: the real observers show that only the report on the current transfer counts", () =>
   forAllSituations(transfers, 1000, ({ phase, pod, restore, about, result, ...transfer }) => {
     const save = restore === "pending" ? "none" : transfer.save;
     const report = {
@@ -119,11 +125,23 @@ const supports = {
   otherStore: "current artifact store",
 };
 
-function savingOf(support: keyof typeof supports, pod: Pod | undefined) {
+/** Stores as a Runtime specifies them, each with the flag of an agent that uses the same location. */
+const stores = [
+  { spec: { driver: "Filesystem", filesystem: { volumeClaimName: "a" } }, flag: "--artifact-claim=a" },
+  { spec: { driver: "Filesystem", filesystem: { volumeClaimName: "b" } }, flag: "--artifact-claim=b" },
+  { spec: { driver: "S3", s3: { bucket: "a", region: "eu" } }, flag: '--artifact-bucket={"bucket":"a"}' },
+  { spec: { driver: "S3", s3: { bucket: "a", prefix: "/x/" } }, flag: '--artifact-bucket={"bucket":"a","prefix":"x"}' },
+  {
+    spec: { driver: "S3", s3: { bucket: "a", endpoint: "https://s3.example/" } },
+    flag: '--artifact-bucket={"bucket":"a","endpoint":"https://s3.example"}',
+  },
+] as const;
+
+function savingOf({ support, pod: state, stores: [current, other] }: ValueOf<typeof saveNeeds>) {
   if (support === "off") return undefined;
-  const artifactStore = { driver: "Filesystem", filesystem: { volumeClaimName: "new" } } as const;
-  const runtime = support === "runtimeDeleted" ? undefined : { ...makeRuntime().spec, artifactStore };
-  const agent = { name: podContainers.agent, args: [`--artifact-claim=${support === "otherStore" ? "old" : "new"}`] };
+  const pod = pods[state];
+  const runtime = support === "runtimeDeleted" ? undefined : { ...makeRuntime().spec, artifactStore: current.spec };
+  const agent = { name: podContainers.agent, args: [(support === "otherStore" ? other : current).flag] };
   const template = { spec: { containers: [{ name: "runtime", image: "bash:4" }, agent] } };
   const marks = { [annotations.agentVersion]: support === "oldAgent" ? "6" : "7" };
   const versioned = pod && { ...pod, metadata: { ...pod.metadata, annotations: marks } };
@@ -133,6 +151,7 @@ function savingOf(support: keyof typeof supports, pod: Pod | undefined) {
 const saveNeeds = fc.record({
   pod: anyPod,
   support: oneOf("saves", "saves", "saves", ...(Object.keys(supports) as (keyof typeof supports)[])),
+  stores: fc.tuple(oneOf(...stores), oneOf(...stores)).filter(([current, other]) => current !== other),
   owner: owners,
   hasTTL: rarely,
   isRequested: rarely,
@@ -158,7 +177,7 @@ function reasonToSave(need: ValueOf<typeof saveNeeds>): WorkspaceSave["reason"] 
   return pod === "draining" ? "Rollout" : undefined;
 }
 
-test("persistent-workspace: a workspace is saved for the most urgent reason, if its files are complete and needed", () =>
+test("persistent-workspace: the real observers show that a workspace is saved for the most urgent reason, if its files are complete and needed", () =>
   forAllSituations(saveNeeds, 2500, (need) => {
     const { pod, support, owner, hasTTL, isDeleted, isDedicated, backoff, isBackoffOver, activeRuns } = need;
     const { spec, status } = restoreOf(need.restore);
@@ -177,7 +196,7 @@ test("persistent-workspace: a workspace is saved for the most urgent reason, if 
     });
     const observed = {
       podNamed: finder(pods[pod]),
-      saving: savingOf(support, pods[pod]),
+      saving: savingOf(need),
       lacksDestination: pod === "cordoned" ? need.lacksDestination : undefined,
       activeRuns,
     };
@@ -202,6 +221,9 @@ const losses: Partial<Record<PodState, readonly [LoseReason, string]>> = {
   stuck: ["BoundPodDeleting", "is being deleted"],
   ended: ["BoundPodFailed", "has ended"],
   evicted: ["BoundPodFailed", "has ended: low on memory"],
+  evictedSilently: ["BoundPodFailed", "has ended: Evicted"],
+  preempted: ["BoundPodFailed", "has ended: preempted by another Pod"],
+  drained: ["BoundPodFailed", "has ended: phase Failed"],
   replaced: ["BoundPodReplaced", "was replaced by another Pod with the same name"],
   missing: ["BoundPodDeleted", "no longer exists"],
 };
@@ -216,7 +238,7 @@ const podHealth = fc.record({
   ),
 });
 
-test("persistent-workspace: a Pod that is not ready keeps the files, and names a service that keeps exiting", () =>
+test("persistent-workspace: the real observers show that a Pod that is not ready keeps the files, and names a service that keeps exiting", () =>
   forAllSituations(podHealth, 400, ({ pod, isReady, services, containers }) => {
     const containerStatuses = containers.map(({ name, ...container }) => ({
       ...container,
@@ -265,6 +287,8 @@ const uses = fc.record({
   cleanupPolicy: oneOf(undefined, "DeleteAfterTTL", "Retain"),
   startMs: oneOf(59_999, 60_000, 90_000),
   isRestored: rarely,
+  /** The statechart has bound the workspace in this reconcile, so the object has no status yet. */
+  isUnstored: rarely,
   recordedMs: ages,
   completedMs: ages,
   recordedRuns: oneOf(undefined, 0, 1),
@@ -272,11 +296,12 @@ const uses = fc.record({
   isUsageDue: fc.boolean(),
 });
 
-test("persistent-workspace: the TTL counts from the last use, which is recorded after a delay", () =>
+test("persistent-workspace: the real observers show that the TTL counts from the last use, which is recorded after a delay", () =>
   forAllSituations(uses, 2500, (use) => {
     const { phase, owner, isLate, isDeleted, hasTTL, cleanupPolicy, startMs, recordedRuns, activeRuns } = use;
     const { recordedMs = Number.POSITIVE_INFINITY, completedMs = Number.POSITIVE_INFINITY } = use;
     const hasPod = phase !== "Pending";
+    const isJustBound = phase === "Bound" && use.isUnstored;
     const status: PersistentWorkspaceStatus = {
       phase,
       ...(hasPod && { ...binding, [use.isRestored ? "restoreTime" : "boundTime"]: ago(startMs) }),
@@ -292,7 +317,7 @@ test("persistent-workspace: the TTL counts from the last use, which is recorded 
         ...(hasTTL && { ttlSecondsAfterUnused: 60 }),
         ...(cleanupPolicy && { cleanupPolicy }),
       },
-      status,
+      status: isJustBound ? undefined : status,
     });
     const lastCompletion = use.completedMs === undefined ? undefined : now - completedMs;
 
@@ -304,11 +329,11 @@ test("persistent-workspace: the TTL counts from the last use, which is recorded 
       cleanupPolicy: cleanupPolicy ?? "DeleteAfterTTL",
       activeRuns,
       hasElapsed: Math.min(unusedMs, startMs) >= 60_000,
-      awaitsFirstRun: isLate && !hasPod,
+      awaitsFirstRun: isLate && (!hasPod || isJustBound),
       now,
     };
 
-    return situationOf(
+    const situation = situationOf(
       workspace,
       { activeRuns, lastCompletion, usageDue: use.isUsageDue ? now : now + 1 },
       {
@@ -319,4 +344,5 @@ test("persistent-workspace: the TTL counts from the last use, which is recorded 
           unusedMs >= delayMs && { lastUsedTime: ago(use.completedMs ?? 0), now },
       },
     );
+    return { ...situation, snapshot: restorePersistentWorkspace(status) };
   }));

@@ -34,6 +34,7 @@ const situations = fc.record({
   overdueMs: oneOf(undefined, -1, 0, 0),
   isStep: fc.boolean(),
   maxAttempts: oneOf(undefined, 1, 3),
+  isSelective: rarely,
   paused: fc.boolean(),
   closedWith: oneOf(undefined, undefined, {}, { message: "enough" }),
 });
@@ -59,6 +60,8 @@ function podOf({ podIs, disruption, isDisruptionOver, terminatingMs, graceSecond
   };
 }
 
+const selectivePolicy = { maxBackoff: "9s", retryableExitCodes: [3, 4] };
+
 const isServing = ({ phase }: Situation) => phase === "Ready" || phase === "Finalizing";
 
 function runOf(situation: Situation): Run {
@@ -69,7 +72,7 @@ function runOf(situation: Situation): Run {
       runtime: "bash",
       paused,
       ...(hasTimeout && { timeout: "5s" }),
-      ...(maxAttempts && { retryPolicy: { maxAttempts } }),
+      ...(maxAttempts && { retryPolicy: { maxAttempts, ...(situation.isSelective && selectivePolicy) } }),
       ...(closedWith && { termination: { mode: "Immediate", ...closedWith } }),
     },
     status: {
@@ -99,7 +102,7 @@ function lossOf(situation: Situation): readonly [LostReason, string] | undefined
   return isSilent ? ["NodeLost", "has not reported a result"] : undefined;
 }
 
-test("run: a Run loses its Pod only if the Pod cannot execute it, or the agent is overdue", () =>
+test("run: the real observers show that a Run loses its Pod only if the Pod cannot execute it, or the agent is overdue", () =>
   forAllSituations(situations, 2000, (situation) => {
     const { runtimeExists, installation, overdueMs, graceSeconds, isStep, maxAttempts, paused, closedWith } = situation;
     const run = runOf(situation);
@@ -109,7 +112,13 @@ test("run: a Run loses its Pod only if the Pod cannot execute it, or the agent i
 
     const loss = lossOf(situation);
     const atMostOnce = isStep && maxAttempts === 1;
-    const retry = { maxAttempts: maxAttempts ?? 1, backoffMs: 1000, reasons: [], ...(atMostOnce && { atMostOnce }) };
+    const retry = {
+      maxAttempts: maxAttempts ?? 1,
+      backoffMs: 1000,
+      reasons: [],
+      ...(atMostOnce && { atMostOnce }),
+      ...(maxAttempts && situation.isSelective && { maxBackoffMs: 9000, exitCodes: [3, 4] }),
+    };
 
     return {
       snapshot: restoreRun(run.status),
