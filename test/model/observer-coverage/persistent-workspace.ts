@@ -15,7 +15,8 @@ export const persistentWorkspace: MeasuredLifecycle = {
     },
     "api/workspaces/pod.ts": {
       "whyPodIsRejected: containers ?? []": "The schema requires the containers of a template.",
-      "whyPodIsRejected: amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0": "Admission rejects a Runtime with an invalid amount.",
+      "whyPodIsRejected: amountOf(name, maximums.get(name) ?? capacity.get(name) ?? 0) ?? 0":
+        "Admission rejects a Runtime with an invalid amount.",
       "whyPodIsRejected: capacityOf(spec) ?? {}": "Admission rejects a Runtime whose capacity is invalid.",
     },
     "controllers/persistent-workspace/binding.ts": {
